@@ -31,3 +31,4 @@ binding!(coordinator, AndeSequencerCoordinator, "abi/AndeSequencerCoordinator.js
 binding!(running_chain, RunningChainCoordinator, "abi/RunningChainCoordinator.json");
 binding!(verifier, EcdsaQuorumVerifier, "abi/EcdsaQuorumVerifier.json");
 binding!(payloads, PayloadLog, "abi/PayloadLog.json");
+binding!(forks, AndeForks, "abi/AndeForks.json");

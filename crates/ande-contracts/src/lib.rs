@@ -11,6 +11,7 @@ mod error;
 pub use bindings::{
     consensus::{self, AndeConsensus},
     coordinator::{self, AndeSequencerCoordinator},
+    forks::{self, AndeForks},
     payloads::{self, PayloadLog},
     running_chain::{self, RunningChainCoordinator},
     token::{self, AndeToken},

@@ -35,12 +35,13 @@ const GAS_PAGE: &str = "contracts/GAS.md";
 const PROFILE_DIR: &str = "contracts/snapshots/abi";
 
 /// The contracts that the node deploys or calls, with their sources below `src`.
-const CONTRACTS: [(&str, &str); 6] = [
+const CONTRACTS: [(&str, &str); 7] = [
     ("AndeToken", "token/AndeToken.sol"),
     ("AndeConsensus", "consensus/AndeConsensus.sol"),
     ("AndeSequencerCoordinator", "consensus/AndeSequencerCoordinator.sol"),
     ("RunningChainCoordinator", "consensus/RunningChainCoordinator.sol"),
     ("EcdsaQuorumVerifier", "verifiers/EcdsaQuorumVerifier.sol"),
+    ("AndeForks", "forks/AndeForks.sol"),
     ("PayloadLog", "payloads/PayloadLog.sol"),
 ];
 
