@@ -276,6 +276,26 @@ groups:
           summary: "{{ $labels.instance }} has executable transactions that no block takes"
           description: "Blocks are made, but empty, although the pool has transactions that could be in them."
           runbook: docs/runbooks/AndeTransactionsStuck.md
+  - name: ande-forks
+    rules:
+      - alert: AndeForkNotReady
+        expr: "min by (validator) (ande_fork_unready_timestamp_seconds > 0) - time() < 7 * 86400"
+        for: 0s
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $labels.validator }} would not follow a fork that begins within a week"
+          description: "Its program does not know the fork, or its genesis file has no time or another one for it. It stops voting at the fork, and counts as one of those that may fail."
+          runbook: docs/runbooks/AndeForkNotReady.md
+      - alert: AndeStopsAtFork
+        expr: "(ande_fork_stop_timestamp_seconds > 0) - time() < 86400"
+        for: 1m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} stops voting at a fork within a day, or has stopped"
+          description: "Its program does not know the fork, or too few validators have the same rules as it from then on. It takes no block of that time, and loses nothing."
+          runbook: docs/runbooks/AndeStopsAtFork.md
   - name: ande-settlement
     rules:
       - alert: AndeSettlementDown

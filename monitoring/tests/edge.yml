@@ -55,6 +55,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x61'}
@@ -125,6 +129,7 @@ tests:
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -197,6 +202,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x61'}
@@ -271,6 +280,7 @@ tests:
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -343,6 +353,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -413,6 +427,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -485,6 +500,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x61'}
@@ -552,6 +571,7 @@ tests:
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -625,6 +645,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -687,6 +711,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -758,6 +783,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -820,6 +849,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -892,6 +922,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -962,6 +996,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -1037,6 +1072,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -1099,6 +1138,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -1168,6 +1208,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x61'}
@@ -1231,6 +1275,7 @@ tests:
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -1303,6 +1348,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -1367,6 +1416,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -1439,6 +1489,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x61'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x61'}
@@ -1501,6 +1555,7 @@ tests:
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeWaitingForSet, exp_alerts: []}

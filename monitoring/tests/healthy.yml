@@ -95,6 +95,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-1"}', values: '3x261'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-2"}', values: '3x261'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-3"}', values: '3x261'}
@@ -265,6 +269,8 @@ tests:
       - {eval_time: 5m, alertname: AndeCommitteeShrank, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLeftCommittee, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeTransactionsStuck, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeForkNotReady, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementEndpoints, exp_alerts: []}
@@ -320,6 +326,8 @@ tests:
       - {eval_time: 30m, alertname: AndeCommitteeShrank, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLeftCommittee, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeTransactionsStuck, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeForkNotReady, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementEndpoints, exp_alerts: []}
@@ -375,6 +383,8 @@ tests:
       - {eval_time: 65m, alertname: AndeCommitteeShrank, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeLeftCommittee, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeTransactionsStuck, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeForkNotReady, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSettlementEndpoints, exp_alerts: []}

@@ -43,6 +43,9 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -94,6 +97,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -166,6 +170,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -223,6 +231,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -294,6 +303,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x37'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x37'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x37'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x37'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x37'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x37'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x37'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x37'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x37'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x37'}
@@ -360,6 +373,7 @@ tests:
       - {eval_time: 9m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 9m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -432,6 +446,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -493,6 +511,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -565,6 +584,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -626,6 +649,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -699,6 +723,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -760,6 +788,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -832,6 +861,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -893,6 +926,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -965,6 +999,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x121'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x121'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x121'}
@@ -1027,6 +1065,7 @@ tests:
       - {eval_time: 30m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -1099,6 +1138,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -1165,6 +1208,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -1241,6 +1285,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x281'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x281'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x281'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x281'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x281'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x281'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x281'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x281'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x281'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x281'}
@@ -1303,6 +1351,7 @@ tests:
       - {eval_time: 70m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 70m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -1373,6 +1422,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x21'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x21'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x21'}
@@ -1435,6 +1488,7 @@ tests:
       - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -1505,6 +1559,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -1568,6 +1626,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -1641,6 +1700,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -1704,6 +1767,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
@@ -1776,6 +1840,10 @@ tests:
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -1839,6 +1907,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}

@@ -16,6 +16,7 @@ mod setup;
 mod steps;
 mod testnet;
 mod unit;
+mod upgrade;
 
 use std::process::ExitCode;
 
@@ -52,6 +53,8 @@ enum Task {
     Test,
     /// The same checks with the settings of continuous integration.
     Ci,
+    /// Build the released node, and replace it by this one in a cluster under load.
+    Upgrade,
     /// Break the contracts in known places; the tests must notice each.
     Mutants {
         /// What to break.
@@ -107,6 +110,7 @@ fn main() -> ExitCode {
         Task::Bench { args } => bench::run(&args),
         Task::Test => check::run(check::Profile::Local).map(|()| ExitCode::SUCCESS),
         Task::Ci => check::run(check::Profile::Ci).map(|()| ExitCode::SUCCESS),
+        Task::Upgrade => upgrade::run().map(|()| ExitCode::SUCCESS),
         Task::Mutants { what: _, filters } => {
             setup::contracts().and_then(|()| mutants::run(&filters)).map(|()| ExitCode::SUCCESS)
         }

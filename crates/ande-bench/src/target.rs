@@ -85,6 +85,7 @@ pub(crate) async fn start(
     env: &[(&str, &str)],
 ) -> Result<Cluster> {
     let config = ClusterConfig {
+        fork: ande_devnet::Fork::LATEST,
         mode,
         settles: mode == Mode::Contract,
         dir: dir.to_path_buf(),
@@ -98,6 +99,7 @@ pub(crate) async fn start(
         l1_block_time_secs: 1,
         l1_behind: Duration::ZERO,
         nodes: NodeSettings {
+            program: None,
             heartbeat: Duration::from_secs(10),
             batch_interval: Duration::from_secs(2),
             takeover: Duration::from_secs(10),

@@ -6,12 +6,12 @@ use std::{
 };
 
 use alloy::{
-    eips::eip4788::{BEACON_ROOTS_ADDRESS, BEACON_ROOTS_CODE},
     primitives::{Address, B256, address, keccak256, utils::parse_ether},
     providers::{MULTICALL3_ADDRESS, bindings::IMulticall3},
     signers::local::PrivateKeySigner,
 };
-use ande_execution::{EvmGenesis, NoneGenesis};
+use ande_execution::{EvmGenesis, NoneGenesis, system_contracts};
+use ande_forks::Fork;
 use clap::ValueEnum;
 use eyre::{Result, WrapErr as _};
 use serde::{Deserialize, Serialize};
@@ -105,10 +105,20 @@ pub(crate) fn genesis_hash(dir: &Path) -> Result<Option<B256>> {
 /// # Errors
 /// When the file cannot be written.
 pub fn write_genesis(dir: &Path, executor: Executor, l2_chain_id: u64) -> Result<B256> {
+    write_genesis_of(Fork::LATEST, dir, executor, l2_chain_id)
+}
+
+/// As [`write_genesis`], for a chain that begins with the rules of `fork`.
+pub(crate) fn write_genesis_of(
+    fork: Fork,
+    dir: &Path,
+    executor: Executor,
+    l2_chain_id: u64,
+) -> Result<B256> {
     match executor {
         Executor::None => Ok(NoneGenesis::new(l2_chain_id).hash()),
         Executor::Evm => {
-            let text = serde_json::to_string_pretty(&genesis(l2_chain_id)?)?;
+            let text = serde_json::to_string_pretty(&genesis(fork, l2_chain_id)?)?;
             let genesis = EvmGenesis::from_json(&text).wrap_err("genesis of the local chain")?;
             fs::write(genesis_file(dir), text)?;
             Ok(genesis.hash())
@@ -116,7 +126,7 @@ pub fn write_genesis(dir: &Path, executor: Executor, l2_chain_id: u64) -> Result
     }
 }
 
-fn genesis(l2_chain_id: u64) -> Result<Value> {
+fn genesis(fork: Fork, l2_chain_id: u64) -> Result<Value> {
     let balance = format!("{:#x}", parse_ether(ACCOUNT_ETHER)?);
     let mut alloc = Map::new();
     for index in 0..FUNDED_ACCOUNTS {
@@ -126,19 +136,17 @@ fn genesis(l2_chain_id: u64) -> Result<Value> {
     for address in TEST_ACCOUNTS {
         alloc.insert(address.to_string(), json!({ "balance": balance }));
     }
-    alloc.insert(
-        BEACON_ROOTS_ADDRESS.to_string(),
-        json!({ "balance": "0x0", "nonce": "0x1", "code": BEACON_ROOTS_CODE.to_string() }),
-    );
+    // Those of later forks too: they cannot be added to a genesis afterwards.
+    let system = system_contracts().map(|(address, code)| (address, code.to_string()));
     let helpers = [
         (CREATE2_FACTORY, CREATE2_FACTORY_CODE.to_owned()),
         (MULTICALL3_ADDRESS, IMulticall3::BYTECODE.slice(MULTICALL3_CONSTRUCTOR..).to_string()),
     ];
-    for (address, code) in helpers {
+    for (address, code) in system.into_iter().chain(helpers) {
         let account = json!({ "balance": "0x0", "nonce": "0x1", "code": code });
         alloc.insert(address.to_string(), account);
     }
-    Ok(json!({
+    let mut genesis = json!({
         "config": {
             "chainId": l2_chain_id,
             "homesteadBlock": 0, "eip150Block": 0, "eip155Block": 0, "eip158Block": 0,
@@ -151,6 +159,8 @@ fn genesis(l2_chain_id: u64) -> Result<Value> {
             "depositContractAddress": Address::ZERO,
             "blobSchedule": {
                 "cancun": { "target": 3, "max": 6, "baseFeeUpdateFraction": 3_338_477 },
+                "prague": { "target": 6, "max": 9, "baseFeeUpdateFraction": 5_007_716 },
+                "osaka": { "target": 6, "max": 9, "baseFeeUpdateFraction": 5_007_716 },
             },
         },
         "nonce": "0x0",
@@ -162,7 +172,11 @@ fn genesis(l2_chain_id: u64) -> Result<Value> {
         "mixHash": B256::ZERO,
         "coinbase": Address::ZERO,
         "alloc": alloc,
-    }))
+    });
+    for begun in Fork::TIMED.into_iter().filter(|timed| *timed <= fork) {
+        genesis["config"][format!("{begun}Time")] = 0.into();
+    }
+    Ok(genesis)
 }
 
 #[cfg(test)]
@@ -174,7 +188,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let hash = write_genesis(dir.path(), Executor::Evm, 6174).unwrap();
         let text = fs::read_to_string(genesis_file(dir.path())).unwrap();
-        assert_eq!(EvmGenesis::from_json(&text).unwrap().hash(), hash);
+        let genesis = EvmGenesis::from_json(&text).unwrap();
+        assert_eq!((genesis.hash(), genesis.forks().at(0)), (hash, Fork::Osaka));
         assert_ne!(write_genesis(dir.path(), Executor::None, 6174).unwrap(), hash);
     }
 }

@@ -35,6 +35,7 @@ mod transaction;
 mod wait;
 
 pub use account::Account;
+pub use ande_forks::Fork;
 pub use ande_node::config::Mode;
 pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID};
 pub use cluster::{Cluster, ClusterConfig};

@@ -17,7 +17,6 @@ use crate::{
     ports::NodePorts,
     process::{Launch, OnOrphan, Process},
     rpc::Rpc,
-    tools,
 };
 
 const LOG_FILE: &str = "node.log";
@@ -193,17 +192,22 @@ impl Node {
         .text(&deployment.chain(l1_url), settings)
     }
 
-    /// Starts the process with additional environment.
+    /// Starts a program as its process, with additional environment.
     ///
     /// # Errors
     /// When it runs already or cannot be started.
-    pub fn start(&mut self, env: &[(String, String)], on_orphan: OnOrphan) -> Result<()> {
+    pub fn start(
+        &mut self,
+        program: PathBuf,
+        env: &[(String, String)],
+        on_orphan: OnOrphan,
+    ) -> Result<()> {
         if self.is_running() {
             return Err(eyre!("{} runs already", self.name));
         }
         let process = Process::spawn(&Launch {
             name: self.name.clone(),
-            program: tools::node_binary()?,
+            program,
             args: vec!["--config".into(), self.config_file().into()],
             dir: self.dir.clone(),
             env: env.to_vec(),

@@ -1,6 +1,6 @@
 //! The configuration file of a node.
 
-use std::{fmt::Write as _, time::Duration};
+use std::{fmt::Write as _, path::PathBuf, time::Duration};
 
 use alloy::primitives::Address;
 use ande_l1::{Timing, TimingError, check_timing};
@@ -70,6 +70,8 @@ pub struct NodeSettings {
     pub log: String,
     /// Additional environment of every node.
     pub env: Vec<(String, String)>,
+    /// Another program than the `ande-node` beside this one.
+    pub program: Option<PathBuf>,
 }
 
 impl NodeSettings {
@@ -86,6 +88,7 @@ impl NodeSettings {
             celestia: None,
             log: "info,arc_malachitebft=warn".to_owned(),
             env: Vec::new(),
+            program: None,
         }
     }
 

@@ -56,8 +56,8 @@ pub enum PayloadError {
     /// The header is no canonical RLP of an Ethereum header.
     #[error("execution header: {0}")]
     Header(String),
-    /// A header field has a value that no Cancun block of this chain has.
-    #[error("execution header: {0} is not of a Cancun block without withdrawals and blobs")]
+    /// A header field has a value that no block of this chain has.
+    #[error("execution header: {0} is not of a block without withdrawals and blobs")]
     Shape(&'static str),
     /// Too many transactions.
     #[error("{0} transactions exceed the limit of {MAX_BLOCK_TRANSACTIONS}")]

@@ -4,7 +4,10 @@ use alloy_consensus::{
     Header,
     constants::{EMPTY_OMMER_ROOT_HASH, EMPTY_RECEIPTS, EMPTY_ROOT_HASH, EMPTY_WITHDRAWALS},
 };
+use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
 use alloy_primitives::{Address, B64, B256, Bloom, Bytes, U256};
+use ande_forks::Fork;
+use sha2::{Digest as _, Sha256};
 
 use crate::{Attributes, ExecHead, ExecutionError, Payload, PayloadStatus};
 
@@ -35,6 +38,17 @@ pub(crate) fn blank_header() -> Header {
         block_access_list_hash: None,
         slot_number: None,
     }
+}
+
+/// `requestsHash` of a block without requests.
+pub(crate) fn no_requests(fork: Fork) -> Option<B256> {
+    (fork >= Fork::Prague).then_some(EMPTY_REQUESTS_HASH)
+}
+
+/// What a header says of these requests, each a type and its data (EIP-7685).
+pub(crate) fn requests_hash(requests: &[Bytes]) -> B256 {
+    let hashes = requests.iter().map(Sha256::digest);
+    B256::from_slice(&hashes.fold(Sha256::new(), Sha256::chain_update).finalize())
 }
 
 /// A header with everything that consensus gives.
@@ -149,7 +163,8 @@ pub(crate) fn difference(expected: &Header, got: &Header) -> Option<String> {
         extra_data,
         mix_hash,
         base_fee_per_gas,
-        parent_beacon_block_root
+        parent_beacon_block_root,
+        requests_hash
     );
     (expected != got).then(|| "the headers differ".to_owned())
 }

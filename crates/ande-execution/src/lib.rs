@@ -26,7 +26,7 @@ pub use error::{ExecutionError, PayloadError};
 pub use evm::{
     BlockReceipts, CallError, CallRequest, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader,
     ExecutedReceipt, GenesisError, MAX_GENESIS_BYTES, NoSenders, ReadError, SenderSource,
-    SimulatedBlock, SimulationError, finish_import, simulation_code,
+    SimulatedBlock, SimulationError, finish_import, simulation_code, system_contracts,
 };
 pub use executor::{
     Attributes, ExecHead, Executor, ForcedInput, InclusionIndex, PayloadStatus, Recovery,

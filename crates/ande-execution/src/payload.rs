@@ -19,9 +19,10 @@ pub const MAX_PAYLOAD_BYTES: usize = MAX_BLOCK_BYTES - MAX_EXECUTION_HEADER_BYTE
 
 /// An execution block as it travels inside a consensus block.
 ///
-/// Together with the chain's fixed values (no withdrawals, no blobs, no requests) it holds exactly
+/// Together with the chain's fixed values (no withdrawals, no blobs) it holds exactly
 /// what an `ExecutionPayloadV3` plus `parentBeaconBlockRoot` holds: every field of that structure is
-/// a field of the header, and `blockHash` is [`hash`](Self::hash).
+/// a field of the header, and `blockHash` is [`hash`](Self::hash). Of requests it has only the
+/// hash: they come out of executing it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Payload {
     /// RLP of the Ethereum header.
@@ -52,7 +53,7 @@ impl Payload {
     /// The decoded header.
     ///
     /// # Errors
-    /// Anything but the canonical RLP of a Cancun header without withdrawals and blobs.
+    /// Anything but the canonical RLP of a header of Cancun or later without withdrawals and blobs.
     pub fn decode_header(&self) -> Result<Header, PayloadError> {
         if self.header.len() > MAX_EXECUTION_HEADER_BYTES {
             return Err(PayloadError::HeaderTooLong(self.header.len()));
@@ -149,7 +150,7 @@ pub fn transaction_hash(raw: &Bytes) -> B256 {
     keccak256(raw)
 }
 
-/// Everything that is the same in every block of a Cancun chain without withdrawals and blobs.
+/// Everything that is the same in every block of a chain without withdrawals and blobs.
 fn check_shape(header: &Header) -> Result<(), PayloadError> {
     let rules = [
         ("ommersHash", header.ommers_hash == EMPTY_OMMER_ROOT_HASH),
@@ -161,7 +162,6 @@ fn check_shape(header: &Header) -> Result<(), PayloadError> {
         ("blobGasUsed", header.blob_gas_used == Some(0)),
         ("excessBlobGas", header.excess_blob_gas == Some(0)),
         ("parentBeaconBlockRoot", header.parent_beacon_block_root.is_some()),
-        ("requestsHash", header.requests_hash.is_none()),
         ("blockAccessListHash", header.block_access_list_hash.is_none()),
         ("slotNumber", header.slot_number.is_none()),
     ];

@@ -6,6 +6,7 @@
 //!   times with which the chain would stop at every epoch.
 //! * [`L1Reader`] follows the chain, stores frozen sets by epoch and the forced queue, and publishes
 //!   an [`L1View`].
+//! * [`ForkContract`] reads when forks begin, and signals that a validator is ready.
 //! * [`TxManager`] sends the transactions of one key.
 //! * [`BlobBundle`] computes what EIP-4844 blobs are sent with, [`BlobSource`] reads them back.
 
@@ -22,6 +23,7 @@ mod eras;
 mod error;
 mod final_state;
 mod forced;
+mod forks;
 mod heads;
 mod log_span;
 mod pace;
@@ -48,6 +50,7 @@ pub use config::{Finality, L1Config};
 pub use deployment::{ContractConfig, ContractRelease, check_deployment, read_config};
 pub use endpoint::{Answer, EndpointStatus, Params, Standing};
 pub use error::{DeploymentError, L1Error};
+pub use forks::{AnnouncedFork, ContractForks, ForkContract};
 pub use log_span::LogSpan;
 pub use pace::Pace;
 pub use reader::{L1Reader, ReaderError};

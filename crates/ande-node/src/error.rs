@@ -102,6 +102,21 @@ pub enum NodeError {
         #[source]
         source: GenesisFault,
     },
+    /// The genesis file gives stored blocks other rules than they were made with.
+    #[error(
+        "{change}: that changes the rules of blocks that are stored, the newest of which is of {head}. Write \
+         into the genesis file the time that the other nodes have; a new fork needs one that is still to \
+         come. If the file is right, begin again with `ande snapshot fetch`"
+    )]
+    ForkChanged {
+        /// The key and its values.
+        change: String,
+        /// Time of the newest block.
+        head: String,
+    },
+    /// What the node remembers of forks.
+    #[error("the stored forks cannot be used; were they written by a newer program?")]
+    StoredForks(#[source] serde_json::Error),
     /// The state of the executor.
     #[error("the state of the L2 cannot be used")]
     Execution(#[from] ExecutionError),
@@ -259,6 +274,7 @@ impl NodeError {
             | Self::NeedsBlocks { .. }
             | Self::NoFallback(_)
             | Self::FallbackRefused { .. }
+            | Self::ForkChanged { .. }
             | Self::Genesis { .. } => EXIT_CONFIG,
             Self::Key(_) | Self::Guard(_) | Self::Sign(_) | Self::MoveGuard { .. } => EXIT_KEY,
             _ => 1,

@@ -16,6 +16,7 @@ use tracing::warn;
 use crate::{
     config::{ExecutorConfig, NodeConfig},
     error::{GenesisFault, NodeError},
+    forks::Forks,
     text_file::read_text,
 };
 
@@ -83,6 +84,8 @@ pub(crate) struct Execution {
     pub(crate) executor: Arc<dyn Executor>,
     pub(crate) accounts: Arc<dyn AccountSource>,
     pub(crate) gas_limit: u64,
+    /// As they were at the start.
+    pub(crate) forks: Forks,
     evm: Option<EmbeddedExecutor>,
     client: Option<watch::Receiver<ClientStatus>>,
 }
@@ -149,21 +152,26 @@ pub(crate) async fn open(
                 executor: Arc::new(NoneExecutor::new(genesis, Arc::new(StoreIndex(store.clone())))),
                 accounts: Arc::new(UnknownAccounts),
                 gas_limit: u64::MAX,
+                forks: Forks::default(),
                 evm: None,
                 client: None,
             });
         }
         Genesis::Evm(genesis, kept) => (*genesis, kept),
     };
-    if client.is_some() && !genesis.has_blob_schedule() {
-        warn!("the genesis has no config.blobSchedule.cancun, without which geth does not take it");
-    }
+    let forks = Forks::open(&genesis, &state, config, store).await?;
     let settings = EvmConfig { genesis, dir: config.data_dir.join(STATE_DIR), state };
     // Tables of an older version are completed, which may take a while.
     let evm = tokio::task::spawn_blocking(move || EmbeddedExecutor::open(settings, senders))
         .await
         .map_err(|_| NodeError::Service("opening the state"))??;
     let reader = evm.reader();
+    reader.set_forks(forks.schedule());
+    if client.is_some() {
+        for missing in reader.missing_for_clients(forks.schedule().at(u64::MAX)) {
+            warn!(missing, "execution clients need something that this chain does not have");
+        }
+    }
     // A new era may go back to the last final block. Set before anything is executed.
     reader.keep_from(store.heads().borrow().finalized.0);
     let (executor, client): (Arc<dyn Executor>, _) = match client {
@@ -178,6 +186,7 @@ pub(crate) async fn open(
     Ok(Execution {
         executor,
         gas_limit: reader.gas_limit(),
+        forks,
         accounts: Arc::new(EvmAccounts(reader)),
         evm: Some(evm),
         client,

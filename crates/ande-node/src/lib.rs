@@ -11,6 +11,7 @@ mod error;
 mod execution;
 mod fallback;
 mod file_error;
+mod forks;
 mod keyfile;
 mod keystore;
 mod node;

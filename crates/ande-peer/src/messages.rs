@@ -2,6 +2,7 @@
 
 use alloy_primitives::{Address, Bytes};
 use alloy_rlp::{Decodable, Encodable, Header, RlpDecodable, RlpEncodable};
+use ande_forks::ForkSchedule;
 use ande_primitives::{
     BatchHeader, Canonical, Checkpoint, DaKind, DaPointer, DecodeError, Height,
     MAX_TRANSACTION_BYTES, NodeId,
@@ -32,6 +33,9 @@ pub struct Hello {
     pub l2_chain_id: u64,
     /// Height of its latest block.
     pub height: Height,
+    /// The forks that it would follow. Programs from before there were any do not say it.
+    #[serde(default)]
+    pub forks: ForkSchedule,
 }
 
 impl Hello {

@@ -1,6 +1,7 @@
 //! What is known of senders.
 
 use alloy_primitives::{Address, U256};
+use ande_forks::Fork;
 
 /// An account at the head of the chain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -9,6 +10,8 @@ pub struct Account {
     pub nonce: u64,
     /// Wei that it owns.
     pub balance: U256,
+    /// Whether it has code (EIP-7702), by which transactions of others can spend what it owns.
+    pub is_delegated: bool,
 }
 
 /// The state cannot be read now.
@@ -28,6 +31,9 @@ pub trait AccountSource: core::fmt::Debug + Send + Sync {
 
     /// Base fee of the next block in wei per gas.
     fn next_base_fee(&self) -> u128;
+
+    /// Rules of the next block.
+    fn next_fork(&self) -> Fork;
 }
 
 /// For a chain that orders without executing.
@@ -41,5 +47,9 @@ impl AccountSource for UnknownAccounts {
 
     fn next_base_fee(&self) -> u128 {
         0
+    }
+
+    fn next_fork(&self) -> Fork {
+        Fork::Cancun
     }
 }

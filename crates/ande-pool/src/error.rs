@@ -24,11 +24,26 @@ pub enum PoolError {
         "transaction type not supported: this chain takes no blob transactions (type 3); send types 0, 1 or 2"
     )]
     Blob,
-    /// An EIP-7702 transaction.
+    /// An EIP-7702 transaction before Prague.
     #[error(
-        "transaction type not supported: this chain takes no set-code transactions (type 4); send types 0, 1 or 2"
+        "transaction type not supported: this chain takes no set-code transactions (type 4) before Prague; send types 0, 1 or 2"
     )]
     SetCode,
+    /// An EIP-7702 transaction that delegates nobody.
+    #[error("set code tx must have at least one authorization tuple")]
+    NoAuthorization,
+    /// An authorization of an account whose key is published.
+    #[error("authorization of {0}, which can never be delegated")]
+    Undelegable(Address),
+    /// A second transaction of an account that is delegated, or about to be.
+    #[error("in-flight transaction limit reached for delegated accounts")]
+    DelegatedLimit,
+    /// Not the next transaction of such an account.
+    #[error("gapped-nonce tx from delegated accounts")]
+    DelegatedGap,
+    /// An authorization of an account that has several transactions here.
+    #[error("authority already reserved")]
+    AuthorityReserved,
     /// A type nobody knows.
     #[error("transaction type not supported: {0}")]
     UnknownType(u8),
@@ -77,6 +92,22 @@ pub enum PoolError {
         gas: u64,
         /// Gas that it costs at least.
         needed: u64,
+    },
+    /// Gas below the floor for its calldata (EIP-7623).
+    #[error("insufficient gas for floor data gas cost: gas {gas}, minimum needed {needed}")]
+    FloorGas {
+        /// Gas limit of the transaction.
+        gas: u64,
+        /// The floor.
+        needed: u64,
+    },
+    /// More gas than a transaction may have (EIP-7825).
+    #[error("transaction gas limit too high (cap: {cap}, tx: {gas})")]
+    GasCap {
+        /// Gas limit of the transaction.
+        gas: u64,
+        /// Gas allowed.
+        cap: u64,
     },
     /// More gas than a block has.
     #[error("exceeds block gas limit: gas {gas}, limit {limit}")]
@@ -149,18 +180,24 @@ impl PoolError {
     #[must_use]
     pub const fn reason(&self) -> &'static str {
         match self {
-            Self::Empty | Self::Malformed(_) => "malformed",
+            Self::Empty | Self::Malformed(_) | Self::NoAuthorization => "malformed",
             Self::Oversized { .. } | Self::InitCodeSize { .. } => "oversized",
             Self::Blob | Self::SetCode | Self::UnknownType(_) => "type",
             Self::ChainId { .. } | Self::Unprotected => "chain_id",
-            Self::InvalidSender => "signature",
+            Self::InvalidSender | Self::Undelegable(_) => "signature",
             Self::TipAboveMaxFee { .. } | Self::Underpriced { .. } => "underpriced",
             Self::FeeBelowBaseFee { .. } => "base_fee",
             Self::NonceMax | Self::NonceTooLow { .. } => "nonce",
-            Self::IntrinsicGas { .. } | Self::BlockGasLimit { .. } => "gas",
+            Self::IntrinsicGas { .. }
+            | Self::BlockGasLimit { .. }
+            | Self::FloorGas { .. }
+            | Self::GasCap { .. } => "gas",
             Self::InsufficientFunds { .. } => "funds",
             Self::ReplacementUnderpriced => "replacement",
-            Self::AccountLimit { .. } => "account_limit",
+            Self::AccountLimit { .. }
+            | Self::DelegatedLimit
+            | Self::DelegatedGap
+            | Self::AuthorityReserved => "account_limit",
             Self::Full => "full",
             Self::State(_) => "state",
         }
@@ -176,7 +213,8 @@ impl PoolError {
                 | Self::Oversized { .. }
                 | Self::InitCodeSize { .. }
                 | Self::Blob
-                | Self::SetCode
+                | Self::NoAuthorization
+                | Self::Undelegable(_)
                 | Self::UnknownType(_)
                 | Self::ChainId { .. }
                 | Self::Unprotected
@@ -193,7 +231,13 @@ impl PoolError {
     pub const fn is_temporary(&self) -> bool {
         matches!(
             self,
-            Self::Full | Self::AccountLimit { .. } | Self::Underpriced { .. } | Self::State(_)
+            Self::Full
+                | Self::AccountLimit { .. }
+                | Self::Underpriced { .. }
+                | Self::State(_)
+                | Self::DelegatedLimit
+                | Self::DelegatedGap
+                | Self::AuthorityReserved
         )
     }
 }

@@ -45,12 +45,14 @@ impl Pool {
         if self.by_hash.contains_key(&tx.hash()) {
             return Ok(Inserted { kind: InsertKind::Duplicate, evicted: Vec::new() });
         }
+        tx.check_fork(self.accounts.next_fork())?;
         self.check_price(&tx)?;
         let account = self.accounts.account(tx.sender())?;
         if self.by_sender.get(&tx.sender()).is_some_and(|queue| queue.account() != account) {
             self.edit(tx.sender(), |queue| queue.set_account(account));
         }
         let slot = self.find_slot(&tx, account)?;
+        self.check_delegations(&tx, account.unwrap_or_default())?;
         self.put(tx, slot, now, Queue::of(Ok(account)))
     }
 

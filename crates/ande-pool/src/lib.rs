@@ -9,6 +9,7 @@
 //! [`order_by_tip`] and [`check_order`] are the order inside a block that every node can check.
 
 mod account;
+mod delegation;
 mod error;
 mod horizon;
 mod insertion;
@@ -30,5 +31,6 @@ pub use order::{Rank, check_order, order_by_tip};
 pub use pool::Pool;
 pub use selection::BlockRoom;
 pub use transaction::{
-    PooledTransaction, SigningChain, TransactionSummary, UnrecoveredTransaction,
+    PooledTransaction, SigningChain, TransactionSummary, UnrecoveredTransaction, check_type,
+    is_set_code,
 };

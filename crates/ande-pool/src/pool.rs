@@ -6,6 +6,7 @@ use alloy_primitives::{
     Address, B256,
     map::{AddressMap, B256Map},
 };
+use ande_forks::Fork;
 
 use crate::{
     AccountSource, PoolLimits, PooledTransaction,
@@ -16,8 +17,9 @@ use crate::{
 ///
 /// The chain's state reaches it in two ways: an insertion reads the sender's account, and after
 /// every block the caller tells by [`commit`](Self::commit) what it included and who sent
-/// something. That is complete: the nonce of an account that signs, and what it owns, only fall by
-/// its own transactions; and those whose balance may have grown are read again after every block.
+/// something. The nonce of an account that signs, and what it owns, only fall by its own transactions;
+/// delegated accounts and those whose balance may have grown are read again after every block. After a
+/// block with authorizations the caller [refreshes](Self::refresh) all.
 #[derive(Debug)]
 pub struct Pool {
     limits: PoolLimits,
@@ -40,6 +42,10 @@ pub struct Pool {
     heads: BTreeSet<(u128, Address)>,
     /// Senders whose account is read again after every block.
     pub(crate) held_back: BTreeSet<Address>,
+    /// How many pooled transactions have an authorization of an account.
+    pub(crate) authorities: AddressMap<usize>,
+    /// The rules that all pooled transactions were last held against.
+    pub(crate) checked_for: Option<Fork>,
 }
 
 impl Pool {
@@ -60,6 +66,8 @@ impl Pool {
             tails: BTreeSet::new(),
             heads: BTreeSet::new(),
             held_back: BTreeSet::new(),
+            authorities: AddressMap::default(),
+            checked_for: None,
         }
     }
 
@@ -181,6 +189,7 @@ impl Pool {
     pub(crate) fn link(&mut self, entry: Entry) {
         let sender = entry.tx.sender();
         self.bytes += entry.tx.size();
+        self.reserve_authorities(&entry.tx);
         self.by_hash.insert(entry.tx.hash(), entry.clone());
         if !self.by_sender.contains_key(&sender) {
             self.by_sender.insert(sender, Queue::of(self.accounts.account(sender)));
@@ -199,6 +208,7 @@ impl Pool {
     pub(crate) fn forget(&mut self, hash: &B256) -> Option<Entry> {
         let entry = self.by_hash.remove(hash)?;
         self.bytes = self.bytes.saturating_sub(entry.tx.size());
+        self.release_authorities(&entry.tx);
         Some(entry)
     }
 

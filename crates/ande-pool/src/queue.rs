@@ -39,7 +39,7 @@ pub(crate) struct Keys {
     pub(crate) head: Option<(u128, Address)>,
     /// Executable transactions.
     pub(crate) run: usize,
-    /// Whether funds, or an account that cannot be read, hold something back.
+    /// Whether funds, or an account that cannot be read, hold something back, or may after any block.
     pub(crate) held_back: bool,
 }
 
@@ -205,7 +205,8 @@ impl Queue {
             (standing, entry.tx.max_priority_fee_per_gas(), count, arrival, sender)
         });
         let head = self.run().next().map(|entry| (entry.tx.max_fee_per_gas(), sender));
-        Keys { tail, head, run: self.run, held_back: self.short || self.unread }
+        let is_delegated = self.account.is_some_and(|account| account.is_delegated);
+        Keys { tail, head, run: self.run, held_back: self.short || self.unread || is_delegated }
     }
 
     /// Ends the run before a nonce in it.

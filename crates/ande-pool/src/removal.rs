@@ -38,7 +38,7 @@ impl Pool {
         senders.iter().flat_map(|sender| self.read_again(*sender, &[])).collect()
     }
 
-    /// Senders that a change of balance by somebody else may help: to be
+    /// Senders that a change of balance by somebody else may help or hinder: to be
     /// [refreshed](Self::refresh) after every block.
     #[must_use]
     pub fn held_back(&self) -> Vec<Address> {
@@ -49,6 +49,18 @@ impl Pool {
     pub fn update_base_fee(&mut self) {
         self.latest_block = self.arrivals;
         self.base_fee = self.accounts.next_base_fee();
+    }
+
+    /// Takes out what the rules of a new fork forbid; returns what that was.
+    pub fn follow_fork(&mut self) -> Vec<B256> {
+        let fork = self.accounts.next_fork();
+        if self.checked_for.replace(fork) == Some(fork) {
+            return Vec::new();
+        }
+        let forbidden = self.by_hash.iter().filter(|(_, entry)| entry.tx.check_fork(fork).is_err());
+        let forbidden: Vec<B256> = forbidden.map(|(hash, _)| *hash).collect();
+        self.remove_included(&forbidden);
+        forbidden
     }
 
     /// Takes out what no block could take and has stayed longer than

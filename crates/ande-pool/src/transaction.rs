@@ -1,19 +1,27 @@
 //! A checked transaction.
 
 use alloy_consensus::{EthereumTxEnvelope, Transaction as _, TxEip4844};
-use alloy_eips::eip2718::{Decodable2718 as _, Encodable2718 as _};
+use alloy_eips::{
+    eip2718::{Decodable2718 as _, Encodable2718 as _},
+    eip7825::MAX_TX_GAS_LIMIT_OSAKA,
+};
 use alloy_primitives::{Address, B256, Bytes, U256};
 use ande_ecdsa::Signed;
+use ande_forks::Fork;
 use ande_primitives::MAX_TRANSACTION_BYTES;
 
-use crate::{PoolError, Rank, intrinsic::intrinsic_gas};
+use crate::{
+    PoolError, Rank,
+    delegation::authorities,
+    intrinsic::{floor_gas, intrinsic_gas},
+};
 
 const TYPE_BLOB: u8 = 3;
 const TYPE_SET_CODE: u8 = 4;
 /// First byte of an RLP list: a legacy transaction has no type byte.
 const RLP_LIST: u8 = 0xc0;
 
-/// A signed transaction of type 0, 1 or 2 whose signature was recovered and which no state could
+/// A signed transaction of type 0, 1, 2 or 4 whose signature was recovered and which no state could
 /// make invalid by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PooledTransaction {
@@ -22,7 +30,10 @@ pub struct PooledTransaction {
     summary: TransactionSummary,
     gas_limit: u64,
     intrinsic_gas: u64,
+    floor_gas: u64,
     cost: U256,
+    /// Accounts that it may delegate, each once.
+    pub(crate) authorities: Box<[Address]>,
 }
 
 /// A transaction that is right in every way that needs no signature recovery.
@@ -131,6 +142,22 @@ impl PooledTransaction {
         self.cost
     }
 
+    /// Checks what depends on the rules of its block.
+    ///
+    /// # Errors
+    /// The first rule of this fork that it breaks.
+    pub fn check_fork(&self, fork: Fork) -> Result<(), PoolError> {
+        check_type(&self.raw, fork)?;
+        let gas = self.gas_limit;
+        if fork >= Fork::Prague && gas < self.floor_gas {
+            return Err(PoolError::FloorGas { gas, needed: self.floor_gas });
+        }
+        if fork >= Fork::Osaka && gas > MAX_TX_GAS_LIMIT_OSAKA {
+            return Err(PoolError::GasCap { gas, cap: MAX_TX_GAS_LIMIT_OSAKA });
+        }
+        Ok(())
+    }
+
     /// Size in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
@@ -145,16 +172,20 @@ pub struct SigningChain {
     pub id: u64,
     /// Whether legacy transactions without a chain id count too. They are valid on every chain.
     pub or_any: bool,
+    /// An account whose key is published. No transaction may carry an authorization of it: anybody could
+    /// give it code.
+    pub undelegable: Option<Address>,
 }
 
 impl From<u64> for SigningChain {
     fn from(id: u64) -> Self {
-        Self { id, or_any: false }
+        Self { id, or_any: false, undelegable: None }
     }
 }
 
 impl UnrecoveredTransaction {
-    /// Decodes and checks EIP-2718 bytes with this Keccak-256, in a microsecond or two.
+    /// Decodes and checks EIP-2718 bytes with this Keccak-256, in a microsecond or two, and a signature
+    /// recovery for each authorization.
     ///
     /// # Errors
     /// The first rule that the transaction breaks.
@@ -197,6 +228,8 @@ impl UnrecoveredTransaction {
             },
             gas_limit: gas,
             intrinsic_gas: needed,
+            floor_gas: floor_gas(&tx),
+            authorities: authorities(&tx, chain)?,
             // A 64-bit and a 128-bit number: only the sum can overflow.
             cost: (U256::from(gas) * U256::from(max_fee_per_gas)).saturating_add(tx.value()),
         };
@@ -218,15 +251,28 @@ impl UnrecoveredTransaction {
     }
 }
 
+/// Whether EIP-2718 bytes are of type 4, which delegates accounts (EIP-7702).
+#[must_use]
+pub fn is_set_code(raw: &[u8]) -> bool {
+    raw.first() == Some(&TYPE_SET_CODE)
+}
+
+/// Checks the type of EIP-2718 bytes against the rules of their block.
+///
+/// # Errors
+/// [`PoolError::SetCode`] before Prague.
+pub fn check_type(raw: &[u8], fork: Fork) -> Result<(), PoolError> {
+    if is_set_code(raw) && fork < Fork::Prague { Err(PoolError::SetCode) } else { Ok(()) }
+}
+
 fn decode(raw: &Bytes) -> Result<EthereumTxEnvelope<TxEip4844>, PoolError> {
     let first = *raw.first().ok_or(PoolError::Empty)?;
     if raw.len() > MAX_TRANSACTION_BYTES {
         return Err(PoolError::Oversized { size: raw.len(), limit: MAX_TRANSACTION_BYTES });
     }
     match first {
-        1 | 2 | RLP_LIST.. => {}
+        1 | 2 | TYPE_SET_CODE | RLP_LIST.. => {}
         TYPE_BLOB => return Err(PoolError::Blob),
-        TYPE_SET_CODE => return Err(PoolError::SetCode),
         other => return Err(PoolError::UnknownType(other)),
     }
     let tx = EthereumTxEnvelope::<TxEip4844>::decode_2718_exact(raw)

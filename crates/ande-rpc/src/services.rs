@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use alloy_primitives::{Address, Bytes};
 use ande_consensus::{TransactionIngress, Transfer, View};
 use ande_execution::{ClientStatus, EvmReader};
+use ande_forks::ForkOutlook;
 use ande_l1::L1View;
 use ande_peer::Hello;
 use ande_primitives::{EpochSet, NodeId};
@@ -180,6 +181,8 @@ pub struct RpcServices {
     pub l1: watch::Receiver<L1View>,
     /// Other nodes.
     pub peers: PeerBook,
+    /// The rules to come, and who is ready for them.
+    pub forks: watch::Receiver<ForkOutlook>,
     /// State, receipts and execution; none with an executor that has no state. Methods that need
     /// it are then unknown.
     pub evm: Option<EvmReader>,

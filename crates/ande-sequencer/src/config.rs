@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::{ClockTolerance, Ordering};
+use alloy_primitives::Address;
 use ande_pool::SigningChain;
 use ande_primitives::{MAX_BLOCK_BYTES, MAX_BLOCK_TRANSACTIONS};
 
@@ -13,6 +14,8 @@ pub struct SequencerConfig {
     pub l2_chain_id: u64,
     /// Whether blocks may have legacy transactions without a chain id; must be equal on all validators.
     pub takes_unprotected: bool,
+    /// An account of which no block may have an authorization; must be equal on all validators.
+    pub undelegable: Option<Address>,
     /// Longest time without a block on an idle chain.
     pub heartbeat: Duration,
     /// Most transactions in a block built here.
@@ -41,6 +44,7 @@ impl SequencerConfig {
         Self {
             l2_chain_id,
             takes_unprotected: false,
+            undelegable: None,
             heartbeat: Duration::from_secs(10),
             max_block_transactions: MAX_BLOCK_TRANSACTIONS,
             max_block_bytes: MAX_BLOCK_BYTES / 2,
@@ -57,6 +61,10 @@ impl SequencerConfig {
 
     /// For which chain transactions must be signed.
     pub(crate) const fn signing_chain(&self) -> SigningChain {
-        SigningChain { id: self.l2_chain_id, or_any: self.takes_unprotected }
+        SigningChain {
+            id: self.l2_chain_id,
+            or_any: self.takes_unprotected,
+            undelegable: self.undelegable,
+        }
     }
 }

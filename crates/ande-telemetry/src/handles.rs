@@ -131,6 +131,11 @@ impl<L: Labels> GaugeFamily<L> {
         self.0.get_or_create(labels).set(i64::try_from(value).unwrap_or(i64::MAX));
     }
 
+    /// Takes the gauge with these labels out of the export.
+    pub fn remove(&self, labels: &L) {
+        self.0.remove(labels);
+    }
+
     /// Adds one to the gauge with these labels.
     pub fn inc(&self, labels: &L) {
         self.0.get_or_create(labels).inc();

@@ -106,3 +106,14 @@ labels!(
         status
     }
 );
+
+/// A validator of the present set. Who sets these removes those that have left it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+pub struct ValidatorLabels {
+    /// Name of its node, and its id.
+    pub validator: String,
+}
+
+impl Labels for ValidatorLabels {
+    const NAMES: &'static [&'static str] = &["validator"];
+}

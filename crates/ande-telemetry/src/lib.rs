@@ -17,7 +17,7 @@ pub use export::{METRICS_CONTENT_TYPE, metrics_markdown, openmetrics_to_text};
 pub use handles::{Counter, CounterFamily, FloatGauge, Gauge, GaugeFamily, Histogram, Labels};
 pub use labels::{
     BatchStateLabels, BuildLabels, DaLabels, HeadLabels, MethodLabels, PeerLabels, PoolDropLabels,
-    PoolRefusalLabels, SubscriptionEndLabels, TopicLabels, ValidatorStatusLabels,
+    PoolRefusalLabels, SubscriptionEndLabels, TopicLabels, ValidatorLabels, ValidatorStatusLabels,
 };
 pub use logging::{LogConfig, LogFormat, init_tracing};
 pub use table::{METRICS, MetricKind, MetricSpec, MetricTable, Metrics};

@@ -7,7 +7,8 @@ use prometheus_client::registry::Registry;
 use crate::{
     BatchStateLabels, BuildLabels, Counter, CounterFamily, DaLabels, FloatGauge, Gauge,
     GaugeFamily, HeadLabels, Histogram, MethodLabels, PeerLabels, PoolDropLabels,
-    PoolRefusalLabels, SubscriptionEndLabels, TopicLabels, ValidatorStatusLabels, handles::Handle,
+    PoolRefusalLabels, SubscriptionEndLabels, TopicLabels, ValidatorLabels, ValidatorStatusLabels,
+    handles::Handle,
 };
 
 /// Kind of a metric.
@@ -271,6 +272,10 @@ metrics! {
         "Stake of the registered validators whose status is active";
     l1_frozen_epoch: Gauge = "ande_l1_frozen_epoch", "epoch",
         "Highest epoch whose validator set is final on the settlement chain";
+    fork_unready_time: GaugeFamily<ValidatorLabels> = "ande_fork_unready_timestamp_seconds", "seconds",
+        "Time of the first fork that a validator would not follow, 0 without one";
+    fork_stop_time: Gauge = "ande_fork_stop_timestamp_seconds", "seconds",
+        "Time from which this node does not vote because of a fork, 0 without one";
     forced_waiting: Gauge = "ande_forced_waiting", "transactions",
         "Forced transactions that are final on the settlement chain and in no block";
     forced_oldest_age: FloatGauge = "ande_forced_oldest_age_seconds", "seconds",

@@ -51,7 +51,15 @@ impl TestCluster {
     /// # Errors
     /// With the end of the log of the process that failed.
     pub async fn start(plan: Plan) -> Result<Self> {
-        let mut cluster = Self::launch(plan).await?;
+        Self::start_in(new_dir()?, plan).await
+    }
+
+    /// As [`start`](Self::start) in a directory that may have a chain.
+    ///
+    /// # Errors
+    /// As there.
+    pub async fn start_in(dir: TempDir, plan: Plan) -> Result<Self> {
+        let mut cluster = Self::launch_in(dir, plan).await?;
         let say = narrator(cluster.start);
         match cluster.cluster.wait_healthy(&say).await {
             Ok(()) => Ok(cluster),
@@ -67,9 +75,12 @@ impl TestCluster {
     /// # Errors
     /// When a process cannot be started.
     pub async fn launch(plan: Plan) -> Result<Self> {
+        Self::launch_in(new_dir()?, plan).await
+    }
+
+    async fn launch_in(dir: TempDir, plan: Plan) -> Result<Self> {
         ande_tls::install();
         let turn = turn().await?;
-        let dir = tempfile::Builder::new().prefix("ande-").tempdir()?;
         let start = Instant::now();
         let cluster = Cluster::start(plan.config(dir.path())?, &narrator(start)).await?;
         let http = reqwest::Client::builder().no_proxy().build()?;
@@ -200,6 +211,10 @@ impl TestCluster {
             }
         }
     }
+}
+
+fn new_dir() -> Result<TempDir> {
+    Ok(tempfile::Builder::new().prefix("ande-").tempdir()?)
 }
 
 /// Prints lines with the time since `start`.

@@ -1,8 +1,13 @@
 //! What cluster a test wants.
 
-use std::{path::Path, time::Duration};
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
-use ande_devnet::{ClusterConfig, Executor, L2_CHAIN_ID, Mode, NodeSettings, OnOrphan, Ports};
+use ande_devnet::{
+    ClusterConfig, Deployment, Executor, Fork, L2_CHAIN_ID, Mode, NodeSettings, OnOrphan, Ports,
+};
 use eyre::Result;
 
 /// Parameters of a test cluster. The default has four equal validators, 200 ms blocks, windows of
@@ -17,6 +22,8 @@ pub struct Plan {
     pub stakes: Vec<u64>,
     /// What the nodes execute with.
     pub executor: Executor,
+    /// The rules that the chain begins with.
+    pub fork: Fork,
     /// Time between blocks.
     pub block_time: Duration,
     /// Longest time without a block.
@@ -41,6 +48,8 @@ pub struct Plan {
     pub log: String,
     /// Additional environment of the nodes.
     pub env: Vec<(String, String)>,
+    /// Another program that the nodes begin with.
+    pub program: Option<PathBuf>,
 }
 
 impl Default for Plan {
@@ -50,6 +59,7 @@ impl Default for Plan {
             settles: false,
             stakes: vec![1000; 4],
             executor: Executor::Evm,
+            fork: Fork::LATEST,
             block_time: Duration::from_millis(200),
             heartbeat: Duration::from_secs(2),
             rotation: 10,
@@ -62,21 +72,26 @@ impl Default for Plan {
             load_balancer: false,
             log: "info,arc_malachitebft=warn".to_owned(),
             env: Vec::new(),
+            program: None,
         }
     }
 }
 
 impl Plan {
-    /// The cluster in `dir`, on ports that nobody uses.
+    /// The cluster in `dir`, on ports that nobody uses unless its chain has some.
     pub(crate) fn config(self, dir: &Path) -> Result<ClusterConfig> {
         Ok(ClusterConfig {
             dir: dir.to_path_buf(),
-            ports: Ports::free(self.stakes.len())?,
+            ports: match Deployment::load(dir)? {
+                Some(stored) => stored.ports,
+                None => Ports::free(self.stakes.len())?,
+            },
             mode: self.mode,
             settles: self.settles || self.mode == Mode::Contract,
             stakes: self.stakes,
             l2_chain_id: L2_CHAIN_ID,
             executor: self.executor,
+            fork: self.fork,
             block_time: self.block_time,
             rotation: self.rotation,
             windows_per_epoch: self.windows_per_epoch,
@@ -92,6 +107,7 @@ impl Plan {
                 celestia: self.celestia,
                 log: self.log,
                 env: self.env,
+                program: self.program,
             },
             load_balancer: self.load_balancer,
             on_orphan: OnOrphan::Kill,

@@ -24,6 +24,8 @@ pub(crate) enum Cause {
     Halted,
     /// Execution clients give no verdicts.
     ExecutionClientDown,
+    /// No quorum has the same rules.
+    ForkNotReady,
     /// Validators do not vote for what is proposed.
     BlocksRefused,
     /// Too little weight takes part.

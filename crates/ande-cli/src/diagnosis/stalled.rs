@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     nodes::{Phase, Validator},
-    output::plain,
+    output::{plain, printable},
 };
 
 /// Who is paused, where the others are too few to decide.
@@ -41,6 +41,13 @@ pub(super) fn why_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> (Cause
         return waiting_for_set(facts, &since);
     }
     let at = format!("{since}: height {}, round {}", consensus.height, consensus.round);
+    if let Some(refusal) = best.forks.refusal(best.time_ms / 1_000) {
+        let (name, refusal) = (plain(&best.node.name), printable(&refusal));
+        return (
+            Cause::ForkNotReady,
+            format!("not ready for a fork: {at}; {name} says: {refusal}"),
+        );
+    }
     if let Some(ahead) = facts.ahead {
         let reason = format!(
             "clocks went back: no block after {latest}, which is {} ahead of the nodes' clocks; \

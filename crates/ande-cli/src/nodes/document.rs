@@ -2,6 +2,7 @@
 //! is.
 
 use alloy::primitives::Address;
+use ande_forks::ForkOutlook;
 use ande_primitives::{NodeId, QuorumFraction};
 use serde::Deserialize;
 
@@ -18,6 +19,7 @@ pub(crate) struct NodeStatus {
     pub(crate) node: NodeName,
     pub(crate) fault_tolerance: Option<u64>,
     pub(crate) chain: Chain,
+    pub(crate) forks: ForkOutlook,
     pub(crate) consensus: Consensus,
     pub(crate) validators: Option<Vec<Validator>>,
     pub(crate) blocks: Vec<Block>,

@@ -12,7 +12,7 @@ use crate::{
     anvil::{Anvil, L1_CHAIN_ID},
     contracts::{DeployPlan, allow, deploy, existing, fund, register},
     deployment::{Deployment, Registered},
-    genesis::write_genesis,
+    genesis::write_genesis_of,
     node::Node,
 };
 
@@ -35,7 +35,7 @@ pub(super) async fn new_chain(
         consensus: Address::ZERO,
         coordinator: Address::ZERO,
         executor,
-        genesis_hash: write_genesis(&config.dir, executor, l2_chain_id)?,
+        genesis_hash: write_genesis_of(config.fork, &config.dir, executor, l2_chain_id)?,
         rotation: config.rotation,
         windows_per_epoch: config.windows_per_epoch,
         block_time_ms: u64::try_from(config.block_time.as_millis())?,

@@ -2,6 +2,7 @@
 
 use std::{path::PathBuf, time::Duration};
 
+use ande_forks::Fork;
 use ande_node::config::Mode;
 
 use crate::{genesis::Executor, node_config::NodeSettings, ports::Ports, process::OnOrphan};
@@ -23,6 +24,8 @@ pub struct ClusterConfig {
     pub l2_chain_id: u64,
     /// What the nodes execute with.
     pub executor: Executor,
+    /// The rules that a new chain begins with.
+    pub fork: Fork,
     /// Time between blocks.
     pub block_time: Duration,
     /// Heights per window.

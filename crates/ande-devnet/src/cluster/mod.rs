@@ -32,6 +32,7 @@ use crate::{
     genesis::{Executor, FUNDED_ACCOUNTS, account_key},
     node::Node,
     process::Process,
+    tools::node_binary,
     transaction::Wallet,
 };
 
@@ -163,7 +164,13 @@ impl Cluster {
     pub fn start_node_with(&mut self, index: usize, env: &[(String, String)]) -> Result<()> {
         let on_orphan = self.config.on_orphan;
         let env = [&self.config.nodes.env, env].concat();
-        self.node_mut(index)?.start(&env, on_orphan)
+        let program = self.config.nodes.program.clone().map_or_else(node_binary, Ok)?;
+        self.node_mut(index)?.start(program, &env, on_orphan)
+    }
+
+    /// Nodes that start from now on run the `ande-node` beside this program.
+    pub fn use_own_program(&mut self) {
+        self.config.nodes.program = None;
     }
 
     /// Adds a node with keys of its own, not registered and not started; returns its position.

@@ -2,6 +2,7 @@
 
 use std::{path::PathBuf, time::Duration};
 
+use ande_forks::Fork;
 use ande_node::config::Mode;
 use clap::Args;
 use eyre::{Result, ensure};
@@ -48,6 +49,10 @@ pub struct Options {
     /// What the nodes execute with. [default: evm]
     #[arg(long, value_enum)]
     pub executor: Option<Executor>,
+    /// The rules that a new chain begins with: cancun, prague or osaka. A chain that has begun gets later
+    /// ones by times in its genesis.json. [default: osaka]
+    #[arg(long, value_name = "NAME")]
+    pub fork: Option<Fork>,
     /// Directory of the network; a restart with the same one continues the same chain with the
     /// options it was made with. [default: devnet in the checkout, else here]
     #[arg(long)]
@@ -126,6 +131,7 @@ impl Options {
             ports,
             l2_chain_id: L2_CHAIN_ID,
             executor: self.executor.or(stored.map(|chain| chain.executor)).unwrap_or(Executor::Evm),
+            fork: self.fork.unwrap_or(Fork::LATEST),
             block_time,
             rotation,
             windows_per_epoch,

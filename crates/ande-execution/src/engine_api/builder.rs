@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use alloy_primitives::{B64, Bytes};
+use ande_forks::Fork;
 use url::Url;
 
 use super::{
@@ -12,7 +13,6 @@ use super::{
 };
 use crate::{Attributes, Payload};
 
-const GET_PAYLOAD: &str = "engine_getPayloadV3";
 const BUILD_BLOCK: &str = "testing_buildBlockV1";
 
 /// Transactions handed over with one request: no client takes batches without limit.
@@ -26,7 +26,7 @@ pub enum BlockBuilder {
     Embedded,
     /// The client out of its own pool, as every Ethereum client can: it is given the transactions
     /// by `eth_sendRawTransaction` and asked by `engine_forkchoiceUpdatedV3` with attributes and
-    /// `engine_getPayloadV3`.
+    /// `engine_getPayload`.
     Eth {
         /// How long the client fills its block before it is asked for.
         fill: Duration,
@@ -46,6 +46,7 @@ pub enum BlockBuilder {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct BuildOrder<'a> {
     pub(super) attributes: &'a Attributes,
+    pub(super) fork: Fork,
     pub(super) gas_limit: u64,
     pub(super) transactions: &'a [Bytes],
 }
@@ -71,7 +72,7 @@ impl ExecutionClient {
                 }
                 let id = self.begin(order.attributes, &attributes).await?;
                 tokio::time::sleep(*fill).await;
-                self.finish(order.attributes, id).await
+                self.finish(order, id).await
             }
             BlockBuilder::Testing { .. } => {
                 let parent = order.attributes.parent_execution_hash;
@@ -79,12 +80,12 @@ impl ExecutionClient {
                 let no_extra_data = Bytes::new();
                 let params = (parent, &attributes, order.transactions, no_extra_data);
                 let built = transport.ask(BUILD_BLOCK, params, self.request_timeout).await?;
-                read(BUILD_BLOCK, built, order.attributes)
+                read(BUILD_BLOCK, built, order)
             }
             BlockBuilder::Evolve => {
                 let attributes = attributes.with(order.transactions, order.gas_limit);
                 let id = self.begin(order.attributes, &attributes).await?;
-                self.finish(order.attributes, id).await
+                self.finish(order, id).await
             }
         }
     }
@@ -113,19 +114,23 @@ impl ExecutionClient {
 
     async fn finish(
         &self,
-        attributes: &Attributes,
+        order: BuildOrder<'_>,
         id: B64,
     ) -> Result<Payload, ExecutionClientError> {
-        let built = self.transport.ask(GET_PAYLOAD, (id,), self.request_timeout).await?;
-        read(GET_PAYLOAD, built, attributes)
+        let method = match order.fork {
+            Fork::Cancun => "engine_getPayloadV3",
+            Fork::Prague => "engine_getPayloadV4",
+            Fork::Osaka => "engine_getPayloadV5",
+        };
+        read(method, self.transport.ask(method, (id,), self.request_timeout).await?, order)
     }
 }
 
 fn read(
     method: &'static str,
     built: WireBuilt,
-    attributes: &Attributes,
+    order: BuildOrder<'_>,
 ) -> Result<Payload, ExecutionClientError> {
-    payload_of(built.execution_payload, attributes.parent_consensus_hash)
+    payload_of(built, order.fork, order.attributes.parent_consensus_hash)
         .map_err(|problem| ExecutionClientError::Malformed { method, problem: problem.into() })
 }

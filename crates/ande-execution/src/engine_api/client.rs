@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use alloy_primitives::{B256, U64};
+use alloy_primitives::{B256, Bytes, U64};
 use alloy_rpc_types_engine::ForkchoiceState;
 use ande_primitives::MAX_BLOCK_BYTES;
 use url::Url;
@@ -100,20 +100,25 @@ impl ExecutionClient {
         &self.builder
     }
 
-    /// Has a block executed: `engine_newPayloadV3`.
+    /// Has a block executed: `engine_newPayloadV3`, or since Prague V4 with the block's requests.
     ///
     /// # Errors
     /// No verdict, for the reason given.
     pub async fn new_payload(
         &self,
         payload: &Payload,
+        requests: &[Bytes],
     ) -> Result<ExecutionClientVerdict, ExecutionClientError> {
-        const METHOD: &str = "engine_newPayloadV3";
-        let (wire, beacon_root) = execution_payload(payload)?;
-        let versioned_hashes: [B256; 0] = [];
-        let params = (&wire, versioned_hashes, beacon_root);
-        let status = self.transport.ask(METHOD, params, self.request_timeout).await?;
-        verdict(METHOD, status, payload.hash())
+        const V3: &str = "engine_newPayloadV3";
+        const V4: &str = "engine_newPayloadV4";
+        let header = payload.decode_header()?;
+        let (wire, root) = (execution_payload(&header, payload), header.parent_beacon_block_root);
+        let (blobs, limit) = ([B256::ZERO; 0], self.request_timeout);
+        let (method, status) = match header.requests_hash {
+            None => (V3, self.transport.ask(V3, (&wire, blobs, root), limit).await?),
+            Some(_) => (V4, self.transport.ask(V4, (&wire, blobs, root, requests), limit).await?),
+        };
+        verdict(method, status, payload.hash())
     }
 
     /// Makes a block the head, safe and final: `engine_forkchoiceUpdatedV3`.

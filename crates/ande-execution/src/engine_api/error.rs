@@ -135,6 +135,9 @@ pub enum ExecutionClientError {
     /// A committed block that the client needs is stored nowhere.
     #[error("the execution client needs block {0}, which is not stored here")]
     NotStored(u64),
+    /// The client lacks a block whose requests this node does not have.
+    #[error("the execution client needs the requests of block {0}, whose receipts are not here")]
+    NoRequests(u64),
     /// The stored blocks cannot be read.
     #[error("stored blocks cannot be read: {0}")]
     Source(String),

@@ -84,9 +84,8 @@ impl ExecutionClientExecutor {
         source: Arc<dyn PayloadSource>,
         timeouts: ClientTimeouts,
     ) -> Self {
-        let chain_id = embedded.reader().chain_id();
         let client_builds = *client.builder() != BlockBuilder::Embedded;
-        let client = SyncedClient::new(client, chain_id, embedded.genesis().hash(), source);
+        let client = SyncedClient::new(client, embedded.clone(), source);
         let inner = Inner {
             embedded,
             timeouts,
@@ -221,6 +220,8 @@ impl Executor for ExecutionClientExecutor {
         inner.note(&client, &result);
         match result {
             Ok(()) => Ok(recovery),
+            // The client gets the rest as the embedded EVM executes it.
+            Err(ExecutionClientError::NoRequests(_)) if recovery != Recovery::Ready => Ok(recovery),
             Err(
                 error @ (ExecutionClientError::Ahead { .. }
                 | ExecutionClientError::OtherChain { .. }
@@ -279,8 +280,9 @@ impl Inner {
             .await
             .map_err(|_| ExecutionClientError::Slow(limit))?;
         let parent = ClientBlock { number: head.number, hash: head.hash };
-        let gas_limit = self.embedded.reader().gas_limit();
-        let order = BuildOrder { attributes, gas_limit, transactions };
+        let reader = self.embedded.reader();
+        let fork = reader.forks().at(attributes.timestamp_ms / 1000);
+        let order = BuildOrder { attributes, fork, gas_limit: reader.gas_limit(), transactions };
         client
             .build(parent, order, deadline)
             .await

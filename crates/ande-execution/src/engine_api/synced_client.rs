@@ -12,7 +12,7 @@ use super::{
     ClientBlock, ClientTimeouts, ExecutionClient, ExecutionClientError, ExecutionClientVerdict,
     builder::BuildOrder,
 };
-use crate::{ExecutionError, Payload};
+use crate::{EmbeddedExecutor, ExecutionError, Executor as _, Payload};
 
 /// The committed blocks that this node has stored, for a client that missed them.
 #[async_trait]
@@ -38,6 +38,8 @@ pub(super) enum Task<'a> {
 /// A client and what is known about it.
 pub(super) struct SyncedClient {
     client: ExecutionClient,
+    /// Knows the requests of blocks.
+    embedded: EmbeddedExecutor,
     chain_id: u64,
     genesis: B256,
     source: Arc<dyn PayloadSource>,
@@ -63,14 +65,14 @@ impl std::fmt::Debug for SyncedClient {
 impl SyncedClient {
     pub(super) fn new(
         client: ExecutionClient,
-        chain_id: u64,
-        genesis: B256,
+        embedded: EmbeddedExecutor,
         source: Arc<dyn PayloadSource>,
     ) -> Self {
         Self {
             client,
-            chain_id,
-            genesis,
+            chain_id: embedded.reader().chain_id(),
+            genesis: embedded.genesis().hash(),
+            embedded,
             source,
             is_checked: false,
             head: None,
@@ -251,7 +253,7 @@ impl SyncedClient {
         let mut back = 1;
         let mut first = block.number;
         loop {
-            let answer = match self.client.new_payload(payload).await? {
+            let answer = match self.new_payload(payload).await? {
                 ExecutionClientVerdict::Valid => return Ok(()),
                 ExecutionClientVerdict::Invalid(reason) => return Err(disagrees(block, reason)),
                 ExecutionClientVerdict::Syncing => "SYNCING",
@@ -277,13 +279,23 @@ impl SyncedClient {
             let payload =
                 self.stored(number).await?.ok_or(ExecutionClientError::NotStored(number))?;
             let block = ClientBlock { number, hash: payload.hash() };
-            match self.client.new_payload(&payload).await? {
+            match self.new_payload(&payload).await? {
                 ExecutionClientVerdict::Valid => self.make_head(block).await?,
                 ExecutionClientVerdict::Invalid(reason) => return Err(disagrees(block, reason)),
                 ExecutionClientVerdict::Syncing | ExecutionClientVerdict::Accepted => return Ok(()),
             }
         }
         Ok(())
+    }
+
+    async fn new_payload(
+        &self,
+        payload: &Payload,
+    ) -> Result<ExecutionClientVerdict, ExecutionClientError> {
+        let header = payload.decode_header()?;
+        let unknown = ExecutionClientError::NoRequests(header.number);
+        let requests = self.embedded.requests(header).await.ok_or(unknown)?;
+        self.client.new_payload(payload, &requests).await
     }
 
     async fn make_head(&self, block: ClientBlock) -> Result<(), ExecutionClientError> {

@@ -3,19 +3,17 @@
 use alloy_consensus::Header;
 use alloy_primitives::{Address, B64, B256, Bytes, U64, U256};
 use alloy_rpc_types_engine::{ExecutionPayloadV1, ExecutionPayloadV2, ExecutionPayloadV3};
+use ande_forks::Fork;
 use ande_primitives::Transactions;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Attributes, Payload, PayloadError,
-    header::{blank_header, header_for},
+    Attributes, Payload,
+    header::{blank_header, header_for, requests_hash},
 };
 
-/// A payload as the Engine API has it, with its `parentBeaconBlockRoot`.
-pub(super) fn execution_payload(
-    payload: &Payload,
-) -> Result<(ExecutionPayloadV3, B256), PayloadError> {
-    let header = payload.decode_header()?;
+/// A payload as the Engine API has it.
+pub(super) fn execution_payload(header: &Header, payload: &Payload) -> ExecutionPayloadV3 {
     let first = ExecutionPayloadV1 {
         parent_hash: header.parent_hash,
         fee_recipient: header.beneficiary,
@@ -27,27 +25,29 @@ pub(super) fn execution_payload(
         gas_limit: header.gas_limit,
         gas_used: header.gas_used,
         timestamp: header.timestamp,
-        extra_data: header.extra_data,
+        extra_data: header.extra_data.clone(),
         // The shape of the header was checked: both are there.
         base_fee_per_gas: U256::from(header.base_fee_per_gas.unwrap_or_default()),
         block_hash: payload.hash(),
         transactions: payload.transactions.to_vec(),
     };
-    let payload = ExecutionPayloadV3 {
+    ExecutionPayloadV3 {
         payload_inner: ExecutionPayloadV2 { payload_inner: first, withdrawals: Vec::new() },
         blob_gas_used: 0,
         excess_blob_gas: 0,
-    };
-    Ok((payload, header.parent_beacon_block_root.unwrap_or_default()))
+    }
 }
 
 /// The payload that a client built, if its hash is that of its fields. The rest is for those who
 /// validate it.
 pub(super) fn payload_of(
-    built: ExecutionPayloadV3,
+    built: WireBuilt,
+    fork: Fork,
     beacon_root: B256,
 ) -> Result<Payload, &'static str> {
-    let ExecutionPayloadV3 { payload_inner, blob_gas_used, excess_blob_gas } = built;
+    let ExecutionPayloadV3 { payload_inner, blob_gas_used, excess_blob_gas } =
+        built.execution_payload;
+    let requests = built.execution_requests.unwrap_or_default();
     let ExecutionPayloadV2 { payload_inner: first, withdrawals } = payload_inner;
     if !withdrawals.is_empty() {
         return Err("it has withdrawals");
@@ -72,6 +72,7 @@ pub(super) fn payload_of(
         blob_gas_used: Some(blob_gas_used),
         excess_blob_gas: Some(excess_blob_gas),
         parent_beacon_block_root: Some(beacon_root),
+        requests_hash: (fork >= Fork::Prague).then(|| requests_hash(&requests)),
         ..blank_header()
     };
     let payload = Payload::new(&header, transactions);
@@ -114,11 +115,13 @@ impl<'a> WireAttributes<'a> {
     }
 }
 
-/// What is needed of the answer of `engine_getPayloadV3` and `testing_buildBlockV1`.
+/// What is needed of the answer of `engine_getPayload` and `testing_buildBlockV1`.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct WireBuilt {
-    pub(super) execution_payload: ExecutionPayloadV3,
+    execution_payload: ExecutionPayloadV3,
+    #[serde(default)]
+    execution_requests: Option<Vec<Bytes>>,
 }
 
 /// `PayloadStatusV1`. Clients differ in whether they send the error text.

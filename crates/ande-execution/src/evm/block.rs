@@ -25,11 +25,11 @@ use super::{
     changes::block_changes,
     database::{DatabaseError, StateDatabase},
     senders::Candidate,
-    spec::{CancunSpec, block_env, next_base_fee},
+    spec::{Spec, next_base_fee},
 };
 use crate::{
     Attributes, MAX_PAYLOAD_BYTES,
-    header::header_for,
+    header::{header_for, no_requests},
     state::{BlockChanges, StateRead},
 };
 
@@ -51,6 +51,9 @@ pub(crate) enum RunError {
     /// A transaction that cannot be in the block.
     #[error("transaction {index} {hash}: {reason}")]
     Transaction { index: usize, hash: B256, reason: String },
+    /// A system contract that fails, or a deposit that cannot be read.
+    #[error("requests: {0}")]
+    Requests(String),
     /// The state did not answer or the EVM failed: nothing is said about the block.
     #[error("{0}")]
     Fault(String),
@@ -69,10 +72,11 @@ pub(crate) struct Outcome {
 }
 
 /// The header of the block after `parent` with everything that is known before it runs.
-pub(crate) fn next_header(parent: &Header, attributes: &Attributes) -> Header {
+pub(crate) fn next_header(spec: Spec, parent: &Header, attributes: &Attributes) -> Header {
     Header {
         gas_limit: parent.gas_limit,
         base_fee_per_gas: Some(next_base_fee(parent)),
+        requests_hash: no_requests(spec.fork),
         ..header_for(attributes)
     }
 }
@@ -82,7 +86,7 @@ pub(crate) fn next_header(parent: &Header, attributes: &Attributes) -> Header {
 /// left out on every node, whatever `unfit` says of the others.
 pub(crate) fn run<S: StateRead>(
     database: &StateDatabase<S>,
-    chain_id: u64,
+    spec: Spec,
     header: &Header,
     candidates: &[Candidate],
     forced: usize,
@@ -92,10 +96,10 @@ pub(crate) fn run<S: StateRead>(
     let mut state = State::builder().with_database_ref(database).with_bundle_update().build();
     let factory = EthBlockExecutorFactory::new(
         AlloyReceiptBuilder::default(),
-        CancunSpec,
+        spec,
         EthEvmFactory::default(),
     );
-    let evm = factory.evm_factory().create_evm(&mut state, block_env(header, chain_id));
+    let evm = factory.evm_factory().create_evm(&mut state, spec.env(header));
     let mut executor = factory.create_executor(evm, context(header, candidates.len()));
     executor.apply_pre_execution_changes().map_err(fault)?;
 
@@ -140,7 +144,10 @@ pub(crate) fn run<S: StateRead>(
             Err(error) => return Err(fault(error)),
         }
     }
-    let (_, result) = executor.finish().map_err(fault)?;
+    let (_, result) = executor.finish().map_err(|error| match error {
+        BlockExecutionError::Validation(error) => RunError::Requests(error.to_string()),
+        error => fault(error),
+    })?;
     state.merge_transitions(BundleRetention::PlainState);
     let changes = block_changes(state.take_bundle());
 
@@ -160,7 +167,7 @@ pub(crate) fn run<S: StateRead>(
             }
         })
         .collect();
-    let receipts = BlockReceipts::new(receipts);
+    let receipts = BlockReceipts::new(receipts, result.requests.take());
     Ok(Outcome { included, forced: outcomes, gas_used: result.gas_used, receipts, changes })
 }
 
@@ -202,12 +209,12 @@ fn context(header: &Header, transactions: usize) -> EthBlockExecutionCtx<'static
 
 impl BlockReceipts {
     /// The receipts of a block with their common bloom filter.
-    pub(crate) fn new(receipts: Vec<ExecutedReceipt>) -> Self {
+    pub(crate) fn new(receipts: Vec<ExecutedReceipt>, requests: Vec<Bytes>) -> Self {
         let mut bloom = Bloom::ZERO;
         for one in &receipts {
             bloom |= one.receipt.bloom();
         }
-        Self { receipts, bloom }
+        Self { receipts, bloom, requests }
     }
 
     /// Root of the receipts trie, as in an Ethereum header.

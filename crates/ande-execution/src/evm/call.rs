@@ -22,7 +22,6 @@ use super::{
     block::next_header,
     chain::{Chain, Tip},
     database::{DatabaseError, StateDatabase},
-    spec::block_env,
     words,
 };
 use crate::{Attributes, state::StateView};
@@ -37,6 +36,8 @@ pub(crate) struct Message {
     pub(crate) tx: TxEnv,
     /// The gas limit was not in the request.
     pub(crate) any_gas: bool,
+    /// Most gas that it could have as a transaction (EIP-7825).
+    pub(crate) transaction_gas: u64,
 }
 
 impl EvmReader {
@@ -63,7 +64,7 @@ impl Message {
     pub(crate) fn new(chain: &Chain, request: CallRequest) -> Result<Self, CallError> {
         let (header, database) = if request.pending {
             let Tip { header, database, .. } = chain.at_head()?;
-            (pending_header(&header), database)
+            (pending_header(chain, &header), database)
         } else {
             let state = chain.state(request.at)?;
             ((*chain.header(request.at)?).clone(), chain.database(state))
@@ -76,7 +77,8 @@ impl Message {
                 "chainId does not match node's (have={have}, want={chain_id})"
             )));
         }
-        let mut env = block_env(&header, chain_id);
+        let time = request.block_overrides.as_ref().and_then(|overrides| overrides.time);
+        let mut env = chain.spec(time.unwrap_or(header.timestamp)).env(&header);
         let mut database = Overlay::new(database);
         if let Some(overrides) = request.block_overrides {
             apply_block_overrides(overrides, &mut database, &mut env.block_env);
@@ -99,12 +101,12 @@ impl Message {
         env.cfg_env.disable_nonce_check = true;
         env.cfg_env.disable_eip3607 = true;
         env.cfg_env.disable_block_gas_limit = true;
-        env.cfg_env.tx_gas_limit_cap = Some(u64::MAX);
+        let transaction_gas = env.cfg_env.tx_gas_limit_cap.replace(u64::MAX).unwrap_or(u64::MAX);
         if tx.gas_price == 0 {
             // As in geth: who offers no price is not asked for the base fee and does not see it.
             env.block_env.basefee = 0;
         }
-        Ok(Self { database, env, tx, any_gas })
+        Ok(Self { database, env, tx, any_gas, transaction_gas })
     }
 
     /// Without a gas limit in the request, it is what the sender can pay for.
@@ -152,13 +154,14 @@ pub(crate) fn allowance(database: &mut Overlay, tx: &TxEnv) -> Result<u64, CallE
 }
 
 /// The header that the next block has if it is built now by the last proposer.
-fn pending_header(head: &Header) -> Header {
-    let now = now_ms() / 1000;
+fn pending_header(chain: &Chain, head: &Header) -> Header {
+    let timestamp = (now_ms() / 1000).max(head.timestamp);
     next_header(
+        chain.spec(timestamp),
         head,
         &Attributes {
             number: head.number + 1,
-            timestamp_ms: now.max(head.timestamp).saturating_mul(1000),
+            timestamp_ms: timestamp.saturating_mul(1000),
             fee_recipient: head.beneficiary,
             parent_execution_hash: head.hash_slow(),
             parent_consensus_hash: B256::ZERO,

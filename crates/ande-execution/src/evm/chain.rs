@@ -3,6 +3,7 @@
 use std::{num::NonZeroUsize, path::PathBuf, sync::Arc};
 
 use alloy_consensus::Header;
+use ande_forks::ForkSchedule;
 use lru::LruCache;
 use parking_lot::Mutex;
 
@@ -10,6 +11,7 @@ use super::{
     BlockReceipts, EvmGenesis, ReadError,
     database::{CodeCache, StateDatabase},
     record::Record,
+    spec::Spec,
 };
 use crate::{
     ExecutionError,
@@ -34,6 +36,7 @@ pub struct EvmConfig {
 pub(crate) struct Chain {
     pub(crate) genesis: EvmGenesis,
     pub(crate) store: StateStore,
+    pub(crate) forks: Mutex<Arc<ForkSchedule>>,
     codes: CodeCache,
     records: Mutex<LruCache<u64, Record>>,
     tip: Mutex<Arc<Header>>,
@@ -73,6 +76,7 @@ impl Chain {
         }
         let tip = Mutex::new(Arc::new(genesis.header().clone()));
         let chain = Self {
+            forks: Mutex::new(Arc::new(genesis.forks().clone())),
             genesis,
             store,
             codes: CodeCache::default(),
@@ -90,6 +94,27 @@ impl Chain {
         }
         *chain.tip.lock() = header;
         Ok(chain)
+    }
+
+    /// The rules of a block with this timestamp.
+    pub(crate) fn spec(&self, timestamp: u64) -> Spec {
+        Spec {
+            chain_id: self.genesis.chain_id(),
+            fork: self.forks.lock().at(timestamp),
+            deposit_contract: self.genesis.config.deposit_contract_address.unwrap_or_default(),
+        }
+    }
+
+    /// As [`spec`](Self::spec), for a block that is to be part of the chain; `Err` says that its rules are not
+    /// known.
+    pub(crate) fn known_spec(&self, timestamp: u64) -> Result<Spec, String> {
+        let forks = self.forks.lock().clone();
+        match forks.first_unknown().filter(|(_, time)| *time <= timestamp) {
+            Some((fork, _)) => {
+                Err(format!("the block is of {fork}; install a program that knows it"))
+            }
+            None => Ok(self.spec(timestamp)),
+        }
     }
 
     /// The newest block.

@@ -1,6 +1,6 @@
 //! The state in the words of revm.
 
-use alloy_primitives::{Address, B256, U256};
+use alloy_primitives::{Address, B256, Bytes, U256};
 use lru::LruCache;
 use parking_lot::Mutex;
 use revm::{Database, DatabaseRef, bytecode::Bytecode, context::DBErrorMarker, state::AccountInfo};
@@ -39,11 +39,16 @@ impl CodeCache {
         if let Some(code) = self.0.lock().get(&hash) {
             return Ok(code.clone());
         }
-        // A Cancun chain has no delegations: whatever the code begins with, it is plain code.
-        let code = Bytecode::new_legacy(state.code(&hash)?);
+        let code = state.code(&hash)?;
+        let code = delegation(&code).unwrap_or_else(|| Bytecode::new_legacy(code));
         self.0.lock().put(hash, code.clone());
         Ok(code)
     }
+}
+
+/// The code of a delegated account (EIP-7702), if it is one. Before Prague no code begins like that.
+pub(crate) fn delegation(code: &Bytes) -> Option<Bytecode> {
+    Bytecode::new_eip7702_raw(code.clone()).ok()
 }
 
 /// A state that revm reads.

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use alloy_consensus::Header;
+use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
 use alloy_primitives::{B256, Bytes};
 use async_trait::async_trait;
 
@@ -18,7 +20,7 @@ use crate::{
 /// Runs blocks with revm on the state of this node.
 ///
 /// Blocks are Ethereum's to the bit: full state root, receipts, bloom filter, EIP-1559 base fee and
-/// the EIP-4788 call before the first transaction. Executing happens on blocking threads.
+/// the calls of system contracts. Executing happens on blocking threads.
 #[derive(Clone, Debug)]
 pub struct EmbeddedExecutor {
     processor: Arc<BlockProcessor>,
@@ -47,6 +49,14 @@ impl EmbeddedExecutor {
     /// [`ExecutionError::State`] when it could not be written.
     pub async fn flush(&self) -> Result<(), ExecutionError> {
         self.blocking(|processor| processor.chain.store.flush().map_err(fault)).await
+    }
+
+    /// The requests of a block; none when it has some and was not executed here, or too long ago.
+    pub(crate) async fn requests(&self, header: Header) -> Option<Vec<Bytes>> {
+        if header.requests_hash.is_none_or(|hash| hash == EMPTY_REQUESTS_HASH) {
+            return Some(Vec::new());
+        }
+        self.blocking(move |processor| Ok(processor.requests(&header))).await.ok().flatten()
     }
 
     async fn blocking<T: Send + 'static>(

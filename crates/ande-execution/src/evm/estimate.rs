@@ -45,7 +45,7 @@ impl EvmReader {
         if message.tx.gas_price > 0 {
             high = high.min(allowance(&mut message.database, &message.tx)?);
         }
-        high = high.min(cap);
+        high = high.min(cap).min(message.transaction_gas);
 
         if message.is_plain_transfer()?
             && high >= TRANSFER_GAS

@@ -6,11 +6,12 @@ use alloy_consensus::Header;
 use alloy_genesis::{ChainConfig, Genesis, GenesisAccount};
 use alloy_primitives::{Address, B256, U256};
 use alloy_trie::{KECCAK_EMPTY, TrieAccount};
+use ande_forks::{Fork, ForkSchedule};
 
-use super::genesis_file;
+use super::{chain_config, database::delegation, genesis_file};
 use crate::{
     Payload,
-    header::blank_header,
+    header::{blank_header, no_requests},
     state::{Account, AccountChange, BlockChanges, BlockMeta},
 };
 
@@ -39,11 +40,21 @@ pub enum GenesisError {
     #[error("config.chainId is missing or zero")]
     ChainId,
     /// A fork that must be active from the first block is not.
-    #[error("config.{0} must be 0: the chain is a Cancun chain from its first block")]
+    #[error(
+        "config.{0} must be 0: the chain has the rules of Cancun or later from its first block"
+    )]
     ForkMissing(&'static str),
     /// A fork that this executor does not know.
-    #[error("config.{0} is set: the chain has no fork after Cancun")]
+    #[error("config.{0}: this program does not know that fork; leave it out")]
     ForkUnknown(&'static str),
+    /// A fork without the one that it builds on.
+    #[error("config.{later} needs config.{earlier}, with the same time or an earlier one")]
+    ForkOrder {
+        /// Key of the fork that must come first.
+        earlier: &'static str,
+        /// Key of the fork that builds on it.
+        later: &'static str,
+    },
     /// A name in another case, which other clients read.
     #[error(
         "{name}: other clients read it as {right}, this one not at all; write {right}, or leave it out"
@@ -75,8 +86,9 @@ pub enum GenesisError {
 /// A checked genesis: chain id, first header, first state.
 #[derive(Clone, PartialEq, Eq)]
 pub struct EvmGenesis {
-    chain_id: u64,
-    has_blob_schedule: bool,
+    pub(super) config: ChainConfig,
+    forks: ForkSchedule,
+    fork_contract: Option<Address>,
     takes_unprotected: bool,
     header: Header,
     state: BTreeMap<Address, (TrieAccount, GenesisAccount)>,
@@ -85,7 +97,7 @@ pub struct EvmGenesis {
 impl std::fmt::Debug for EvmGenesis {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("EvmGenesis")
-            .field("chain_id", &self.chain_id)
+            .field("chain_id", &self.chain_id())
             .field("hash", &self.hash())
             .field("accounts", &self.state.len())
             .finish()
@@ -94,7 +106,7 @@ impl std::fmt::Debug for EvmGenesis {
 
 impl EvmGenesis {
     /// Reads a genesis file in geth's format. All forks up to Cancun have to be active from the
-    /// first block and none after it.
+    /// first block; later ones begin at their times.
     ///
     /// # Errors
     /// The first thing that is wrong.
@@ -123,23 +135,27 @@ impl EvmGenesis {
     /// the case of letters. A chain that runs with such a file goes on with it.
     pub fn of_new_chain(json: &str) -> Result<Self, GenesisError> {
         let genesis = Self::from_json(json)?;
-        let none = ChainConfig::default();
-        let forks = [&needed(&none)[..], &optional(&none), &unknown(&none)].concat();
-        let names: Vec<&str> = forks.iter().map(|(name, _)| *name).chain(OTHER_CONFIG).collect();
-        match genesis_file::misspelt(json, &names) {
+        match genesis_file::misspelt(json, &chain_config::names()) {
             Some((name, right)) => Err(GenesisError::Misspelt { name, right }),
             None => Ok(genesis),
         }
     }
 
-    /// Whether the file names the blobs of Cancun, without which geth does not take it.
+    /// The forks that the file names.
     #[must_use]
-    pub const fn has_blob_schedule(&self) -> bool {
-        self.has_blob_schedule
+    pub const fn forks(&self) -> &ForkSchedule {
+        &self.forks
+    }
+
+    /// The contract on the settlement chain that gives the times of further forks.
+    #[must_use]
+    pub const fn fork_contract(&self) -> Option<Address> {
+        self.fork_contract
     }
 
     fn new(genesis: Genesis) -> Result<Self, GenesisError> {
-        check_forks(&genesis.config)?;
+        let forks = chain_config::schedule(&genesis.config, genesis.timestamp)?;
+        let fork = forks.at(genesis.timestamp);
         let base_fee = check_header(&genesis)?;
         let mut total = U256::ZERO;
         let mut state = BTreeMap::new();
@@ -149,7 +165,8 @@ impl EvmGenesis {
                 if code.len() > MAX_CODE_BYTES {
                     return Err(fail("the code is longer than 24576 bytes"));
                 }
-                if code.first() == Some(&0xef) {
+                let may_delegate = fork >= Fork::Prague;
+                if code.first() == Some(&0xef) && !(may_delegate && delegation(code).is_some()) {
                     return Err(fail("code cannot begin with 0xef"));
                 }
             }
@@ -169,24 +186,19 @@ impl EvmGenesis {
             extra_data: genesis.extra_data,
             mix_hash: genesis.mix_hash,
             base_fee_per_gas: Some(base_fee),
+            requests_hash: no_requests(fork),
             ..blank_header()
         };
-        let has_blob_schedule = genesis.config.blob_schedule.contains_key("cancun");
-        let takes_unprotected = match genesis.config.extra_fields.get(UNPROTECTED) {
-            None => false,
-            Some(value) => value.as_bool().ok_or_else(|| GenesisError::Field {
-                field: UNPROTECTED,
-                problem: format!("{value} is not true or false"),
-            })?,
-        };
-        let chain_id = genesis.config.chain_id;
-        Ok(Self { chain_id, has_blob_schedule, takes_unprotected, header, state })
+        let config = genesis.config;
+        let takes_unprotected = chain_config::takes_unprotected(&config)?;
+        let fork_contract = chain_config::fork_contract(&config)?;
+        Ok(Self { config, forks, fork_contract, takes_unprotected, header, state })
     }
 
     /// Chain id of the L2.
     #[must_use]
     pub const fn chain_id(&self) -> u64 {
-        self.chain_id
+        self.config.chain_id
     }
 
     /// Whether blocks may have legacy transactions without a chain id.
@@ -245,77 +257,6 @@ impl EvmGenesis {
                 .insert(*address, AccountChange { account: Some(account), wiped: false, slots });
         }
         changes
-    }
-}
-
-/// A fork with its block or time.
-type Fork = (&'static str, Option<u64>);
-
-/// Members of `config` beside the forks.
-const OTHER_CONFIG: [&str; 4] = ["chainId", "terminalTotalDifficulty", "blobSchedule", UNPROTECTED];
-/// Whether transactions without a chain id are valid. Other clients do not know it.
-const UNPROTECTED: &str = "unprotectedTransactions";
-
-/// Forks that must be active from the first block.
-const fn needed(config: &ChainConfig) -> [Fork; 12] {
-    [
-        ("homesteadBlock", config.homestead_block),
-        ("eip150Block", config.eip150_block),
-        ("eip155Block", config.eip155_block),
-        ("eip158Block", config.eip158_block),
-        ("byzantiumBlock", config.byzantium_block),
-        ("constantinopleBlock", config.constantinople_block),
-        ("petersburgBlock", config.petersburg_block),
-        ("istanbulBlock", config.istanbul_block),
-        ("berlinBlock", config.berlin_block),
-        ("londonBlock", config.london_block),
-        ("shanghaiTime", config.shanghai_time),
-        ("cancunTime", config.cancun_time),
-    ]
-}
-
-/// Without meaning on a chain that starts after the merge, but not from another block than 0.
-const fn optional(config: &ChainConfig) -> [Fork; 4] {
-    [
-        ("muirGlacierBlock", config.muir_glacier_block),
-        ("arrowGlacierBlock", config.arrow_glacier_block),
-        ("grayGlacierBlock", config.gray_glacier_block),
-        ("mergeNetsplitBlock", config.merge_netsplit_block),
-    ]
-}
-
-/// Forks that this executor does not know.
-const fn unknown(config: &ChainConfig) -> [Fork; 10] {
-    [
-        ("daoForkBlock", config.dao_fork_block),
-        ("pragueTime", config.prague_time),
-        ("osakaTime", config.osaka_time),
-        ("amsterdamTime", config.amsterdam_time),
-        ("bogotaTime", config.bogota_time),
-        ("bpo1Time", config.bpo1_time),
-        ("bpo2Time", config.bpo2_time),
-        ("bpo3Time", config.bpo3_time),
-        ("bpo4Time", config.bpo4_time),
-        ("bpo5Time", config.bpo5_time),
-    ]
-}
-
-fn check_forks(config: &ChainConfig) -> Result<(), GenesisError> {
-    if config.chain_id == 0 {
-        return Err(GenesisError::ChainId);
-    }
-    if let Some((name, _)) = needed(config).iter().find(|(_, at)| *at != Some(0)) {
-        return Err(GenesisError::ForkMissing(name));
-    }
-    if let Some((name, _)) = optional(config).iter().find(|(_, at)| at.is_some_and(|at| at != 0)) {
-        return Err(GenesisError::ForkMissing(name));
-    }
-    if config.terminal_total_difficulty != Some(U256::ZERO) {
-        return Err(GenesisError::ForkMissing("terminalTotalDifficulty"));
-    }
-    match unknown(config).iter().find(|(_, at)| at.is_some()) {
-        Some((name, _)) => Err(GenesisError::ForkUnknown(name)),
-        None => Ok(()),
     }
 }
 

@@ -1,4 +1,4 @@
-//! The embedded EVM: Cancun from the first block, Ethereum's blocks to the bit.
+//! The embedded EVM: Cancun, Prague and Osaka, Ethereum's blocks to the bit.
 //!
 //! A block is run on an immutable view of the state ([`block`]); what it changed becomes a new trie
 //! beside the others ([`changes`]), and its header and receipts a record ([`record`]).
@@ -9,13 +9,14 @@ mod access_list;
 mod block;
 mod call;
 mod chain;
+mod chain_config;
 mod changes;
 mod database;
 mod embedded;
 mod error;
 mod estimate;
 mod forced;
-mod fork_config;
+mod forks;
 mod genesis;
 mod genesis_file;
 mod import;
@@ -33,6 +34,7 @@ mod words;
 pub use chain::EvmConfig;
 pub use embedded::EmbeddedExecutor;
 pub use error::{CallError, ReadError, SimulationError};
+pub use forks::system_contracts;
 pub use genesis::{EvmGenesis, GenesisError, MAX_GENESIS_BYTES};
 pub use import::finish_import;
 pub use reader::EvmReader;

@@ -17,10 +17,14 @@ use super::{
     forced::Forced,
     record::Record,
     senders::candidates,
+    spec::Spec,
 };
 use crate::{
     Attributes, ExecutionError, ForcedInput, Payload, PayloadStatus, forced_included,
-    header::{before_parent, check_clock, difference, is_on, moved, not_judged, not_on_head},
+    header::{
+        before_parent, check_clock, difference, is_on, moved, not_judged, not_on_head,
+        requests_hash,
+    },
     state::{BlockChanges, BlockMeta, Prepared, StateView},
 };
 
@@ -41,6 +45,7 @@ pub(super) struct BlockProcessor {
 
 /// A block to execute.
 struct Block {
+    spec: Spec,
     header: Header,
     transactions: Transactions,
 }
@@ -79,7 +84,9 @@ impl BlockProcessor {
         if !is_on(&head.into(), attributes) {
             return Err(not_on_head(&head.into(), attributes));
         }
-        let mut header = next_header(&parent, attributes);
+        let spec = self.chain.known_spec(attributes.timestamp_ms / 1000);
+        let spec = spec.map_err(ExecutionError::Unavailable)?;
+        let mut header = next_header(spec, &parent, attributes);
         check_clock(parent.timestamp, &header)?;
         let mut seen = B256Set::with_capacity_and_hasher(transactions.len(), <_>::default());
         let given = transactions.len();
@@ -91,8 +98,7 @@ impl BlockProcessor {
                 fit.push(candidate);
             }
         }
-        let chain_id = self.chain.genesis.chain_id();
-        let mut outcome = run(&database, chain_id, &header, &fit, first, Unfit::LeaveOut)
+        let mut outcome = run(&database, spec, &header, &fit, first, Unfit::LeaveOut)
             .map_err(|error| ExecutionError::State(error.to_string()))?;
         let transactions: Transactions =
             outcome.included.iter().map(|index| fit[*index].raw.clone()).collect();
@@ -138,18 +144,29 @@ impl BlockProcessor {
         if !is_on(&head.into(), attributes) {
             return Ok(not_judged(&head.into(), attributes));
         }
-        let mut expected = next_header(&parent, attributes);
+        let spec = match self.chain.known_spec(attributes.timestamp_ms / 1000) {
+            Ok(spec) => spec,
+            Err(reason) => return Ok(PayloadStatus::Syncing(reason)),
+        };
+        let mut expected = next_header(spec, &parent, attributes);
         expected.transactions_root = payload.transactions.root();
         expected.extra_data = match &forced {
             Some(forced) if forced.is_empty() => Bytes::new(),
             _ => header.extra_data.clone(),
         };
+        if expected.requests_hash.is_some() != header.requests_hash.is_some() {
+            return Ok(PayloadStatus::Invalid(format!(
+                "the header is not one of {}: its proposer has another pragueTime",
+                spec.fork
+            )));
+        }
         // What is known without running anything comes first.
         let known = Header {
             state_root: header.state_root,
             receipts_root: header.receipts_root,
             logs_bloom: header.logs_bloom,
             gas_used: header.gas_used,
+            requests_hash: header.requests_hash,
             ..expected.clone()
         };
         if let Some(difference) = difference(&known, &header) {
@@ -163,7 +180,7 @@ impl BlockProcessor {
             return Ok(PayloadStatus::Valid);
         }
         let forced = forced.map(|forced| Forced::new(forced, &*self.senders));
-        let block = Block { header, transactions: payload.transactions };
+        let block = Block { spec, header, transactions: payload.transactions };
         self.execute(&head, &database, expected, forced, block)
     }
 
@@ -175,7 +192,7 @@ impl BlockProcessor {
         database: &StateDatabase<StateView>,
         mut expected: Header,
         forced: Option<Forced>,
-        Block { header, mut transactions }: Block,
+        Block { spec, header, mut transactions }: Block,
     ) -> Result<PayloadStatus, ExecutionError> {
         let mut all = Vec::with_capacity(transactions.len());
         if let Some(forced) = &forced {
@@ -200,10 +217,9 @@ impl BlockProcessor {
                 }
             }
         }
-        let chain_id = self.chain.genesis.chain_id();
-        let mut outcome = match run(database, chain_id, &expected, &all, first, Unfit::Refuse) {
+        let mut outcome = match run(database, spec, &expected, &all, first, Unfit::Refuse) {
             Ok(outcome) => outcome,
-            Err(error @ RunError::Transaction { .. }) => {
+            Err(error @ (RunError::Transaction { .. } | RunError::Requests(_))) => {
                 return Ok(PayloadStatus::Invalid(error.to_string()));
             }
             Err(RunError::Fault(reason)) => return Err(ExecutionError::State(reason)),
@@ -234,10 +250,11 @@ impl BlockProcessor {
         fill(&mut expected, &outcome, receipts_root, prepared.root());
         if let Some(difference) = difference(&expected, &header) {
             // Either this node or the proposer went wrong: say what to compare.
-            let again = run(database, chain_id, &expected, &all, first, Unfit::Refuse);
+            let again = run(database, spec, &expected, &all, first, Unfit::Refuse);
             tracing::error!(
                 number = header.number,
                 hash = %header.hash_slow(),
+                fork = %spec.fork,
                 difference,
                 accounts = again.map(|again| changed_accounts(&again.changes)).unwrap_or_default(),
                 "executing a block gave another result than its header says"
@@ -265,6 +282,14 @@ impl BlockProcessor {
         Ok(())
     }
 
+    /// The requests of a block that was executed here, committed or not.
+    pub(super) fn requests(&self, header: &Header) -> Option<Vec<Bytes>> {
+        let kept = self.kept.lock().peek(&header.hash_slow()).map(|it| it.record.receipts.clone());
+        let receipts = kept.or_else(|| self.chain.receipts(header.number).ok().flatten())?;
+        let is_its = header.requests_hash == Some(requests_hash(&receipts.requests));
+        is_its.then(|| receipts.requests.clone())
+    }
+
     /// Keeps a result if its parent still is the head.
     fn keep(&self, header: Header, outcome: Outcome, prepared: Prepared) -> bool {
         let meta = BlockMeta::of(&header);
@@ -288,6 +313,7 @@ fn fill(header: &mut Header, outcome: &Outcome, receipts_root: B256, state_root:
     header.receipts_root = receipts_root;
     header.logs_bloom = outcome.receipts.bloom;
     header.gas_used = outcome.gas_used;
+    header.requests_hash = header.requests_hash.map(|_| requests_hash(&outcome.receipts.requests));
 }
 
 fn read_fault(error: ReadError) -> ExecutionError {

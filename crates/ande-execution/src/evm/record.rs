@@ -3,11 +3,13 @@
 use std::sync::Arc;
 
 use alloy_consensus::{Eip658Value, Header, Receipt, ReceiptEnvelope, TxType};
+use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
 use alloy_primitives::{Address, Bytes, Log};
 use alloy_rlp::{Decodable as _, RlpDecodable, RlpEncodable};
 use ande_primitives::MAX_BLOCK_TRANSACTIONS;
 
 use super::{BlockReceipts, ExecutedReceipt};
+use crate::header::requests_hash;
 
 /// Longest record that is read: 8 gas per byte of a log, with a gas limit of 2 billion.
 const MAX_RECORD_BYTES: usize = 256 << 20;
@@ -38,9 +40,12 @@ pub(crate) struct Record {
 }
 
 #[derive(RlpEncodable, RlpDecodable)]
+#[rlp(trailing)]
 struct Stored {
     header: Header,
     receipts: Vec<StoredReceipt>,
+    /// Absent without any, as in all records from before Prague.
+    requests: Option<Vec<Bytes>>,
 }
 
 #[derive(RlpEncodable, RlpDecodable)]
@@ -69,7 +74,9 @@ impl Record {
                 .unwrap_or_default(),
             logs: one.receipt.logs().to_vec(),
         });
-        let stored = Stored { header: (*self.header).clone(), receipts: receipts.collect() };
+        let requests = Some(self.receipts.requests.clone()).filter(|it| !it.is_empty());
+        let stored =
+            Stored { header: (*self.header).clone(), receipts: receipts.collect(), requests };
         let mut bytes = vec![VERSION];
         alloy_rlp::Encodable::encode(&stored, &mut bytes);
         bytes.into()
@@ -99,7 +106,7 @@ impl Record {
             gas_before = gas_after;
             receipts.push(receipt);
         }
-        let receipts = BlockReceipts::new(receipts);
+        let receipts = BlockReceipts::new(receipts, stored.requests.unwrap_or_default());
         let header = stored.header;
         if header.gas_used != gas_before {
             return Err(RecordError::Header("gasUsed"));
@@ -109,6 +116,10 @@ impl Record {
         }
         if header.receipts_root != receipts.root() {
             return Err(RecordError::Header("receiptsRoot"));
+        }
+        if header.requests_hash.unwrap_or(EMPTY_REQUESTS_HASH) != requests_hash(&receipts.requests)
+        {
+            return Err(RecordError::Header("requestsHash"));
         }
         Ok(Self { header: Arc::new(header), receipts: Arc::new(receipts) })
     }
@@ -138,6 +149,7 @@ impl StoredReceipt {
             Ok(TxType::Legacy) => ReceiptEnvelope::Legacy(receipt),
             Ok(TxType::Eip2930) => ReceiptEnvelope::Eip2930(receipt),
             Ok(TxType::Eip1559) => ReceiptEnvelope::Eip1559(receipt),
+            Ok(TxType::Eip7702) => ReceiptEnvelope::Eip7702(receipt),
             _ => return Err("a transaction type that the chain does not have"),
         };
         Ok(ExecutedReceipt { sender: self.sender, receipt, gas_used, contract_address })
@@ -182,7 +194,7 @@ mod tests {
                 ExecutedReceipt { sender, receipt, gas_used: *gas_used, contract_address }
             })
             .collect();
-        let receipts = BlockReceipts::new(receipts);
+        let receipts = BlockReceipts::new(receipts, Vec::new());
         let header = Header {
             gas_used: cumulative_gas_used,
             logs_bloom: receipts.bloom,

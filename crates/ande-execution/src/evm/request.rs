@@ -1,7 +1,7 @@
 //! What is asked of the EVM, and what it remembers of a block.
 
 use alloy_consensus::ReceiptEnvelope;
-use alloy_primitives::{Address, Bloom};
+use alloy_primitives::{Address, Bloom, Bytes};
 use alloy_rpc_types_eth::{BlockOverrides, TransactionRequest, state::StateOverride};
 
 /// A message to run on the state of a block without changing anything.
@@ -42,4 +42,7 @@ pub struct BlockReceipts {
     pub receipts: Vec<ExecutedReceipt>,
     /// Bloom filter of all logs, as in the header.
     pub bloom: Bloom,
+    /// What system contracts gave after the transactions (EIP-7685). Nothing acts on it; execution clients
+    /// ask for it.
+    pub requests: Vec<Bytes>,
 }

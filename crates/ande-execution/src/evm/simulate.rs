@@ -24,7 +24,7 @@ use super::{
     CallError, EvmReader, ReadError, SimulationError,
     block::next_header,
     call::{Overlay, check_overrides},
-    spec::block_env,
+    spec::Spec,
     transfers::LogsWithTransfers,
     words,
 };
@@ -62,7 +62,8 @@ pub mod code {
 /// For what has no code of its own.
 const INVALID: i32 = SimulateError::INVALID_PARAMS_ERROR_CODE;
 
-/// A block that was only simulated. Nobody computed its state root: that of its header is zero.
+/// A block that was only simulated. Nobody computed its state root and its requests: its header has zero
+/// and none.
 #[derive(Clone, Debug)]
 pub struct SimulatedBlock {
     /// Its header.
@@ -100,7 +101,9 @@ impl EvmReader {
         };
         let mut simulated = Vec::with_capacity(blocks.len());
         for (number, timestamp, block) in blocks {
+            let spec = self.chain.spec(timestamp);
             let mut header = next_header(
+                spec,
                 &parent,
                 &Attributes {
                     number,
@@ -111,8 +114,9 @@ impl EvmReader {
                 },
             );
             header.timestamp = timestamp;
-            let block = simulation
-                .run(header, block, |header, database| self.prepare_block(header, database))?;
+            let block = simulation.run(spec, header, block, |header, database| {
+                self.prepare_block(header, database)
+            })?;
             parent = block.header.clone();
             let hash = parent.hash_slow();
             simulation.database.cache.block_hashes.insert(U256::from(number), hash);
@@ -187,6 +191,7 @@ struct Progress {
 impl Simulation {
     fn run(
         &mut self,
+        spec: Spec,
         mut header: Header,
         block: SimBlock,
         prepare: impl FnOnce(&Header, &mut Overlay) -> Result<(), CallError>,
@@ -202,7 +207,7 @@ impl Simulation {
             None if !self.validation => header.base_fee_per_gas = Some(0),
             None => {}
         }
-        let mut env = block_env(&header, self.chain_id);
+        let mut env = spec.env(&header);
         apply_block_overrides(overrides, &mut self.database, &mut env.block_env);
         env.cfg_env.disable_nonce_check = !self.validation;
         env.cfg_env.disable_base_fee = !self.validation;

@@ -1,37 +1,55 @@
-//! Which Ethereum this is: Cancun from the first block, and nothing later.
+//! Which Ethereum a block is of, in the words of the EVM library.
 
 use alloy_consensus::Header;
 use alloy_eips::{eip1559::BaseFeeParams, eip7840::BlobParams};
 use alloy_evm::{EvmEnv, eth::spec::EthExecutorSpec};
 use alloy_hardforks::{EthereumHardfork, EthereumHardforks, ForkCondition};
 use alloy_primitives::Address;
+use ande_forks::Fork;
 
-/// The forks of every chain of this kind.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct CancunSpec;
+/// Largest RLP of a block since Osaka (EIP-7934). No block of this chain comes near it.
+const MAX_RLP_BLOCK_BYTES: usize = 8 << 20;
+const _: () = assert!(ande_primitives::MAX_BLOCK_BYTES < MAX_RLP_BLOCK_BYTES);
 
-impl EthereumHardforks for CancunSpec {
+/// The rules of one block.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Spec {
+    pub(crate) chain_id: u64,
+    pub(crate) fork: Fork,
+    /// Whose logs are requests (EIP-6110).
+    pub(crate) deposit_contract: Address,
+}
+
+impl EthereumHardforks for Spec {
     fn ethereum_fork_activation(&self, fork: EthereumHardfork) -> ForkCondition {
+        let newest = match self.fork {
+            Fork::Cancun => EthereumHardfork::Cancun,
+            Fork::Prague => EthereumHardfork::Prague,
+            Fork::Osaka => EthereumHardfork::Osaka,
+        };
         match fork {
             // The irregular state change of 2016 is of one chain only.
             EthereumHardfork::Dao => ForkCondition::Never,
-            fork if fork > EthereumHardfork::Cancun => ForkCondition::Never,
+            fork if fork > newest => ForkCondition::Never,
             fork if fork >= EthereumHardfork::Shanghai => ForkCondition::Timestamp(0),
             _ => ForkCondition::Block(0),
         }
     }
 }
 
-impl EthExecutorSpec for CancunSpec {
+impl EthExecutorSpec for Spec {
     fn deposit_contract_address(&self) -> Option<Address> {
-        None
+        Some(self.deposit_contract)
     }
 }
 
-/// The environment that the transactions of a block run in. Only the fields that are known before
-/// they run are read from `header`.
-pub(crate) fn block_env(header: &Header, chain_id: u64) -> EvmEnv {
-    EvmEnv::for_eth_block(header, CancunSpec, chain_id, Some(BlobParams::cancun()))
+impl Spec {
+    /// The environment that the transactions of a block run in. Only the fields that are known before
+    /// they run are read from `header`.
+    pub(crate) fn env(self, header: &Header) -> EvmEnv {
+        // Without blobs all parameters give the same fee.
+        EvmEnv::for_eth_block(header, self, self.chain_id, Some(BlobParams::cancun()))
+    }
 }
 
 /// Base fee of the block after `parent`, by EIP-1559 with Ethereum's parameters.
@@ -48,13 +66,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_after_cancun_is_active() {
-        assert!(CancunSpec.is_cancun_active_at_timestamp(0));
-        assert!(CancunSpec.is_shanghai_active_at_timestamp(0));
-        assert!(CancunSpec.is_paris_active_at_block(0));
-        assert!(!CancunSpec.is_prague_active_at_timestamp(u64::MAX));
-        assert!(!CancunSpec.is_osaka_active_at_timestamp(u64::MAX));
-        assert!(!CancunSpec.is_amsterdam_active_at_timestamp(u64::MAX));
+    fn nothing_after_the_fork_is_active() {
+        use revm::primitives::hardfork::SpecId;
+        let header = Header { timestamp: u64::MAX, ..Header::default() };
+        let ids = [Fork::Cancun, Fork::Prague, Fork::Osaka].map(|fork| {
+            Spec { chain_id: 1, fork, deposit_contract: Address::ZERO }.env(&header).cfg_env.spec
+        });
+        assert_eq!(ids, [SpecId::CANCUN, SpecId::PRAGUE, SpecId::OSAKA]);
     }
 
     #[test]

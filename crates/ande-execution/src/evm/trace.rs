@@ -18,7 +18,6 @@ use super::{
     CallError, CallRequest, EvmReader, ReadError,
     call::{Message, Overlay},
     senders::{Candidate, NoSenders, candidates},
-    spec::{CancunSpec, block_env},
     words,
 };
 
@@ -70,7 +69,7 @@ impl EvmReader {
         let last = only.map_or(transactions.len(), |index| index + 1);
         let all = candidates(&transactions[..last].iter().cloned().collect(), &NoSenders);
         let block_hash = header.hash_slow();
-        let env = block_env(header, self.chain_id());
+        let env = self.chain.spec(header.timestamp).env(header);
         let mut database = Overlay::new(self.chain.database(self.chain.state(before)?));
         self.prepare_block(header, &mut database)?;
         let mut tracer = Tracer::new(options)?;
@@ -97,16 +96,16 @@ impl EvmReader {
         Ok(traces)
     }
 
-    /// What happens before the first transaction: the EIP-4788 call.
+    /// What happens before the first transaction: the calls of EIP-2935 and EIP-4788.
     pub(super) fn prepare_block(
         &self,
         header: &Header,
         database: &mut Overlay,
     ) -> Result<(), CallError> {
-        let env = block_env(header, self.chain_id());
-        let mut evm = EthEvmFactory::default().create_evm(database, env);
-        SystemCaller::new(CancunSpec)
-            .apply_beacon_root_contract_call(header.parent_beacon_block_root, &mut evm)
+        let spec = self.chain.spec(header.timestamp);
+        let mut evm = EthEvmFactory::default().create_evm(database, spec.env(header));
+        SystemCaller::new(spec)
+            .apply_pre_execution_changes(header, &mut evm)
             .map_err(|error| CallError::Read(ReadError::State(error.to_string())))
     }
 }

@@ -99,6 +99,12 @@ pub(crate) fn invalid(error: &InvalidTransaction, tx: &TxEnv, block: &BlockEnv) 
         InvalidTransaction::CallGasCostMoreThanGasLimit { initial_gas, gas_limit } => {
             format!("intrinsic gas too low: have {gas_limit}, want {initial_gas}")
         }
+        InvalidTransaction::GasFloorMoreThanGasLimit { gas_floor, gas_limit } => {
+            format!("insufficient gas for floor data gas cost: have {gas_limit}, want {gas_floor}")
+        }
+        InvalidTransaction::EmptyAuthorizationList => {
+            format!("EIP-7702 transaction with empty auth list (sender {from})")
+        }
         InvalidTransaction::GasPriceLessThanBasefee => format!(
             "max fee per gas less than block base fee: address {from}, maxFeePerGas: {}, baseFee: {}",
             tx.gas_price, block.basefee

@@ -23,7 +23,7 @@ use crate::{
         ethrex::Ethrex,
         evolve::Evolve,
         fake::{FORKCHOICE, FakeEngine, GET_PAYLOAD, NEW_PAYLOAD, Reply, SEND, status},
-        genesis_json,
+        genesis_json, genesis_with_forks,
     },
 };
 
@@ -45,7 +45,16 @@ struct Pair {
 
 impl Pair {
     fn new(config: ExecutionClientConfig, builder: BlockBuilder, build: Duration) -> Self {
-        let genesis = EvmGenesis::from_json(&genesis_json()).unwrap();
+        Self::of(&genesis_json(), config, builder, build)
+    }
+
+    fn of(
+        genesis: &str,
+        config: ExecutionClientConfig,
+        builder: BlockBuilder,
+        build: Duration,
+    ) -> Self {
+        let genesis = EvmGenesis::from_json(genesis).unwrap();
         let (proposer, validator) = (Node::with(genesis.clone()), Node::with(genesis));
         let client = ExecutionClient::new(ExecutionClientConfig { builder, ..config }).unwrap();
         let timeouts =
@@ -121,15 +130,18 @@ const FILL: Duration = Duration::from_millis(100);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn ethereumjs_builds_blocks_of_its_pool() {
-    let server = EthereumJs::start(&genesis_json()).await;
-    let pair = Pair::new(server.config(), BlockBuilder::Eth { fill: FILL }, LONG);
+    let genesis = genesis_with_forks(&[("prague", 4)]);
+    let server = EthereumJs::start(&genesis).await;
+    let pair = Pair::of(&genesis, server.config(), BlockBuilder::Eth { fill: FILL }, LONG);
     builds(&pair, &|| server.log()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn ethrex_builds_blocks_of_its_pool() {
-    let server = Ethrex::start(&genesis_json()).await;
-    let pair = Pair::new(server.config(), BlockBuilder::Eth { fill: FILL }, LONG);
+    // A block of each fork.
+    let genesis = genesis_with_forks(&[("prague", 4), ("osaka", 6)]);
+    let server = Ethrex::start(&genesis).await;
+    let pair = Pair::of(&genesis, server.config(), BlockBuilder::Eth { fill: FILL }, LONG);
     builds(&pair, &|| server.log()).await;
 }
 

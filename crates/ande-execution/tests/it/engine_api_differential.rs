@@ -22,7 +22,7 @@ const PER_BLOCK: usize = 90;
 /// Kinds that must have been there, or the test shows less than it says.
 const KINDS: usize = 30;
 
-fn number(name: &str, otherwise: u64) -> u64 {
+pub fn number(name: &str, otherwise: u64) -> u64 {
     std::env::var(name).map_or(otherwise, |text| text.parse().expect("a number"))
 }
 
@@ -54,7 +54,7 @@ async fn takes_our_blocks(client: &ExecutionClient, transactions: usize, log: &d
         let transactions = workload.block(PER_BLOCK.min(wanted - sent));
         let payload = ours.grow(transactions).await;
         let (number, hash) = (payload.number().unwrap(), payload.hash());
-        let status = client.new_payload(&payload).await;
+        let status = client.new_payload(&payload, &[]).await;
         assert_eq!(
             status,
             Ok(ExecutionClientVerdict::Valid),
@@ -109,11 +109,11 @@ async fn refuses_wrong_bits(client: &ExecutionClient) {
             1 => header.gas_used += 1,
             _ => header.receipts_root.0[0] ^= 0x80,
         });
-        let status = client.new_payload(&wrong).await.unwrap();
+        let status = client.new_payload(&wrong, &[]).await.unwrap();
         assert!(
             matches!(status, ExecutionClientVerdict::Invalid(_)),
             "change {change}: {status:?}"
         );
     }
-    assert_eq!(client.new_payload(&payload).await, Ok(ExecutionClientVerdict::Valid));
+    assert_eq!(client.new_payload(&payload, &[]).await, Ok(ExecutionClientVerdict::Valid));
 }

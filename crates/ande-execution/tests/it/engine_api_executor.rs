@@ -566,7 +566,7 @@ async fn a_real_client_that_is_killed_goes_on_where_the_chain_is() {
     // A node that starts anew finds the client where it was.
     pair.reopen(server.client(), patient());
     assert_eq!(pair.recover().await.unwrap(), Recovery::Ready);
-    let known = server.client().new_payload(&pair.tip().unwrap()).await;
+    let known = server.client().new_payload(&pair.tip().unwrap(), &[]).await;
     assert_eq!(known, Ok(ExecutionClientVerdict::Valid));
 }
 

@@ -134,7 +134,7 @@ const OMMERS: B256 = b256!("0x1dcc4de8dec75d7aab85b567b6ccd41ad312451b948a7413f0
 const FROZEN: B256 = b256!("0x0598047b8adde700d2e815fe0c7436002f7c50ef32447aa4f4bf4c09e1a97789");
 
 #[test]
-fn what_is_no_genesis_of_a_cancun_chain_is_refused() {
+fn what_is_no_genesis_of_such_a_chain_is_refused() {
     let good = genesis_json();
     let refuse = |from: &str, to: &str| {
         assert!(good.contains(from), "{from} is not in the file");
@@ -152,8 +152,8 @@ fn what_is_no_genesis_of_a_cancun_chain_is_refused() {
         GenesisError::ForkMissing("terminalTotalDifficulty"),
     );
     assert_eq!(
-        refuse("\"cancunTime\": 0", "\"cancunTime\": 0, \"pragueTime\": 99999999999"),
-        GenesisError::ForkUnknown("pragueTime"),
+        refuse("\"cancunTime\": 0", "\"cancunTime\": 0, \"osakaTime\": 99999999999"),
+        GenesisError::ForkOrder { earlier: "pragueTime", later: "osakaTime" },
     );
     for (from, to, field) in [
         ("\"gasLimit\": \"0x1c9c380\"", "\"gasLimit\": \"0x1387\"", "gasLimit"),
@@ -230,7 +230,6 @@ fn a_new_chain_does_not_begin_with_names_that_only_others_read() {
     assert_eq!(EvmGenesis::from_json(&file).unwrap().hash(), hash);
     let error = EvmGenesis::of_new_chain(&file).unwrap_err().to_string();
     assert!(error.starts_with("praguetime: other clients read it as pragueTime"), "{error}");
-    assert!(!EvmGenesis::from_json(&good).unwrap().has_blob_schedule());
 }
 
 proptest::proptest! {

@@ -243,7 +243,7 @@ fn lenient_headers_are_not_taken() {
         Payload::new(&header, Vec::new()).decode_header()
     };
     assert!(strip(|_| ()).is_ok());
-    assert!(matches!(strip(|h| h.requests_hash = Some(B256::ZERO)), Err(PayloadError::Shape(_))));
+    assert!(matches!(strip(|h| h.blob_gas_used = Some(1)), Err(PayloadError::Shape(_))));
     assert!(matches!(strip(|h| h.excess_blob_gas = Some(1)), Err(PayloadError::Shape(_))));
     assert!(matches!(strip(|h| h.extra_data = vec![0; 33].into()), Err(PayloadError::Shape(_))));
     let long = Payload { header: vec![0xf8; 4096].into(), transactions: Vec::new().into() };

@@ -2,6 +2,7 @@
 
 mod chain;
 mod edge;
+mod forks;
 mod nodes;
 mod settlement;
 
@@ -11,6 +12,7 @@ use crate::Alert;
 pub const ALERTS: &[(&str, &[Alert])] = &[
     ("nodes", nodes::ALERTS),
     ("chain", chain::ALERTS),
+    ("forks", forks::ALERTS),
     ("settlement", settlement::ALERTS),
     ("edge", edge::ALERTS),
 ];

@@ -132,5 +132,24 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                 ),
             ],
         },
+        Row {
+            title: "Forks",
+            panels: &[
+                states(
+                    "Ready for all forks",
+                    &[q(
+                        "max by (validator) (ande_fork_unready_timestamp_seconds) == bool 0",
+                        "{{validator}}",
+                    )],
+                ),
+                states(
+                    "Goes on at all forks",
+                    &[q(
+                        "ande_fork_stop_timestamp_seconds{instance=~\"$instance\"} == bool 0",
+                        "{{instance}}",
+                    )],
+                ),
+            ],
+        },
     ],
 };

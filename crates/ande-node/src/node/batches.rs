@@ -4,7 +4,7 @@ use ande_batcher::{Batcher, BatcherParts, CheckpointService, Ledger};
 use ande_l1::{BlobSource, FeePolicy, TxConfig, TxManager};
 use ande_peer::PeerClient;
 
-use super::{Node, services::Services};
+use super::{Node, chain::ChainServices, fork_contract, services::Services};
 use crate::{data_layer, eras, error::NodeError, settlement::Settlement};
 
 /// Starts what reads the settlement chain and posts there. Gives what signs the batches of others.
@@ -13,6 +13,7 @@ use crate::{data_layer, eras, error::NodeError, settlement::Settlement};
 /// Endpoints that can never be asked.
 pub(super) fn start(
     node: &Node,
+    chain: &ChainServices,
     settlement: Settlement,
     services: &mut Services,
 ) -> Result<CheckpointService, NodeError> {
@@ -38,6 +39,7 @@ pub(super) fn start(
             ..TxConfig::default()
         },
     );
+    fork_contract::start(node, chain, transactions.clone(), services)?;
     let batcher = Batcher::new(
         config.batcher,
         BatcherParts {

@@ -3,23 +3,30 @@
 use std::sync::Arc;
 
 use ande_execution::MIN_CLIENT_BLOCK_TIME;
+use ande_forks::ForkOutlook;
 use ande_pool::{Pool, PoolLimits};
 use ande_primitives::MAX_COMMITTEE;
 use ande_sequencer::{
     Chain, ChainParts, Gossip, Ingress, Membership, SenderCache, SequencerConfig, TransactionPool,
 };
+use tokio::sync::watch;
 
-use super::Node;
+use super::{Node, fork_watch};
 use crate::{
     config::NodeConfig,
     error::NodeError,
     execution::{self, Execution, Genesis},
+    forks::Forks,
 };
 
 pub(super) struct ChainServices {
     pub(super) chain: Arc<Chain>,
     pub(super) ingress: Arc<Ingress>,
     pub(super) execution: Execution,
+    /// The forks of this node, as the contract adds to them.
+    pub(super) forks: watch::Sender<Forks>,
+    /// What comes of them among the validators.
+    pub(super) outlook: watch::Sender<ForkOutlook>,
 }
 
 /// Opens executor, pool and chain.
@@ -49,6 +56,8 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
     if config.settles() {
         ingress = ingress.refusing(keys.node.id(), config.max_unposted_time, node.l1.clone());
     }
+    let forks = watch::Sender::new(execution.forks.clone());
+    let outlook = watch::Sender::new(fork_watch::outlook(&execution.forks, u64::MAX, None, &[]));
     let chain = Chain::open(ChainParts {
         config: sequencer,
         signer: keys.signer().unwrap_or_default(),
@@ -57,12 +66,19 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
         era: node.era,
         until: config.until(),
         executor: execution.executor.clone(),
+        forks: outlook.subscribe(),
         pool,
         l1: node.l1.clone(),
         membership: node.members.clone().map(|members| members as Arc<dyn Membership>),
         metrics: metrics.clone(),
     });
-    Ok(ChainServices { chain: Arc::new(chain.await?), ingress: Arc::new(ingress), execution })
+    Ok(ChainServices {
+        chain: Arc::new(chain.await?),
+        ingress: Arc::new(ingress),
+        execution,
+        forks,
+        outlook,
+    })
 }
 
 fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {

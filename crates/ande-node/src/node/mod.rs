@@ -4,6 +4,8 @@ mod batches;
 mod chain;
 mod consensus;
 mod follow;
+mod fork_contract;
+mod fork_watch;
 mod history;
 mod keys;
 mod listeners;
@@ -25,6 +27,7 @@ use ande_primitives::Era;
 use ande_sequencer::PeerDirectory;
 use ande_store::{ChainIdentity, GuardedSigner, Store};
 use ande_telemetry::{Metrics, init_tracing};
+use fork_watch::ForkWatch;
 pub(crate) use keys::Keys;
 use listeners::Listeners;
 pub(crate) use listeners::Sockets;
@@ -122,12 +125,13 @@ async fn assemble(
     let view = engine.view();
     let checkpoints = match validators {
         Validators::OfContract(settlement) => {
-            Some(batches::start(&node, settlement, &mut services)?)
+            Some(batches::start(&node, &chain, settlement, &mut services)?)
         }
         Validators::Configured(_) => None,
     };
     let observed = Observed::of(&node, &chain, view.clone());
     services.spawn_steady("observer", observe(observed, stop.clone()));
+    services.spawn_steady("forks", ForkWatch::of(&node, &chain).run(stop.clone()));
     if let (Some(evm), ExecutorConfig::Evm { blocks, .. }) =
         (chain.execution.reader(), &node.config.chain.executor)
     {
@@ -136,7 +140,10 @@ async fn assemble(
     }
     let directory = node.directory.clone();
     if node.signer.is_none() {
-        services.spawn_steady("peer directory", directory.list(node.l1.clone(), stop.clone()));
+        // Who names its sources speaks to nobody else.
+        let greets = node.config.follow_sources.is_empty();
+        services
+            .spawn_steady("peer directory", directory.list(node.l1.clone(), greets, stop.clone()));
     } else {
         services.spawn_steady("peer directory", directory.run(node.l1.clone(), stop.clone()));
         services.spawn_steady("gossip", chain.ingress.clone().regossip(stop.clone()));

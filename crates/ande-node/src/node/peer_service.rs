@@ -6,6 +6,7 @@ use std::sync::Arc;
 use alloy_primitives::Bytes;
 use ande_batcher::CheckpointService;
 use ande_consensus::{Heads, SubmitError, TransactionIngress};
+use ande_forks::ForkOutlook;
 use ande_peer::{CheckpointRequest, Hello, PeerHandler, PeerRefusal};
 use ande_primitives::{NodeId, Signature};
 use async_trait::async_trait;
@@ -14,9 +15,10 @@ use tracing::debug;
 
 /// Answers peers.
 pub(super) struct PeerService {
-    /// Introduction, with the height still to be filled in.
+    /// Introduction, with height and forks still to be filled in.
     pub(super) hello: Hello,
     pub(super) heads: watch::Receiver<Heads>,
+    pub(super) forks: watch::Receiver<ForkOutlook>,
     pub(super) ingress: Arc<dyn TransactionIngress>,
     /// None where there are no batches.
     pub(super) checkpoints: Option<CheckpointService>,
@@ -25,7 +27,8 @@ pub(super) struct PeerService {
 #[async_trait]
 impl PeerHandler for PeerService {
     async fn hello(&self) -> Hello {
-        Hello { height: self.heads.borrow().latest, ..self.hello.clone() }
+        let forks = self.forks.borrow().schedule.known();
+        Hello { height: self.heads.borrow().latest, forks, ..self.hello.clone() }
     }
 
     async fn transactions(

@@ -4,6 +4,7 @@ use std::{path::PathBuf, sync::Arc};
 
 use ande_batcher::CheckpointService;
 use ande_consensus::View;
+use ande_forks::ForkSchedule;
 use ande_peer::{Hello, PeerAuth};
 use ande_primitives::Height;
 use ande_rpc::{Draining, NodeInfo, RpcServices};
@@ -39,6 +40,7 @@ pub(super) fn start(
         view,
         l1: node.l1.clone(),
         peers: node.directory.book(),
+        forks: chain.outlook.subscribe(),
         evm: chain.execution.reader(),
         client: chain.execution.client(),
         apis: config.rpc.apis.clone(),
@@ -54,6 +56,7 @@ pub(super) fn start(
         Arc::new(PeerService {
             hello: hello(node),
             heads: store.heads(),
+            forks: chain.outlook.subscribe(),
             ingress: chain.ingress.clone(),
             checkpoints,
         }),
@@ -113,5 +116,6 @@ fn hello(node: &Node) -> Hello {
         version: VERSION.into(),
         l2_chain_id: config.chain.l2_chain_id,
         height: Height(0),
+        forks: ForkSchedule::default(),
     }
 }

@@ -54,6 +54,7 @@ pub fn validator() -> ValidatorKey {
 impl PeerHandler for Node {
     async fn hello(&self) -> Hello {
         Hello {
+            forks: Default::default(),
             node_id: key(1).id(),
             name: "node-1".into(),
             signer: Some(validator().address()),

@@ -61,7 +61,7 @@ fn a_transaction_for_all_chains_is_taken_where_that_is_allowed() {
         refusal(raw.clone()),
         "only replay-protected (EIP-155) transactions allowed over RPC"
     );
-    let tx = transactions::recover(raw, SigningChain { id: CHAIN_ID, or_any: true }).unwrap();
+    let tx = transactions::recover(raw, SigningChain { or_any: true, ..CHAIN_ID.into() }).unwrap();
     let factory = alloy_primitives::address!("4e59b44847b379578588920cA78FbF26c0B4956C");
     assert_eq!(tx.sender().create(0), factory);
 }
@@ -100,12 +100,9 @@ fn refusals_have_the_texts_that_clients_know() {
 }
 
 #[test]
-fn blob_and_set_code_transactions_are_named() {
-    for (kind, name) in [(3u8, "blob"), (4, "set-code")] {
-        let text = refusal(vec![kind, 0xc0].into());
-        assert!(text.starts_with("transaction type not supported"), "{text}");
-        assert!(text.contains(name), "{text}");
-    }
+fn types_that_no_fork_brings_are_named() {
+    let text = refusal(vec![3, 0xc0].into());
+    assert!(text.starts_with("transaction type not supported") && text.contains("blob"), "{text}");
     assert_eq!(refusal(vec![0].into()), "transaction type not supported: 0");
     assert_eq!(refusal(vec![0x7f, 1].into()), "transaction type not supported: 127");
     // A typed transaction wrapped into an RLP string, as blocks of the wire protocol have it.

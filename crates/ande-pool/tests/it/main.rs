@@ -4,6 +4,7 @@
 
 mod admission;
 mod eviction;
+mod forks;
 mod horizon;
 mod limits;
 mod model;

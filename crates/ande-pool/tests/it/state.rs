@@ -7,6 +7,7 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256, U256};
+use ande_forks::Fork;
 use ande_pool::{
     Account, AccountError, AccountSource, BlockRoom, InsertKind, Pool, PoolError, PoolLimits,
     PooledTransaction,
@@ -20,6 +21,7 @@ pub struct State {
     accounts: Mutex<HashMap<Address, Account>>,
     base_fee: Mutex<u128>,
     broken: Mutex<bool>,
+    fork: Mutex<Option<Fork>>,
 }
 
 impl AccountSource for State {
@@ -27,19 +29,32 @@ impl AccountSource for State {
         if *self.broken.lock().unwrap() {
             return Err(AccountError("disk".to_owned()));
         }
-        let rich = Account { nonce: 0, balance: U256::MAX };
+        let rich = Account { nonce: 0, balance: U256::MAX, is_delegated: false };
         Ok(Some(self.accounts.lock().unwrap().get(&sender).copied().unwrap_or(rich)))
     }
 
     fn next_base_fee(&self) -> u128 {
         *self.base_fee.lock().unwrap()
     }
+
+    fn next_fork(&self) -> Fork {
+        self.fork.lock().unwrap().unwrap_or(Fork::Cancun)
+    }
 }
 
 impl State {
     pub fn set(&self, sender: u8, nonce: u64, balance: U256) {
-        let account = Account { nonce, balance };
+        let account = Account { nonce, balance, is_delegated: false };
         self.accounts.lock().unwrap().insert(key(sender).address(), account);
+    }
+
+    pub fn set_delegated(&self, sender: u8, balance: U256) {
+        let account = Account { nonce: 0, balance, is_delegated: true };
+        self.accounts.lock().unwrap().insert(key(sender).address(), account);
+    }
+
+    pub fn set_fork(&self, fork: Fork) {
+        *self.fork.lock().unwrap() = Some(fork);
     }
 
     pub fn set_base_fee(&self, base_fee: u128) {

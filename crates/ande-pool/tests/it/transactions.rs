@@ -20,7 +20,7 @@ pub fn key(index: u8) -> ValidatorKey {
     ValidatorKey::from_bytes(&keccak256([index]).0).unwrap()
 }
 
-fn sign<T>(tx: T, key: &ValidatorKey) -> Bytes
+pub fn sign<T>(tx: T, key: &ValidatorKey) -> Bytes
 where
     T: SignableTransaction<Signature>,
     EthereumTxEnvelope<TxEip4844>: From<alloy_consensus::Signed<T>>,

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ande_clock::now_ms;
 use ande_consensus::EnginePhase;
 use ande_execution::ClientHealth;
 use serde::Serialize;
@@ -111,6 +112,7 @@ impl Readiness {
         if paused {
             warnings.push("paused: this node makes no blocks until `ande resume`".into());
         }
+        warnings.extend(services.forks.borrow().warning(now_ms() / 1_000));
         let synced = lag_blocks <= limits.ready_lag;
         let draining = services.draining.is_on();
         Self {

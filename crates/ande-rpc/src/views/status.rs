@@ -42,6 +42,8 @@ pub(crate) async fn status(context: &Context) -> Value {
         None => None,
     };
     let mode = info.mode(set.as_deref());
+    let forks = services.forks.borrow().clone();
+    let fork = services.evm.as_ref().map(|evm| forks.schedule.at(evm.head().timestamp).name());
     json!({
         "time_ms": now_ms(),
         "service": {
@@ -56,6 +58,7 @@ pub(crate) async fn status(context: &Context) -> Value {
         },
         "mode": mode,
         "executor": info.executor,
+        "forks": forks,
         "execution_client": execution_client(context),
         "uptime_ms": millis(context.started.elapsed()),
         "ready": readiness.ready,
@@ -67,6 +70,7 @@ pub(crate) async fn status(context: &Context) -> Value {
         "chain": {
             "l2_chain_id": info.l2_chain_id,
             "genesis_hash": context.genesis_hash,
+            "fork": fork,
             "block_time_ms": millis(info.block_time),
             "heartbeat_ms": millis(info.heartbeat),
             "latest": heads.latest,

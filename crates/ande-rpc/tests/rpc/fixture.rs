@@ -295,6 +295,7 @@ impl PeerHandler for Peer {
 
 pub(crate) fn hello(id: u8, name: &str, height: u64) -> Hello {
     Hello {
+        forks: Default::default(),
         node_id: node_key(id).id(),
         name: name.into(),
         signer: Some(key(id).address()),
@@ -391,6 +392,7 @@ impl Node {
         let (draining, stop) = (Draining::default(), CancellationToken::new());
         let transfer = Transfer::default();
         let services = RpcServices {
+            forks: watch::channel(Default::default()).1,
             info: NodeInfo {
                 name: "node-1".into(),
                 version: "1.2.3",

@@ -62,8 +62,9 @@ impl Chain {
         }
         let config = &self.parts.config;
         let timestamp_ms = block_timestamp(now_ms(), tip.parent.timestamp_ms, config.own_second);
+        let fork = self.fork_at(timestamp_ms).map_err(AppError::Unavailable)?;
         let attributes = tip.attributes(timestamp_ms, self.parts.signer);
-        let mut forced = self.next_forced(tip.forced, turn.start.height).await?;
+        let mut forced = self.next_forced(tip.forced, turn.start.height, fork).await?;
         if !forced.inputs.is_empty() {
             // Alone first: what their senders cannot pay for takes no room from others.
             let (payload, _) = self.propose(attributes, &forced, Vec::new()).await?;

@@ -4,6 +4,7 @@ use alloy_rlp::Encodable as _;
 use ande_consensus::AppError;
 use ande_execution::Payload;
 use ande_failpoint::failpoint;
+use ande_pool::is_set_code;
 use ande_primitives::{Commit, with_causes};
 use tracing::info;
 
@@ -57,7 +58,8 @@ impl Chain {
             unposted.push(header.height, commit.block.length());
             unposted.forget(accepted);
         }
-        self.parts.pool.committed(&transactions);
+        let sets_code = commit.block.transactions.iter().any(|raw| is_set_code(raw));
+        self.parts.pool.committed(&transactions, sets_code);
         failpoint("commit-after-pool").await;
         self.observe(&tip, commit, &payload);
         Ok(())

@@ -7,7 +7,8 @@ use alloy_rlp::Encodable as _;
 use ande_consensus::{AppError, Verdict};
 use ande_execution::{ForcedInput, Payload};
 use ande_failpoint::corrupts;
-use ande_pool::{BlockRoom, PoolError, PooledTransaction};
+use ande_forks::Fork;
+use ande_pool::{BlockRoom, PoolError, PooledTransaction, check_type};
 use ande_primitives::{
     ForcedOutcome, ForcedTransaction, Header, Height, MAX_FORCED_PER_BATCH, with_causes,
 };
@@ -78,8 +79,12 @@ impl ForcedPlan {
 fn outcome_of(error: &PoolError) -> ForcedOutcome {
     match error {
         PoolError::ChainId { .. } | PoolError::Unprotected => ForcedOutcome::WrongChain,
+        PoolError::GasCap { .. } => ForcedOutcome::GasLimit,
         PoolError::TipAboveMaxFee { .. }
         | PoolError::NonceMax
+        | PoolError::NoAuthorization
+        | PoolError::Undelegable(_)
+        | PoolError::FloorGas { .. }
         | PoolError::InitCodeSize { .. }
         | PoolError::IntrinsicGas { .. } => ForcedOutcome::Refused,
         _ => ForcedOutcome::Malformed,
@@ -117,6 +122,7 @@ impl Chain {
         &self,
         before: ForcedPosition,
         header: &Header,
+        fork: Fork,
     ) -> Result<Vec<ForcedInput>, Verdict> {
         let from = before.up_to;
         // Where no contract counts, nobody need take what one may have left.
@@ -148,7 +154,7 @@ impl Chain {
             )));
         }
         let next = entries.get(count).map(|entry| (entry.index, entry.due_at_ms()));
-        let mut forced = self.plan_forced(entries).await.map_err(Verdict::Unknown)?.inputs;
+        let mut forced = self.plan_forced(entries, fork).await.map_err(Verdict::Unknown)?.inputs;
         if forced.len() < count {
             return Err(Verdict::Invalid(format!(
                 "{count} forced transactions do not fit into one block"
@@ -178,6 +184,7 @@ impl Chain {
         &self,
         before: ForcedPosition,
         height: Height,
+        fork: Fork,
     ) -> Result<ForcedPlan, AppError> {
         let settled = self.parts.l1.borrow().forced.settled(self.parts.config.forced_settling);
         let settled = settled.max(self.parts.store.escaped_up_to(height));
@@ -187,18 +194,26 @@ impl Chain {
         }
         let entries =
             self.parts.store.forced(before.up_to, waiting as usize).await.map_err(unavailable)?;
-        self.plan_forced(entries).await.map_err(AppError::Unavailable)
+        self.plan_forced(entries, fork).await.map_err(AppError::Unavailable)
     }
 
     /// What a block makes of entries of the forced queue, as far as their bytes say: the longest
     /// prefix that fits into one block. Equal on all validators, whose limits are.
-    async fn plan_forced(&self, entries: Vec<ForcedTransaction>) -> Result<ForcedPlan, String> {
+    async fn plan_forced(
+        &self,
+        entries: Vec<ForcedTransaction>,
+        fork: Fork,
+    ) -> Result<ForcedPlan, String> {
         let pool = &self.parts.pool;
         let raws = entries.iter().map(|entry| (keccak256(&entry.raw), entry.raw.clone())).collect();
         let recovered = pool.recovery.recover(raws).await;
         let recovered = recovered.map_err(|_: Busy| "signatures cannot be recovered now")?;
         let mut forced = ForcedPlan::default();
         for (entry, transaction) in entries.into_iter().zip(recovered) {
+            // A type that the fork does not have is malformed, whatever else is wrong with it.
+            let transaction = check_type(&entry.raw, fork)
+                .and(transaction)
+                .and_then(|transaction| transaction.check_fork(fork).map(|()| transaction));
             if !forced.take(entry, transaction, &pool.room) {
                 break;
             }

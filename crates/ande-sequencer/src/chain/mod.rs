@@ -23,6 +23,7 @@ use std::sync::Arc;
 use alloy_primitives::Address;
 use ande_consensus::AppError;
 use ande_execution::Executor;
+use ande_forks::{Fork, ForkOutlook};
 use ande_l1::L1View;
 use ande_primitives::{Block, Domain, Era, Height, with_causes};
 use ande_store::Store;
@@ -68,6 +69,8 @@ pub struct ChainParts {
     pub until: Option<Height>,
     /// Executor.
     pub executor: Arc<dyn Executor>,
+    /// The rules of blocks by their time, and from when on this node takes no part.
+    pub forks: watch::Receiver<ForkOutlook>,
     /// Pool of pending transactions.
     pub pool: Arc<TransactionPool>,
     /// Settlement chain as last read; wakes waits for the set of an epoch.
@@ -114,6 +117,12 @@ impl Chain {
             unposted: Mutex::new(unposted),
             insistence: Insistence::default(),
         })
+    }
+
+    /// The rules of a block of this time; `Err` says why this node takes no part in it.
+    fn fork_at(&self, timestamp_ms: u64) -> Result<Fork, String> {
+        let (forks, timestamp) = (self.parts.forks.borrow(), timestamp_ms / 1_000);
+        forks.refusal(timestamp).map_or_else(|| Ok(forks.schedule.at(timestamp)), Err)
     }
 }
 

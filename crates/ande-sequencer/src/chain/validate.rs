@@ -5,6 +5,7 @@ use ande_clock::now_ms;
 use ande_consensus::{Candidate, StartHeight, Verdict};
 use ande_execution::{ExecutionError, ForcedInput, Payload, PayloadStatus};
 use ande_failpoint::{corrupts, failpoint};
+use ande_pool::check_type;
 use ande_primitives::{Header, with_causes};
 
 use super::{
@@ -56,10 +57,13 @@ impl Chain {
             )));
         }
         let header = &candidate.block.header;
+        let fork = self.fork_at(header.timestamp_ms).map_err(Verdict::Unknown)?;
+        let types = candidate.block.transactions.iter().try_for_each(|raw| check_type(raw, fork));
+        types.map_err(|error| Verdict::Invalid(error.to_string()))?;
         let payload = Payload::of_block(&candidate.block);
         let included = check_outcomes(tip.forced, header, &payload).map_err(Verdict::Invalid)?;
         let forced = match stage {
-            Stage::Candidate => Some(self.judge_forced(tip.forced, header).await?),
+            Stage::Candidate => Some(self.judge_forced(tip.forced, header, fork).await?),
             Stage::Certified => None,
         };
         let transactions = self

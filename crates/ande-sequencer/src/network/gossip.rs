@@ -220,6 +220,7 @@ mod tests {
     impl PeerHandler for Busy {
         async fn hello(&self) -> Hello {
             Hello {
+                forks: Default::default(),
                 node_id: NodeKey::from_seed(&[1; 32]).id(),
                 name: "busy".into(),
                 signer: None,

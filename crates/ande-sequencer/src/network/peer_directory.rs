@@ -24,6 +24,8 @@ use tracing::{debug, info, warn};
 const ASK_INTERVAL: Duration = Duration::from_secs(1);
 /// Pause between questions to nodes whose address is known: they may move.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
+/// Pause between the greetings of a node without a vote: there may be many such nodes.
+const LISTEN_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Follows the validator list and publishes what the rest of the node needs of it.
 #[derive(Debug)]
@@ -108,18 +110,25 @@ impl PeerDirectory {
         }
     }
 
-    /// Keeps the targets current until `shutdown` and asks nobody, for a node that validators do not answer.
+    /// Keeps the targets current until `shutdown`, for a node without a vote. One that `greets` hears now
+    /// and then what the validators say of themselves.
     pub async fn list(
         self: Arc<Self>,
         mut l1: watch::Receiver<L1View>,
+        greets: bool,
         shutdown: CancellationToken,
     ) {
         loop {
             let targets = self.targets_of(&l1.borrow_and_update().validators);
             self.targets.send_if_modified(|old| replace(old, targets.clone()));
-            let changed = shutdown.run_until_cancelled(self.list_changed(&mut l1, &targets));
-            if changed.await.is_none() {
-                return;
+            let listen = async {
+                self.greet(&targets).await;
+                tokio::time::sleep(LISTEN_INTERVAL).await;
+            };
+            tokio::select! {
+                () = shutdown.cancelled() => return,
+                () = listen, if greets => {}
+                () = self.list_changed(&mut l1, &targets) => {}
             }
         }
     }
@@ -166,22 +175,22 @@ impl PeerDirectory {
         self.addresses.send_if_modified(|old| replace(old, addresses));
     }
 
+    /// What nodes say of themselves; it is in the book as soon as each has answered.
+    async fn greet(&self, targets: &[PeerTarget]) -> Vec<Hello> {
+        let greetings = targets.iter().map(|target| async move {
+            let peer = target.node_id;
+            let hello = self.client.hello(&target.url, peer).await;
+            let hello =
+                hello.inspect_err(|error| debug!(%peer, %error, "peer did not greet")).ok()?;
+            self.book.send_modify(|book| drop(book.insert(peer, hello.clone())));
+            Some(hello)
+        });
+        join_all(greetings).await.into_iter().flatten().collect()
+    }
+
     async fn ask(&self, targets: &[PeerTarget], known: &mut HashMap<NodeId, String>) {
-        let answers = join_all(targets.iter().map(|target| async move {
-            (target.node_id, self.client.hello(&target.url, target.node_id).await)
-        }))
-        .await;
-        for (node_id, answer) in answers {
-            let hello = match answer {
-                Ok(hello) => hello,
-                Err(error) => {
-                    debug!(peer = %node_id, %error, "peer did not say where it listens");
-                    continue;
-                }
-            };
-            self.book.send_modify(|book| {
-                book.insert(node_id, hello.clone());
-            });
+        for hello in self.greet(targets).await {
+            let node_id = hello.node_id;
             if known.get(&node_id) == Some(&hello.p2p_address) {
                 continue;
             }

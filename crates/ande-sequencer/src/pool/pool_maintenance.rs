@@ -18,8 +18,9 @@ const MAX_SUSPECTS: usize = 1024;
 
 impl TransactionPool {
     /// Follows the chain by a committed block: takes its transactions out of pool and journal, and
-    /// what they made impossible, and reads the accounts it may have changed.
-    pub(crate) fn committed(&self, transactions: &[LookedUp]) {
+    /// what they made impossible, and reads the accounts it may have changed: with authorizations
+    /// (`sets_code`) that is anybody's.
+    pub(crate) fn committed(&self, transactions: &[LookedUp], sets_code: bool) {
         let mut impossible = HashSet::new();
         for chunk in transactions.chunks(CHUNK) {
             let hashes: Vec<B256> = chunk.iter().map(|(hash, _)| *hash).collect();
@@ -33,13 +34,14 @@ impl TransactionPool {
         for (hash, _) in transactions {
             impossible.remove(hash);
         }
-        let held_back = {
+        let changed = {
             let mut held = self.held.lock();
             held.gossip_horizon.note_block(transactions.len());
             held.pool.update_base_fee();
-            held.pool.held_back()
+            impossible.extend(held.pool.follow_fork());
+            if sets_code { held.pool.senders().collect() } else { held.pool.held_back() }
         };
-        impossible.extend(self.refresh(&held_back));
+        impossible.extend(self.refresh(&changed));
         self.count_dropped("impossible", impossible.len());
         self.pruner.forget(transactions.iter().map(|(hash, _)| *hash).chain(impossible));
         self.expire();

@@ -6,6 +6,7 @@ use alloy_primitives::{Address, B256, Bytes};
 use ande_ecdsa::{Signed, recover_all};
 use ande_pool::{
     PoolError, PooledTransaction, SigningChain, TransactionSummary, UnrecoveredTransaction,
+    is_set_code,
 };
 use ande_primitives::Transactions;
 use parking_lot::Mutex;
@@ -122,7 +123,9 @@ impl SignerRecovery {
     /// Decodes and checks transactions with these hashes, in order.
     pub(crate) async fn recover(&self, raws: Vec<(B256, Bytes)>) -> Result<Vec<Recovered>, Busy> {
         let known = self.senders.get_all(raws.iter().map(|(hash, _)| hash));
-        let all_known = known.iter().all(Option::is_some);
+        // Who signed authorizations is not remembered.
+        let all_known =
+            known.iter().all(Option::is_some) && !raws.iter().any(|(_, raw)| is_set_code(raw));
         let arrived = raws.into_iter().zip(known).map(|((hash, raw), known)| Arrived {
             hash,
             raw,

@@ -7,8 +7,8 @@ use std::{
 };
 
 use alloy::{
-    consensus::{SignableTransaction, Signed, TxEip1559, TxEnvelope},
-    eips::eip2718::Encodable2718 as _,
+    consensus::{SignableTransaction, Signed, TxEip1559, TxEip7702, TxEnvelope},
+    eips::{eip2718::Encodable2718 as _, eip7702::Authorization},
     signers::{SignerSync as _, local::PrivateKeySigner},
 };
 use alloy_primitives::{Address, B256, Bytes, Signature, TxKind, U256, keccak256};
@@ -17,6 +17,7 @@ use ande_execution::{
     EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, Executor, NoneExecutor, NoneGenesis,
     state::StateOptions,
 };
+use ande_forks::{Fork, ForkOutlook, ForkSchedule};
 use ande_l1::L1View;
 use ande_peer::{PeerClient, PeerTimeouts};
 use ande_pool::{AccountSource, Pool, PoolLimits, UnknownAccounts};
@@ -81,6 +82,20 @@ impl Wallet {
     {
         let signature = self.0.sign_hash_sync(&tx.signature_hash()).unwrap();
         TxEnvelope::from(tx.into_signed(signature)).encoded_2718().into()
+    }
+
+    /// Its first transaction on a chain, which delegates an account that has sent none.
+    pub fn delegate(&self, account: &Self, chain_id: u64) -> Bytes {
+        let it = Authorization { chain_id: U256::ZERO, address: Address::repeat_byte(3), nonce: 0 };
+        let signature = account.0.sign_hash_sync(&it.signature_hash()).unwrap();
+        self.sign(TxEip7702 {
+            chain_id,
+            gas_limit: 50_000,
+            max_fee_per_gas: 100 * GWEI,
+            max_priority_fee_per_gas: 2 * GWEI,
+            authorization_list: vec![it.into_signed(signature)],
+            ..Default::default()
+        })
     }
 
     pub fn tip(&self, nonce: u64, tip: u128) -> Bytes {
@@ -151,6 +166,7 @@ pub struct Node {
     pub executor: Arc<dyn Executor>,
     pub senders: Arc<SenderCache>,
     pub l1: watch::Sender<L1View>,
+    pub forks: watch::Sender<ForkOutlook>,
     pub evm: Option<EvmReader>,
     pub metrics: Metrics,
 }
@@ -235,8 +251,10 @@ impl Node {
             TransactionPool::open(pool, store.clone(), &config, senders.clone(), metrics.clone());
         let pool = Arc::new(pool.await.unwrap());
         let (l1, l1_view) = watch::channel(L1View::default());
+        let forks = watch::Sender::default();
         let chain = Chain::open(ChainParts {
             until: None,
+            forks: forks.subscribe(),
             config,
             signer: key().address(),
             domain: domain(),
@@ -250,7 +268,17 @@ impl Node {
         })
         .await
         .unwrap();
-        Self { store, pool, chain, executor, senders, l1, evm, metrics }
+        Self { store, pool, chain, executor, senders, l1, forks, evm, metrics }
+    }
+
+    /// Gives all blocks but the genesis these rules.
+    pub fn with_fork(self, fork: Fork) -> Self {
+        if fork > Fork::Cancun {
+            let schedule = ForkSchedule::default().with(fork.name(), 1);
+            self.evm.as_ref().unwrap().set_forks(schedule.clone());
+            self.forks.send_modify(|outlook| outlook.schedule = schedule);
+        }
+        self
     }
 
     pub async fn close(self) {

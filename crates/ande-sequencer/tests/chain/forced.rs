@@ -43,11 +43,11 @@ pub async fn final_on(node: &Node, entries: &[ForcedTransaction]) {
     node.l1.send_modify(|view| view.forced.tail = tail);
 }
 
-fn outcomes(block: &Block) -> Vec<ForcedOutcome> {
+pub fn outcomes(block: &Block) -> Vec<ForcedOutcome> {
     Payload::of_block(block).forced_outcomes().unwrap()
 }
 
-async fn judged(node: &Node, start: &StartHeight, block: Block) -> Verdict {
+pub async fn judged(node: &Node, start: &StartHeight, block: Block) -> Verdict {
     node.chain.validate(start, &candidate(block, Round(0))).await
 }
 

@@ -5,6 +5,7 @@ mod client;
 mod evm;
 mod fixture;
 mod forced;
+mod forks;
 mod hostile;
 mod lists;
 mod none;

@@ -2,7 +2,7 @@
 
 use std::{collections::HashSet, time::Duration};
 
-use ande_devnet::SignedTransaction;
+use ande_devnet::{Fork, SignedTransaction};
 use ande_testkit::{CertificateCheck, ExecutionClient, Plan, TestCluster};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 
@@ -10,6 +10,8 @@ use eyre::{Context as _, ContextCompat as _, Result, ensure};
 const LIMIT: Duration = Duration::from_secs(60);
 /// Transactions per second.
 const LOAD: u32 = 2;
+/// The last one that the client knows.
+const CLIENT_FORK: Fork = Fork::Prague;
 /// Position of the node with the client.
 const JUDGED: usize = 3;
 
@@ -38,7 +40,7 @@ async fn wait_block(cluster: &TestCluster, client: &ExecutionClient, height: u64
 #[tokio::test]
 async fn a_node_whose_execution_client_is_killed_follows_and_votes_again() -> Result<()> {
     // External clients need a second per block.
-    let plan = Plan { block_time: Duration::from_secs(1), ..Plan::default() };
+    let plan = Plan { fork: CLIENT_FORK, block_time: Duration::from_secs(1), ..Plan::default() };
     TestCluster::start(plan)
         .await?
         .observed(async |cluster| {
@@ -118,6 +120,7 @@ async fn blocks_that_a_client_builds_are_certified_beside_those_of_the_embedded_
 {
     // Every node proposes often. Its client has the time that it needs on a busy machine.
     let plan = Plan {
+        fork: CLIENT_FORK,
         block_time: Duration::from_secs(1),
         rotation: 2,
         propose_timeout: Duration::from_secs(10),

@@ -132,7 +132,7 @@ fn large_transaction(chain_id: u64, sender: usize, nonce: u64) -> Result<SignedT
     let transaction = TxEip1559 {
         chain_id,
         nonce,
-        gas_limit: 1_000_000,
+        gas_limit: 2_000_000,
         max_fee_per_gas: 20_000_000_000,
         max_priority_fee_per_gas: 1,
         to: TxKind::Call(Address::with_last_byte(0xee)),

@@ -29,7 +29,7 @@ const CHAINS: &str = "fixtures/chain-a54b77e.tar.zst";
 const CONTRACT: &str = "--port-offset 700 --block-time 500ms --rotation 5 --epoch-windows 16";
 const RAFT: &str = "--mode raft --port-offset 700 --block-time 500ms";
 
-fn unpack(to: &Path) -> Result<()> {
+pub(crate) fn unpack(to: &Path) -> Result<()> {
     let archive = File::open(Path::new(env!("CARGO_MANIFEST_DIR")).join(CHAINS))?;
     let mut tar =
         Command::new("tar").arg("-C").arg(to).args(["-xf", "-"]).stdin(Stdio::piped()).spawn()?;

@@ -72,7 +72,7 @@ impl Reads {
 }
 
 /// Clients of the load balancer, half of whose requests are transactions. None tries anything twice.
-struct Traffic {
+pub(crate) struct Traffic {
     load: Load,
     reads: Reads,
     start: Instant,
@@ -80,7 +80,7 @@ struct Traffic {
 
 impl Traffic {
     /// None where HAProxy is not installed.
-    async fn start(cluster: &TestCluster) -> Result<Option<Self>> {
+    pub(crate) async fn start(cluster: &TestCluster) -> Result<Option<Self>> {
         let Some(url) = cluster.cluster().lb_rpc() else {
             cluster.say("HAProxy is not installed: left out");
             return Ok(None);
@@ -97,7 +97,7 @@ impl Traffic {
     }
 
     /// Stops, and checks that no request failed, none was lost and none was executed twice.
-    async fn finish(self, cluster: &TestCluster) -> Result<()> {
+    pub(crate) async fn finish(self, cluster: &TestCluster) -> Result<()> {
         let (seconds, sent) = (self.start.elapsed().as_secs_f64(), self.load.counts().sent);
         let (reads, failed) = self.reads.finish().await?;
         let report = self.load.finish().await?;
@@ -128,7 +128,7 @@ async fn others_go_on(cluster: &TestCluster, victim: usize) -> Result<()> {
 }
 
 /// Until a node has what the others have, and takes part again.
-async fn wait_back(cluster: &TestCluster, victim: usize) -> Result<()> {
+pub(crate) async fn wait_back(cluster: &TestCluster, victim: usize) -> Result<()> {
     cluster.wait_height(victim, cluster.height().await, BACK).await?;
     others_go_on(cluster, victim).await?;
     cluster.wait_height(victim, cluster.height().await, BACK).await

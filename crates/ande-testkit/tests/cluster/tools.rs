@@ -73,7 +73,7 @@ fn doors(cluster: &TestCluster) -> Result<Vec<Door>> {
 fn project(dir: &Path) -> Result<PathBuf> {
     let source = repository_root().join("crates/ande-testkit/l2");
     let copy = dir.join("l2");
-    for part in ["src/Ledger.sol", "script/Fill.s.sol", "foundry.toml"] {
+    for part in ["src/Ledger.sol", "src/PasskeyAccount.sol", "script/Fill.s.sol", "foundry.toml"] {
         let to = copy.join(part);
         std::fs::create_dir_all(to.parent().wrap_err("a file has a parent")?)?;
         std::fs::copy(source.join(part), to)?;
@@ -102,7 +102,7 @@ async fn tools_and_libraries_work_through_every_node_and_the_load_balancer() -> 
                 with_forge(&door, &dir).await?;
                 with_alloy(&door, &dir).await?;
                 cluster.say(&format!("{}: cast, forge and alloy", door.name));
-                for library in ["ethers", "viem"] {
+                for library in ["ethers", "viem", "wallet"] {
                     let printed = with_node(&door, &dir, library).await?;
                     cluster.say(&format!("{}: {library} {printed}", door.name));
                 }

@@ -165,6 +165,7 @@ struct Handler {
 impl PeerHandler for Handler {
     async fn hello(&self) -> Hello {
         Hello {
+            forks: Default::default(),
             node_id: self.node_id,
             signer: Some(self.signer),
             name: "test".to_owned(),

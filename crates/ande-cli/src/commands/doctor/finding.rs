@@ -10,6 +10,8 @@ pub(super) enum Severity {
     Fault,
     /// It works, and somebody should look.
     Warning,
+    /// Nothing is wrong, and it is worth knowing.
+    Note,
 }
 
 /// One thing, and what to do about it.
@@ -43,6 +45,10 @@ impl Findings {
         remedy: impl Into<String>,
     ) {
         self.add(check, Severity::Warning, what.into(), remedy.into());
+    }
+
+    pub(super) fn note(&mut self, check: &'static str, what: String) {
+        self.add(check, Severity::Note, what, "nothing to do".to_owned());
     }
 
     fn add(&mut self, check: &'static str, severity: Severity, what: String, remedy: String) {

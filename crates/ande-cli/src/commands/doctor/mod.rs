@@ -4,6 +4,7 @@ mod chain;
 mod clock;
 mod files;
 mod finding;
+mod forks;
 mod machine;
 mod members;
 mod network;
@@ -67,7 +68,11 @@ impl DoctorArgs {
         let keys = files::keys(config, findings);
         let genesis = files::genesis(config, findings);
         let http = reqwest::Client::builder().timeout(self.timeout).build().unwrap_or_default();
-        let running = network::is_running(&http, config, &keys).await;
+        let status = network::running(&http, config, &keys).await;
+        let running = status.is_some();
+        if let Some(status) = &status {
+            forks::forks(status, findings);
+        }
         files::guard(config, running, findings);
         machine::disk(config, self.min_free, findings);
         machine::open_files(config, findings);
@@ -120,6 +125,7 @@ fn text(findings: &Findings) -> String {
         let word = match finding.severity {
             Severity::Fault => "fault",
             Severity::Warning => "warning",
+            Severity::Note => "note",
         };
         text.push_str(&format!(
             "{word} [{}] {}\n    {}\n",

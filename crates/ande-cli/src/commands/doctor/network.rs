@@ -10,16 +10,19 @@ use super::{
     files::Identities,
     finding::{Findings, whole},
 };
-use crate::{config_file::local_url, nodes::ask_one};
+use crate::{
+    config_file::local_url,
+    nodes::{NodeStatus, ask_one},
+};
 
-/// Whether this node runs already: its ops listener answers with its key, or with none as a follower.
-pub(super) async fn is_running(
+/// What this node says of itself if it runs already: its ops listener answers with its key, or with none as a follower.
+pub(super) async fn running(
     http: &reqwest::Client,
     config: &NodeConfig,
     keys: &Identities,
-) -> bool {
+) -> Option<NodeStatus> {
     let answer = ask_one(http, &local_url(config.ops_listen)).await;
-    answer.is_ok_and(|status| status.node.signer == keys.validator)
+    answer.ok().filter(|status| status.node.signer == keys.validator)
 }
 
 /// Ports that are taken, doubled, or open to everybody.

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use crate::{
     diagnosis::{Diagnosis, named, time},
     nodes::{Asked, NodeStatus, Phase, Settlement},
-    output::{plain, table},
+    output::{plain, printable, table},
 };
 
 /// The chain, its nodes, and the diagnosis.
@@ -51,6 +51,9 @@ fn chain(best: &NodeStatus) -> String {
         consensus.total_weight.unwrap_or(0),
         best.fault_tolerance.unwrap_or(0)
     );
+    for upgrade in &best.forks.upgrades {
+        let _ = writeln!(text, "{}", printable(&upgrade.to_string()));
+    }
     text.push_str(
         &best
             .l1

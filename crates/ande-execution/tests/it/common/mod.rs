@@ -3,12 +3,13 @@
 use std::{path::Path, sync::Arc};
 
 use alloy_consensus::{
-    EthereumTypedTransaction, Header, SignableTransaction as _, TxEip1559, TxEip2930, TxEnvelope,
-    TxLegacy,
+    EthereumTypedTransaction, Header, SignableTransaction as _, TxEip1559, TxEip2930, TxEip7702,
+    TxEnvelope, TxLegacy,
 };
 use alloy_eips::{
     eip2718::Encodable2718 as _,
     eip4788::{BEACON_ROOTS_ADDRESS, BEACON_ROOTS_CODE},
+    eip7702::{Authorization, SignedAuthorization},
 };
 use alloy_primitives::{Address, B256, Bytes, Signature, TxKind, U256, hex, keccak256};
 use alloy_sol_types::{SolCall, SolValue as _};
@@ -85,9 +86,19 @@ impl Wallet {
         tx: impl Into<EthereumTypedTransaction<alloy_consensus::TxEip4844Variant>>,
     ) -> TxEnvelope {
         let tx = tx.into();
-        let hash = tx.signature_hash();
-        let (signature, recovery) = self.key.sign_prehash_recoverable(hash.as_slice()).unwrap();
-        tx.into_envelope(Signature::from((signature, recovery)))
+        let signature = self.signature(tx.signature_hash());
+        tx.into_envelope(signature)
+    }
+
+    fn signature(&self, hash: B256) -> Signature {
+        self.key.sign_prehash_recoverable(hash.as_slice()).unwrap().into()
+    }
+
+    /// Lets the account run the code at `address`.
+    pub fn authorize(&self, chain_id: u64, nonce: u64, address: Address) -> SignedAuthorization {
+        let authorization = Authorization { chain_id: U256::from(chain_id), address, nonce };
+        let signature = self.signature(authorization.signature_hash());
+        authorization.into_signed(signature)
     }
 
     pub fn raw(
@@ -140,6 +151,24 @@ pub fn tx(nonce: u64) -> TxEip1559 {
         max_fee_per_gas: 100 * GWEI,
         max_priority_fee_per_gas: GWEI,
         ..TxEip1559::default()
+    }
+}
+
+/// A transaction of type 4 that pays enough.
+pub fn set_code(
+    nonce: u64,
+    to: Address,
+    authorization_list: Vec<SignedAuthorization>,
+) -> TxEip7702 {
+    TxEip7702 {
+        chain_id: CHAIN_ID,
+        nonce,
+        gas_limit: 250_000,
+        max_fee_per_gas: 100 * GWEI,
+        max_priority_fee_per_gas: GWEI,
+        to,
+        authorization_list,
+        ..TxEip7702::default()
     }
 }
 

@@ -18,6 +18,7 @@ pub const SECRET: &str = "0x000102030405060708090a0b0c0d0e0f10111213141516171819
 
 /// The client with its files, which outlive the process.
 pub struct EthereumJs {
+    program: PathBuf,
     dir: tempfile::TempDir,
     port: u16,
     process: Option<Child>,
@@ -26,10 +27,20 @@ pub struct EthereumJs {
 impl EthereumJs {
     /// Starts it on a genesis and waits until it answers.
     pub async fn start(genesis: &str) -> Self {
+        Self::start_program(program(), genesis).await
+    }
+
+    /// The same with the newest libraries of EthereumJS, which know Osaka and only judge blocks.
+    pub async fn start_vm(genesis: &str) -> Self {
+        let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/ethereumjs-vm.mjs");
+        Self::start_program(program, genesis).await
+    }
+
+    async fn start_program(program: PathBuf, genesis: &str) -> Self {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("genesis.json"), genesis).unwrap();
         std::fs::write(dir.path().join("jwt.hex"), SECRET).unwrap();
-        let mut this = Self { dir, port: reserve().unwrap(), process: None };
+        let mut this = Self { program, dir, port: reserve().unwrap(), process: None };
         this.restart().await;
         this
     }
@@ -40,7 +51,7 @@ impl EthereumJs {
         let log =
             File::options().create(true).append(true).open(self.dir.path().join("log")).unwrap();
         let process = Command::new("node")
-            .arg(program())
+            .arg(&self.program)
             .arg(format!("--gethGenesis={}", self.path("genesis.json")))
             .arg(format!("--dataDir={}", self.path("data")))
             .arg(format!("--jwtSecret={}", self.path("jwt.hex")))

@@ -1,0 +1,26 @@
+//! Who is ready for the forks to come, as the running node sees it.
+
+use super::finding::Findings;
+use crate::{nodes::NodeStatus, output::printable};
+
+pub(super) fn forks(status: &NodeStatus, findings: &mut Findings) {
+    if let Some(warning) = status.forks.warning(status.time_ms / 1_000) {
+        findings.fault(
+            "fork-stop",
+            printable(&warning),
+            "start a node again after changing its program or its genesis file; it catches up by itself",
+        );
+    }
+    for upgrade in &status.forks.upgrades {
+        let what = printable(&upgrade.to_string());
+        if upgrade.not_ready.is_empty() && upgrade.unheard.is_empty() {
+            findings.note("fork-ready", what);
+        } else {
+            findings.warning(
+                "fork-not-ready",
+                what,
+                "all validators need a program that knows the fork, and the same `config` in their genesis files",
+            );
+        }
+    }
+}

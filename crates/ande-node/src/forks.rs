@@ -1,0 +1,159 @@
+//! The forks of a node: those of its genesis file and those of the contract, held against its blocks.
+
+use ande_execution::{
+    EvmGenesis, Payload,
+    state::{StateOptions, StateStore},
+};
+use ande_forks::{Fork, ForkSchedule, date};
+use ande_l1::{ContractForks, ForkContract, L1Reader};
+use ande_primitives::{Height, with_causes};
+use ande_store::Store;
+use serde::{Deserialize, Serialize};
+use tracing::warn;
+
+use crate::{config::NodeConfig, error::NodeError, execution::STATE_DIR};
+
+/// Key of [`Stored`] in the store.
+const KEY: &str = "forks";
+
+/// What a node remembers of forks.
+#[derive(Debug, Serialize, Deserialize)]
+struct Stored {
+    /// What its state was made with.
+    schedule: ForkSchedule,
+    /// What the contract said last.
+    read: ContractForks,
+}
+
+/// Where the forks of a node come from.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Forks {
+    of_genesis: ForkSchedule,
+    /// None where the genesis names none, or the chain has no settlement chain.
+    pub(crate) contract: Option<ForkContract>,
+    /// What the contract said last.
+    pub(crate) read: ContractForks,
+}
+
+impl Forks {
+    /// Finds the forks before the state is opened. Blocks that were executed by other rules than they have
+    /// now are taken out of the state, so that executing them again shows whether they hold.
+    ///
+    /// # Errors
+    /// [`NodeError::ForkChanged`] when they cannot hold, or the state cannot go back so far.
+    pub(crate) async fn open(
+        genesis: &EvmGenesis,
+        kept: &StateOptions,
+        config: &NodeConfig,
+        store: &Store,
+    ) -> Result<Self, NodeError> {
+        let stored = store.meta(KEY).await?.map(|bytes| serde_json::from_slice::<Stored>(&bytes));
+        let stored = stored.transpose().map_err(NodeError::StoredForks)?;
+        let (before, read) = stored.map(|it| (it.schedule, it.read)).unzip();
+        let address = genesis.fork_contract().filter(|_| config.settles());
+        let mut forks = Self {
+            of_genesis: genesis.forks().clone(),
+            contract: address
+                .map(|address| ForkContract { address, consensus: config.l1.consensus }),
+            read: read.unwrap_or_default(),
+        };
+        if forks.contract.is_some() {
+            forks.read_again(&L1Reader::connect(config.l1.clone())?).await;
+        } else {
+            forks.read.announced = None;
+        }
+        fit_state(before, &forks.schedule(), kept, config, store).await?;
+        forks.store(store).await?;
+        Ok(forks)
+    }
+
+    /// All forks. Where genesis file and contract have one at different times, the contract's counts.
+    pub(crate) fn schedule(&self) -> ForkSchedule {
+        let locked_in = self.read.locked_in.iter();
+        locked_in.fold(self.of_genesis.clone(), |all, (name, time)| all.with(name, *time))
+    }
+
+    /// Asks the contract at the newest final block; whether that was a newer one.
+    pub(crate) async fn read_again(&mut self, reader: &L1Reader) -> bool {
+        let Some(contract) = self.contract else { return false };
+        let client = reader.client().by_majority();
+        match async { contract.read(&client, &reader.final_block().await?).await }.await {
+            Ok(read) if read.block > self.read.block => {
+                self.read = read;
+                true
+            }
+            Ok(_) => false,
+            Err(error) => {
+                warn!(
+                    error = with_causes(&error),
+                    "config.forkContractAddress of the genesis cannot be read at a final block"
+                );
+                false
+            }
+        }
+    }
+
+    /// Remembers them for the next start.
+    pub(crate) async fn store(&self, store: &Store) -> Result<(), NodeError> {
+        let stored = Stored { schedule: self.schedule(), read: self.read.clone() };
+        let bytes = serde_json::to_vec(&stored).map_err(NodeError::StoredForks)?;
+        Ok(store.put_meta(KEY, &bytes).await?)
+    }
+}
+
+/// `before` is none for a chain of a program without forks, and for a state that was copied.
+async fn fit_state(
+    before: Option<ForkSchedule>,
+    now: &ForkSchedule,
+    kept: &StateOptions,
+    config: &NodeConfig,
+    store: &Store,
+) -> Result<(), NodeError> {
+    let Some(tip) = store.tip().await? else { return Ok(()) };
+    let head = tip.block.header.timestamp_ms / 1_000;
+    let changed = |fork: &str| {
+        let time = |forks: &ForkSchedule| forks.time_of(fork).map_or("not set".into(), date);
+        let was = before.as_ref().map(|before| format!(", and was {}", time(before)));
+        let change = format!("config.{fork}Time is {}{}", time(now), was.unwrap_or_default());
+        NodeError::ForkChanged { change, head: date(head) }
+    };
+    // Whether a block is of Prague or later its header says.
+    let header = Payload::of_block(&tip.block).decode_header();
+    if header.is_ok_and(|it| it.requests_hash.is_some() != (now.at(head) >= Fork::Prague)) {
+        return Err(changed(Fork::Prague.name()));
+    }
+    let dir = config.data_dir.join(STATE_DIR);
+    let difference = before.as_ref().and_then(|before| before.first_difference(now));
+    let Some((fork, time)) = difference.filter(|(_, time)| *time <= head && dir.exists()) else {
+        return Ok(());
+    };
+    let to = last_before(store, time).await?.ok_or_else(|| changed(fork))?;
+    warn!(
+        fork,
+        time,
+        from = to.0 + 1,
+        "the time of a past fork has changed: executing blocks again"
+    );
+    let kept = kept.clone();
+    let rewound = tokio::task::spawn_blocking(move || StateStore::rewind(&dir, &kept, to.0));
+    rewound.await.map_err(|_| NodeError::Service("rewinding the state"))?.map_err(|error| {
+        warn!(error = with_causes(&error), "the state cannot go back so far");
+        changed(fork)
+    })
+}
+
+/// The last block before a time that the newest one has reached; none when it is not kept.
+async fn last_before(store: &Store, time: u64) -> Result<Option<Height>, NodeError> {
+    let oldest = store.oldest().await?.0.max(1);
+    let (mut low, mut high) = (oldest, store.latest().0);
+    while low < high {
+        let middle = low.midpoint(high);
+        let Some(commit) = store.commit_at(Height(middle)).await? else { return Ok(None) };
+        if commit.block.header.timestamp_ms / 1_000 < time {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    Ok((low > oldest || oldest == 1).then_some(Height(low - 1)))
+}

@@ -1,0 +1,105 @@
+//! Follows the contract that says when forks begin, and tells it when this validator is ready.
+
+use std::time::Duration;
+
+use ande_execution::EvmReader;
+use ande_forks::date;
+use ande_l1::{ForkContract, L1Reader, L1View, TxError, TxManager};
+use ande_primitives::{Domain, ValidatorKey, with_causes};
+use ande_store::Store;
+use tokio::sync::watch;
+use tracing::{info, warn};
+
+use super::{Node, chain::ChainServices, services::Services};
+use crate::{error::NodeError, forks::Forks};
+
+/// Starts both, where the genesis names such a contract. Reading does not wait for a transaction.
+///
+/// # Errors
+/// Endpoints that can never be asked.
+pub(super) fn start(
+    node: &Node,
+    chain: &ChainServices,
+    transactions: TxManager,
+    services: &mut Services,
+) -> Result<(), NodeError> {
+    let (Some(contract), Some(evm)) = (chain.execution.forks.contract, chain.execution.reader())
+    else {
+        return Ok(());
+    };
+    let Node { config, store, l1, stop, .. } = node;
+    let (reader, forks) = (L1Reader::connect(config.l1.clone())?, chain.forks.clone());
+    let pause = config.l1.idle_interval;
+    let following = follow(reader, l1.clone(), pause, store.clone(), evm, forks);
+    let following = stop.clone().run_until_cancelled_owned(following);
+    services.spawn("fork contract", async { following.await.unwrap_or(Ok(())) });
+    if let Some(key) = node.keys.validator.clone() {
+        let signaller = Signaller { contract, transactions, key, domain: config.domain() };
+        let signalling = signaller.run(chain.forks.subscribe());
+        let signalling = stop.clone().run_until_cancelled_owned(signalling);
+        services.spawn_steady("fork signal", async { signalling.await.unwrap_or(()) });
+    }
+    Ok(())
+}
+
+async fn follow(
+    reader: L1Reader,
+    l1: watch::Receiver<L1View>,
+    pause: Duration,
+    store: Store,
+    evm: EvmReader,
+    published: watch::Sender<Forks>,
+) -> Result<(), NodeError> {
+    let mut forks = published.borrow().clone();
+    loop {
+        tokio::time::sleep(pause).await;
+        let known = forks.read.locked_in.len();
+        let is_newer = l1.borrow().final_block > forks.read.block;
+        if !is_newer || !forks.read_again(&reader).await {
+            continue;
+        }
+        // On disk before a signal leaves, and in the EVM before the announcement no longer holds votes back.
+        forks.store(&store).await?;
+        evm.set_forks(forks.schedule());
+        published.send_replace(forks.clone());
+        for (fork, time) in forks.read.locked_in.iter().skip(known) {
+            info!(fork, time = date(*time), "a fork is locked in; execution clients need its time");
+        }
+    }
+}
+
+struct Signaller {
+    contract: ForkContract,
+    transactions: TxManager,
+    key: ValidatorKey,
+    domain: Domain,
+}
+
+impl Signaller {
+    async fn run(self, mut forks: watch::Receiver<Forks>) {
+        while forks.changed().await.is_ok() {
+            let now = forks.borrow_and_update().clone();
+            if let Err(error) = self.step(&now).await {
+                warn!(error = with_causes(&error), "a signal for a fork failed, trying again");
+            }
+        }
+    }
+
+    async fn step(&self, forks: &Forks) -> Result<(), TxError> {
+        let Some(announced) = &forks.read.announced else { return Ok(()) };
+        let (fork, block) = (&announced.name, forks.read.block);
+        if let Err(reason) = forks.schedule().check_addition(fork, announced.earliest) {
+            warn!(fork, reason, "this validator is not ready for the announced fork");
+            return Ok(());
+        }
+        if !announced.signalled.contains(&self.key.address()) {
+            let digest = self.contract.signal_digest(&self.domain, announced);
+            if let Ok(signature) = self.key.sign_digest(digest)
+                && self.contract.signal(&self.transactions, block, &signature).await?
+            {
+                info!(fork, "told the contract that this validator is ready");
+            }
+        }
+        self.contract.lock_in(&self.transactions, block).await.map(drop)
+    }
+}

@@ -1,0 +1,72 @@
+//! The chain of the first release gets this program, then Prague and Osaka, and its clients notice nothing.
+
+use std::{
+    fs,
+    path::PathBuf,
+    time::{Duration, Instant},
+};
+
+use ande_testkit::{Plan, TestCluster};
+use eyre::{Result, ensure};
+use serde_json::json;
+
+use crate::{
+    forks::{configure, first_block_of, now, status, wait_fork},
+    released::unpack,
+    restarts::{Traffic, wait_back},
+};
+
+/// The released `ande-node`, which `cargo xtask upgrade` builds. Without it this program runs from the start.
+const RELEASED_NODE: &str = "ANDE_RELEASED_NODE";
+
+#[tokio::test]
+async fn a_released_chain_is_upgraded_and_crosses_two_forks_under_load() -> Result<()> {
+    let (stored, dir) = (tempfile::tempdir()?, tempfile::tempdir()?);
+    unpack(stored.path())?;
+    fs::rename(stored.path().join("contract"), dir.path())?;
+    let program = std::env::var_os(RELEASED_NODE).map(PathBuf::from);
+    let is_released = program.is_some();
+    let plan = Plan {
+        block_time: Duration::from_millis(500),
+        rotation: 5,
+        windows_per_epoch: 16,
+        load_balancer: true,
+        program,
+        ..Plan::default()
+    };
+    TestCluster::start_in(dir, plan)
+        .await?
+        .observed(async |cluster| {
+            let Some(traffic) = Traffic::start(cluster).await? else { return Ok(()) };
+            let began = Instant::now();
+            cluster.processes().use_own_program();
+            for node in 0..cluster.size() {
+                // The released program says nothing of forks.
+                ensure!(status(cluster, node).await?["forks"].is_null() == is_released);
+                configure(cluster, node, json!({})).await?;
+                wait_back(cluster, node).await?;
+            }
+            cluster.say(&format!(
+                "all nodes run this program; the released one before: {is_released}"
+            ));
+
+            let prague = now() + began.elapsed().as_secs() * 3 / 2 + 10;
+            let osaka = prague + 4;
+            for node in 0..cluster.size() {
+                configure(cluster, node, json!({ "pragueTime": prague, "osakaTime": osaka }))
+                    .await?;
+                wait_back(cluster, node).await?;
+            }
+            wait_fork(cluster, 0..4, "osaka").await?;
+            wait_back(cluster, 0).await?;
+            let (first, last) =
+                (first_block_of(cluster, prague).await?, first_block_of(cluster, osaka).await?);
+            let lost = cluster.timeouts_between(first - 2, last + 2).await?;
+            cluster.say(&format!(
+                "Prague from block {first} on, Osaka from {last}: {lost} rounds lost"
+            ));
+            ensure!(lost == 0, "{lost} rounds were lost at the forks");
+            traffic.finish(cluster).await
+        })
+        .await
+}
