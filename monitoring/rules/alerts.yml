@@ -433,6 +433,26 @@ groups:
           summary: "the contract lists a new {{ $labels.status }} validator"
           description: "A validator is in jail for downtime and has no turns to propose, or it is out of the sets for ever because it contradicted itself."
           runbook: docs/runbooks/AndeValidatorJailed.md
+  - name: ande-bridge
+    rules:
+      - alert: AndeBridgeForged
+        expr: "max(ande_bridge_mismatches_total) > 0 or min(min_over_time(ande_bridge_unverified_roots[20s])) > 0"
+        for: 0s
+        labels:
+          severity: page
+        annotations:
+          summary: "The bridge may pay for something that never happened: wake the guardian"
+          description: "An accepted batch or a recorded root is not of this chain, a block has a deposit that nobody made, or none of these nodes has the block of a recorded root. That is a forgery by two thirds of the stake, or a bug. The bridge pays when its delay is over."
+          runbook: docs/runbooks/AndeBridgeForged.md
+      - alert: AndeWithdrawalsWait
+        expr: "max(ande_bridge_unrecorded_age_seconds) > 3 * 3600"
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "No root was recorded for three hours, and withdrawals wait for one"
+          description: "Their delay has not begun: batches are not accepted, the bridge is paused, or no validator can pay for `record`."
+          runbook: docs/runbooks/AndeWithdrawalsWait.md
   - name: ande-edge
     rules:
       - alert: AndeRpcErrors

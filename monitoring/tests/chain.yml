@@ -7,6 +7,10 @@ tests:
   - name: AndeQuorumLost
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x20 100x180'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
@@ -81,6 +85,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -96,6 +101,14 @@ tests:
   - name: AndeQuorumAtRisk
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -218,6 +231,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -233,6 +247,14 @@ tests:
   - name: AndeChainStalled
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x20 100x180'}
@@ -354,6 +376,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -369,6 +392,14 @@ tests:
   - name: AndePaused
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x20 100x180'}
@@ -491,6 +522,7 @@ tests:
       - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
@@ -516,6 +548,14 @@ tests:
   - name: AndeNodeStuck
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -637,6 +677,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -654,6 +695,14 @@ tests:
   - name: AndeNodeBehind
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -780,6 +829,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -797,6 +847,14 @@ tests:
   - name: AndeRoundChurn
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -923,6 +981,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -938,6 +997,14 @@ tests:
   - name: AndeLeaderChurn
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1064,6 +1131,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1079,6 +1147,14 @@ tests:
   - name: AndeRoundStuck
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1205,6 +1281,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1222,6 +1299,14 @@ tests:
   - name: AndeEquivocation
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1343,6 +1428,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1360,6 +1446,14 @@ tests:
   - name: AndeNodeIsolated
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1481,6 +1575,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1498,6 +1593,14 @@ tests:
   - name: AndeFewPeers
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1620,6 +1723,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1637,6 +1741,14 @@ tests:
   - name: AndeNoFaultTolerance
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1759,6 +1871,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1774,6 +1887,14 @@ tests:
   - name: AndeCommitteeShrank
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
@@ -1896,6 +2017,7 @@ tests:
       - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1911,6 +2033,14 @@ tests:
   - name: AndeLeftCommittee
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
@@ -2033,6 +2163,7 @@ tests:
       - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
@@ -2050,6 +2181,14 @@ tests:
   - name: AndeTransactionsStuck
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -2180,6 +2319,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}

@@ -7,6 +7,14 @@ tests:
   - name: AndeRpcErrors
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x61'}
@@ -137,6 +145,7 @@ tests:
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
@@ -154,6 +163,14 @@ tests:
   - name: AndeRpcSlow
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x61'}
@@ -288,6 +305,7 @@ tests:
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
@@ -305,6 +323,14 @@ tests:
   - name: AndePoolNearlyFull
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -435,6 +461,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -452,6 +479,14 @@ tests:
   - name: AndePeerRequestsFail
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x61'}
@@ -579,6 +614,7 @@ tests:
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
@@ -597,6 +633,14 @@ tests:
   - name: AndeLbDown
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -719,6 +763,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
@@ -735,6 +780,14 @@ tests:
   - name: AndeLbNoServer
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -857,6 +910,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
@@ -874,6 +928,14 @@ tests:
   - name: AndeLbServerDown
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1004,6 +1066,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1024,6 +1087,14 @@ tests:
   - name: AndeLbErrors
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1146,6 +1217,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - eval_time: 10m
@@ -1160,6 +1232,14 @@ tests:
   - name: AndeLbRetries
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x61'}
@@ -1283,6 +1363,7 @@ tests:
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1300,6 +1381,14 @@ tests:
   - name: AndeLbSaturated
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1424,6 +1513,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1441,6 +1531,14 @@ tests:
   - name: AndeLbRefusals
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x61'}
@@ -1563,6 +1661,7 @@ tests:
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}

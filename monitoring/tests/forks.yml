@@ -7,6 +7,14 @@ tests:
   - name: AndeForkNotReady
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
@@ -130,6 +138,7 @@ tests:
       - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}
@@ -146,6 +155,14 @@ tests:
   - name: AndeStopsAtFork
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
@@ -267,6 +284,7 @@ tests:
       - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}

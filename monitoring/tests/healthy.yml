@@ -7,6 +7,18 @@ tests:
   - name: no alert without a fault
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_build_info{job="sequencer",instance="node-1",version="1",git_sha="a"}', values: '1x261'}
       - {series: 'ande_build_info{job="sequencer",instance="node-2",version="1",git_sha="a"}', values: '1x261'}
       - {series: 'ande_build_info{job="sequencer",instance="node-3",version="1",git_sha="a"}', values: '1x261'}
@@ -286,6 +298,8 @@ tests:
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeValidatorJailed, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeRpcErrors, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeRpcSlow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndePoolNearlyFull, exp_alerts: []}
@@ -343,6 +357,8 @@ tests:
       - {eval_time: 30m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeValidatorJailed, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeRpcErrors, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeRpcSlow, exp_alerts: []}
       - {eval_time: 30m, alertname: AndePoolNearlyFull, exp_alerts: []}
@@ -400,6 +416,8 @@ tests:
       - {eval_time: 65m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeValidatorJailed, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeRpcErrors, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeRpcSlow, exp_alerts: []}
       - {eval_time: 65m, alertname: AndePoolNearlyFull, exp_alerts: []}

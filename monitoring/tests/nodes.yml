@@ -7,6 +7,12 @@ tests:
   - name: AndeNodeDown
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -105,6 +111,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -122,6 +129,14 @@ tests:
   - name: AndeNoNodes
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -239,6 +254,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -255,6 +271,14 @@ tests:
   - name: AndeNodeRestarts
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x37'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x37'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x37'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x37'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x37'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x37'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x37'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x37'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x37'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x37'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x37'}
@@ -381,6 +405,7 @@ tests:
       - {eval_time: 9m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 9m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeLbErrors, exp_alerts: []}
@@ -398,6 +423,14 @@ tests:
   - name: AndeEngineHalted
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -519,6 +552,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -536,6 +570,14 @@ tests:
   - name: AndeSafetyFailure
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -657,6 +699,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -675,6 +718,14 @@ tests:
   - name: AndeClockSkew
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -796,6 +847,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -813,6 +865,14 @@ tests:
   - name: AndeDiskNearlyFull
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -934,6 +994,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -951,6 +1012,14 @@ tests:
   - name: AndeDiskFillsUp
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x121'}
@@ -1073,6 +1142,7 @@ tests:
       - {eval_time: 30m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1090,6 +1160,14 @@ tests:
   - name: AndeNodeDraining
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1216,6 +1294,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1233,6 +1312,14 @@ tests:
   - name: AndeVersionsDiffer
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x281'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x281'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x281'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x281'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x281'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x281'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x281'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x281'}
       - {series: 'ande_build_info{job="sequencer",instance="node-1",version="1",git_sha="a"}', values: '1x281'}
       - {series: 'ande_build_info{job="sequencer",instance="node-2",version="1",git_sha="a"}', values: '1x281'}
       - {series: 'ande_build_info{job="sequencer",instance="node-3",version="1",git_sha="a"}', values: '1x281'}
@@ -1359,6 +1446,7 @@ tests:
       - {eval_time: 70m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 70m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1374,6 +1462,14 @@ tests:
   - name: AndeHeartbeat
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
@@ -1496,6 +1592,7 @@ tests:
       - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1511,6 +1608,14 @@ tests:
   - name: AndeRulesFail
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1634,6 +1739,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1652,6 +1758,14 @@ tests:
   - name: AndeMonitoringStale
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1775,6 +1889,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1792,6 +1907,14 @@ tests:
   - name: AndeNoAlertmanager
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1915,6 +2038,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}

@@ -7,6 +7,14 @@ tests:
   - name: AndeSettlementDown
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -128,6 +136,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -145,6 +154,14 @@ tests:
   - name: AndeSettlementStale
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -271,6 +288,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -288,6 +306,14 @@ tests:
   - name: AndeSettlementEndpoints
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x121'}
@@ -414,6 +440,7 @@ tests:
       - {eval_time: 30m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbErrors, exp_alerts: []}
@@ -431,6 +458,14 @@ tests:
   - name: AndeSettlementNotFinal
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x121'}
@@ -552,6 +587,7 @@ tests:
       - {eval_time: 30m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbErrors, exp_alerts: []}
@@ -569,6 +605,14 @@ tests:
   - name: AndeWaitingForSet
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x20 100x180'}
@@ -690,6 +734,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -705,6 +750,14 @@ tests:
   - name: AndeEpochNotFrozen
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -826,6 +879,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -841,6 +895,14 @@ tests:
   - name: AndeForcedLate
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -962,6 +1024,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -977,6 +1040,14 @@ tests:
   - name: AndeBatchLag
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1098,6 +1169,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1113,6 +1185,14 @@ tests:
   - name: AndeBatchesPile
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1239,6 +1319,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1254,6 +1335,14 @@ tests:
   - name: AndePostFailures
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1380,6 +1469,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1397,6 +1487,14 @@ tests:
   - name: AndeBatchRefused
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1523,6 +1621,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1540,6 +1639,14 @@ tests:
   - name: AndeBatchesTakenOver
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1666,6 +1773,7 @@ tests:
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1681,6 +1789,14 @@ tests:
   - name: AndeSignerBalanceLow
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1802,6 +1918,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1819,6 +1936,14 @@ tests:
   - name: AndeSafeHeadStuck
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
@@ -1957,6 +2082,7 @@ tests:
       - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1975,6 +2101,14 @@ tests:
   - name: AndeValidatorJailed
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
@@ -2109,6 +2243,7 @@ tests:
       - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}

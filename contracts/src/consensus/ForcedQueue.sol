@@ -85,6 +85,8 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
         require(msg.value >= fee, FeeTooLow(fee));
 
         index = queue.forcedTail;
+        // What a successor got before it takes over would stand in the place of the entries that it inherits.
+        if (index == 0 && _successor() != address(0)) revert CoordinatorMismatch(address(this));
         bytes32 acc = keccak256(
             abi.encode(_accBefore(index), msg.sender, index, block.number, block.timestamp, keccak256(rawTx))
         );

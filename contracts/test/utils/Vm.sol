@@ -22,6 +22,7 @@ interface Vm {
     function etch(address target, bytes calldata code) external;
     function deal(address account, uint256 balance) external;
     function getNonce(address account) external view returns (uint64);
+    function computeCreateAddress(address deployer, uint256 nonce) external pure returns (address);
     function assume(bool condition) external pure;
 
     // Expectations
@@ -39,6 +40,7 @@ interface Vm {
     // State
     function load(address target, bytes32 slot) external view returns (bytes32);
     function snapshotState() external returns (uint256);
+    function store(address target, bytes32 slot, bytes32 value) external;
     function revertToState(uint256 id) external returns (bool);
 
     // Gas

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use alloy::{
     consensus::Transaction as _,
     eips::BlockId,
-    primitives::{Address, B256, Bytes},
+    primitives::{B256, Bytes},
     rpc::types::{Filter, Log},
     sol_types::{SolCall as _, SolEvent as _},
 };
@@ -15,7 +15,7 @@ use ande_contracts::{
     AndeSequencerCoordinator as Coordinator, batch_header_from_sol, da_pointer_from_sol,
     quorum_certificate_from_sol,
 };
-use ande_l1::{BlobSource, L1Client, LogSpan};
+use ande_l1::{BlobSource, Coordinators, L1Block, L1Client, LogSpan};
 use ande_primitives::{DaKind, DaPointer};
 use ande_store::{BatchRow, BatchState};
 
@@ -35,7 +35,7 @@ pub(crate) struct Acceptance {
 #[derive(Clone, Debug)]
 pub(crate) struct Accepted {
     pub(crate) client: L1Client,
-    pub(crate) coordinator: Address,
+    pub(crate) coordinators: Coordinators,
     pub(crate) blobs: BlobSource,
     pub(crate) layer: Option<Arc<dyn DataLayer>>,
 }
@@ -51,13 +51,11 @@ pub(crate) struct AcceptedBatch {
 
 impl Accepted {
     /// Reads what most endpoints of a source say.
-    pub(crate) fn of(source: &HistorySource) -> Self {
-        Self {
-            client: source.client.by_majority(),
-            coordinator: source.coordinator,
-            blobs: source.blobs.clone(),
-            layer: source.layer.clone(),
-        }
+    pub(crate) async fn of(source: &HistorySource, until: &L1Block) -> Result<Self, BatcherError> {
+        let client = source.client.by_majority();
+        let first = Coordinators::first(source.coordinator);
+        let coordinators = first.at(&client, source.consensus, until).await?;
+        Ok(Self { client, coordinators, blobs: source.blobs.clone(), layer: source.layer.clone() })
     }
 
     /// Acceptances in a range of blocks by batch number.
@@ -71,7 +69,7 @@ impl Accepted {
         while start <= to {
             let end = to.min(start.saturating_add(span.blocks() - 1));
             let filter = Filter::new()
-                .address(self.coordinator)
+                .address(self.coordinators.all())
                 .event_signature(vec![
                     Coordinator::BatchAccepted::SIGNATURE_HASH,
                     Coordinator::EscapeBatch::SIGNATURE_HASH,
@@ -102,7 +100,13 @@ impl Accepted {
     /// Content hash of an accepted batch; zero when there is none.
     pub(crate) async fn hash_of(&self, index: u64) -> Result<B256, BatcherError> {
         let call = Coordinator::batchHashCall { batchIndex: index };
-        Ok(self.client.call(self.coordinator, &call, BlockId::latest()).await?)
+        for coordinator in self.coordinators.all() {
+            let hash = self.client.call(coordinator, &call, BlockId::latest()).await?;
+            if !hash.is_zero() {
+                return Ok(hash);
+            }
+        }
+        Ok(B256::ZERO)
     }
 
     /// The batch as its posting transaction carried it. Nothing of it is believed but what hashes
@@ -175,7 +179,7 @@ impl Accepted {
     ) -> Result<BatchRow, BatcherError> {
         let unreadable = |reason: &str| BatcherError::Unreadable { index, reason: reason.into() };
         let filter = Filter::new()
-            .address(self.coordinator)
+            .address(self.coordinators.all())
             .event_signature(Coordinator::EscapeBatch::SIGNATURE_HASH)
             .topic2(acceptance.content)
             .from_block(acceptance.block)

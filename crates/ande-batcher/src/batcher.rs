@@ -8,7 +8,7 @@ use std::{
 use alloy_primitives::Address;
 use ande_clock::now_ms;
 use ande_consensus::{ConsensusSigner, DataLayer};
-use ande_l1::{BlobSource, L1View, Pace, TxManager};
+use ande_l1::{BlobSource, Coordinators, L1View, Pace, TxManager};
 use ande_peer::PeerClient;
 use ande_primitives::Height;
 use ande_telemetry::{BatchStateLabels, Metrics};
@@ -58,8 +58,6 @@ pub struct BatcherParts {
     pub layer: Option<Arc<dyn DataLayer>>,
     /// The consensus contract.
     pub consensus: Address,
-    /// The coordinator.
-    pub coordinator: Address,
     /// What is known of the settlement chain.
     pub view: watch::Receiver<L1View>,
     /// Metrics.
@@ -129,20 +127,10 @@ async fn follow(
     shutdown: CancellationToken,
 ) -> Result<(), BatcherError> {
     let equivocations = equivocations(&parts);
-    let BatcherParts {
-        ledger,
-        transactions,
-        coordinator,
-        blobs,
-        pace,
-        layer,
-        mut view,
-        metrics,
-        ..
-    } = parts;
+    let BatcherParts { ledger, transactions, blobs, pace, layer, mut view, metrics, .. } = parts;
     // What counts as accepted is not left to one endpoint.
     let client = transactions.client().by_majority();
-    let accepted = Accepted { client, coordinator, blobs, layer };
+    let accepted = Accepted { client, coordinators: Coordinators::default(), blobs, layer };
     let mut follower = Follower::start(ledger.clone(), accepted, equivocations).await?;
     let mut heads = ledger.store().heads();
     let mut housekeeping: Option<Instant> = None;
@@ -224,7 +212,6 @@ async fn post(
         submitter: Submitter {
             ledger: parts.ledger.clone(),
             transactions: parts.transactions,
-            coordinator: parts.coordinator,
             view: parts.view.clone(),
             metrics: parts.metrics.clone(),
         },

@@ -73,6 +73,7 @@ impl Follower {
     /// false when there is more to do than one call does.
     pub(crate) async fn follow(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         let Some(tip) = view.tip else { return Ok(false) };
+        self.accepted.coordinators = view.coordinators.clone();
         self.take_back(&tip, view.latest).await?;
         if tip.index > self.finalized {
             self.read_acceptances(view).await?;

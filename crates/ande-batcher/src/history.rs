@@ -76,10 +76,10 @@ impl History {
         until: L1Block,
     ) -> Result<Self, BatcherError> {
         let client = source.client.by_majority();
-        let last = read_tip(&client, source.coordinator, until.hash).await?;
+        let accepted = Accepted::of(&source, &until).await?;
+        let last = read_tip(&client, accepted.coordinators.present(), until.hash).await?;
         let at = BlockId::hash(until.hash);
         let era = Era(client.call(source.consensus, &AndeConsensus::eraCall {}, at).await?);
-        let accepted = Accepted::of(&source);
         let read_before = store.last_batch().await?.and_then(|row| row.l1_block);
         let known = accepted.in_range(read_before.unwrap_or(from), until.number).await?;
         let genesis = before_first(&store, source.domain.l2_chain_id(), source.genesis_hash);
@@ -211,7 +211,7 @@ pub async fn begin_after(
     final_block: u64,
 ) -> Result<(), BatcherError> {
     let unreadable = |reason: &str| BatcherError::Unreadable { index, reason: reason.into() };
-    let accepted = Accepted::of(source);
+    let accepted = Accepted::of(source, &source.client.by_majority().latest_block().await?).await?;
     let acceptance = accepted.in_range(l1_block, l1_block).await?.remove(&index);
     let acceptance = acceptance
         .filter(|_| l1_block <= final_block)

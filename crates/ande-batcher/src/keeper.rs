@@ -1,6 +1,7 @@
 //! Duties on the contract that anyone may do and somebody must: proofs of misbehaviour brought,
-//! sets frozen, downtime judged, places in the sets kept and given up.
+//! sets frozen, downtime judged, roots recorded, places in the sets kept and given up.
 
+mod bridge;
 mod places;
 
 use std::time::{Duration, Instant};
@@ -55,6 +56,9 @@ pub(crate) struct Turns {
     reporting: Waiting,
     accusing: Waiting,
     settling: Waiting,
+    recording: Waiting,
+    /// Batch whose root was last brought to the bridge.
+    recorded: Option<u64>,
     /// When it was last asked whether a halt or a relaunch is possible, and what was said.
     standstill: Option<Instant>,
     advised: Option<(Era, u64)>,
@@ -88,6 +92,7 @@ impl Keeper {
             || self.freeze_next(view).await?
             || self.settle_downtime(view).await?
             || self.confirm_presence(view).await?
+            || self.record_root(view).await?
             || self.look_into_jail(view).await?)
     }
 
@@ -289,7 +294,16 @@ impl Keeper {
     }
 
     async fn send(&self, purpose: &str, input: Bytes) -> Result<Sent, BatcherError> {
-        let request = TxRequest::call(self.consensus, input);
+        self.send_to(self.consensus, purpose, input).await
+    }
+
+    async fn send_to(
+        &self,
+        to: Address,
+        purpose: &str,
+        input: Bytes,
+    ) -> Result<Sent, BatcherError> {
+        let request = TxRequest::call(to, input);
         match self.transactions.send(purpose, &request).await {
             Ok(outcome) => match outcome.status {
                 TxStatus::Succeeded => Ok(Sent::Done),

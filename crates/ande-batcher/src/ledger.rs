@@ -303,8 +303,11 @@ pub(crate) fn is_escape(header: &BatchHeader) -> bool {
     header.start_height > header.end_height
 }
 
-/// Receives the fees of forced transactions: the proposer of the last block. Part of the content,
+/// Receives the fees of forced transactions: who gets the tips of the last block. Part of the content,
 /// so it must not depend on who posts.
 pub(crate) fn fee_recipient(commits: &[Commit]) -> Address {
-    commits.last().map_or(Address::ZERO, |commit| commit.block.header.proposer)
+    commits.last().map_or(Address::ZERO, |Commit { block, .. }| {
+        let execution = alloy::rlp::decode_exact::<alloy::consensus::Header>(&block.execution);
+        execution.map_or(block.header.proposer, |execution| execution.beneficiary)
+    })
 }

@@ -26,7 +26,6 @@ const MAX_UNSEEN: Duration = Duration::from_secs(20);
 pub(crate) struct Submitter {
     pub(crate) ledger: Ledger,
     pub(crate) transactions: TxManager,
-    pub(crate) coordinator: Address,
     pub(crate) view: watch::Receiver<L1View>,
     pub(crate) metrics: Metrics,
 }
@@ -44,6 +43,10 @@ impl Submitter {
         self.submit(row, bundle, meanwhile).await
     }
 
+    fn coordinator(&self) -> Address {
+        self.view.borrow().coordinators.present()
+    }
+
     /// Asks the contract whether it would accept the batch, before anything is paid.
     async fn check(&self, row: &BatchRow) -> Result<(), BatcherError> {
         let Some(certificate) = &row.qc else { return Ok(()) };
@@ -57,7 +60,7 @@ impl Submitter {
         let answer = client
             .dry_run(
                 self.transactions.address(),
-                self.coordinator,
+                self.coordinator(),
                 call.abi_encode().into(),
                 BlockId::latest(),
             )
@@ -216,7 +219,7 @@ impl Submitter {
             }
             .abi_encode(),
         };
-        Some(TxRequest { blobs: bundle, ..TxRequest::call(self.coordinator, input.into()) })
+        Some(TxRequest { blobs: bundle, ..TxRequest::call(self.coordinator(), input.into()) })
     }
 }
 

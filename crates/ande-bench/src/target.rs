@@ -85,6 +85,7 @@ pub(crate) async fn start(
     env: &[(&str, &str)],
 ) -> Result<Cluster> {
     let config = ClusterConfig {
+        bridge: false,
         fork: ande_devnet::Fork::LATEST,
         mode,
         settles: mode == Mode::Contract,

@@ -8,7 +8,7 @@ use eyre::Result;
 
 use crate::{
     commands::{
-        BatchesArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
+        BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
         EvidenceArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
         PauseArgs, PayloadsArgs, RestoreArgs, ScheduleArgs, SnapshotCommand, StatusArgs,
         TransferArgs, TxArgs, ValidatorCommand, VerifyL1Args, WhyStalledArgs,
@@ -101,6 +101,8 @@ enum Command {
         #[command(flatten)]
         args: EvidenceArgs,
     },
+    /// Bring ether to the rollup and back
+    Bridge(BridgeArgs),
     /// What became of a transaction
     Tx(TxArgs),
     /// The configuration of a node, as it would use it
@@ -193,6 +195,7 @@ fn run(cli: Cli) -> Result<()> {
             Command::WhyStalled { chain, args } => args.run(&chain, output).await,
             Command::Doctor(args) => args.run(output).await,
             Command::Evidence { chain, args } => args.run(&chain, output).await,
+            Command::Bridge(args) => args.run(output).await,
             Command::Tx(args) => args.run(output).await,
             Command::Config(command) => command.run(output),
             Command::Haproxy { chain, command } => command.run(&chain, output).await,

@@ -38,6 +38,11 @@ pub(crate) struct Step {
 }
 
 impl Step {
+    /// A step that is in a block.
+    pub(crate) const fn done(cast: String, receipt: &TransactionReceipt) -> Self {
+        Self { cast, transaction: Some(receipt.transaction_hash), gas: Some(receipt.gas_used) }
+    }
+
     /// A step that was not done.
     pub(crate) const fn planned(cast: String) -> Self {
         Self { cast, transaction: None, gas: None }
@@ -51,7 +56,7 @@ pub(crate) fn cast_line(to: Address, signature: &str, words: &[String], url: &ur
 }
 
 /// A word as a POSIX shell reads it back.
-fn quoted(word: &str) -> String {
+pub(crate) fn quoted(word: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:@%+=,".contains(c);
     match !word.is_empty() && word.chars().all(plain) {
         true => word.to_owned(),
@@ -67,6 +72,13 @@ pub(crate) async fn send<P: Provider, D: CallDecoder>(
     call: CallBuilder<P, D>,
     cast: String,
 ) -> Result<Step> {
+    Ok(Step::done(cast, &send_for_receipt(call).await?))
+}
+
+/// As [`send`], for who needs the events.
+pub(crate) async fn send_for_receipt<P: Provider, D: CallDecoder>(
+    call: CallBuilder<P, D>,
+) -> Result<TransactionReceipt> {
     // Simulated first, so that a refusal costs nothing and has its reason.
     call.call_raw().await.map_err(refused)?;
     for _ in 0..SENDINGS {
@@ -83,7 +95,7 @@ pub(crate) async fn send<P: Provider, D: CallDecoder>(
         if !receipt.status() {
             bail!("transaction {hash} was reverted: others were faster; try again");
         }
-        return Ok(Step { cast, transaction: Some(hash), gas: Some(receipt.gas_used) });
+        return Ok(receipt);
     }
     bail!("other transactions of this key took the nonce {SENDINGS} times; try again")
 }

@@ -32,3 +32,9 @@ binding!(running_chain, RunningChainCoordinator, "abi/RunningChainCoordinator.js
 binding!(verifier, EcdsaQuorumVerifier, "abi/EcdsaQuorumVerifier.json");
 binding!(payloads, PayloadLog, "abi/PayloadLog.json");
 binding!(forks, AndeForks, "abi/AndeForks.json");
+binding!(bridge, AndeBridge, "abi/AndeBridge.json");
+binding!(gate, AndeGate, "abi/AndeGate.json");
+binding!(last_state, AndeLastState, "abi/AndeLastState.json");
+binding!(rewards, AndeRewards, "abi/AndeRewards.json");
+binding!(token_bridge, AndeTokenBridge, "abi/AndeTokenBridge.json");
+binding!(token_gate, AndeTokenGate, "abi/AndeTokenGate.json");

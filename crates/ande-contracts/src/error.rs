@@ -74,6 +74,15 @@ mod sol_errors {
             error NotInSet(uint64 epoch, uint256 index);
             error InvalidProof();
 
+            error BadMessage();
+            error NotDelivered();
+            error AlreadyClaimed(uint64 number);
+            error BadProof();
+            error UnknownRoot(uint64 batchIndex);
+            error CapReached(uint256 cap);
+            error BridgePaused(uint64 until);
+            error BridgeMoved(address successor);
+
             error OwnableInvalidOwner(address owner);
             error OwnableUnauthorizedAccount(address account);
             error ReentrancyGuardReentrantCall();
@@ -183,6 +192,12 @@ impl core::fmt::Display for ContractError {
                 let key = key.trim_end_matches('\0');
                 write!(f, "{key:?} is not between {} and {}", e.min, e.max)
             }
+            Self::BadMessage(_) => f.write_str("nobody could get that at this address"),
+            Self::AlreadyClaimed(e) => write!(f, "message {} was claimed already", e.number),
+            Self::UnknownRoot(e) => write!(f, "batch {} has no root for the bridge, or no new one", e.batchIndex),
+            Self::CapReached(e) => write!(f, "the bridge holds at most {} wei; deposit less", e.cap),
+            Self::BridgePaused(e) => write!(f, "the guardian paused the bridge until {}", e.until),
+            Self::BridgeMoved(e) => write!(f, "the bridge has handed over to {}", e.successor),
             other => write!(f, "{other:?}"),
         }
     }

@@ -9,12 +9,18 @@ mod convert;
 mod error;
 
 pub use bindings::{
+    bridge::AndeBridge,
     consensus::{self, AndeConsensus},
     coordinator::{self, AndeSequencerCoordinator},
     forks::{self, AndeForks},
+    gate::AndeGate,
+    last_state::AndeLastState,
     payloads::{self, PayloadLog},
+    rewards::AndeRewards,
     running_chain::{self, RunningChainCoordinator},
     token::{self, AndeToken},
+    token_bridge::AndeTokenBridge,
+    token_gate::AndeTokenGate,
     verifier::{self, EcdsaQuorumVerifier},
 };
 pub use convert::{

@@ -9,11 +9,12 @@
 //! | `testnet`, `machines` | the files of `ande init testnet` and `ande init cluster` |
 //! | `node`, `anvil`, `haproxy`, `process` | each kind of process |
 //! | `node_config`, `genesis`, `keys`, `ports`, `deployment` | what is in the directory of a cluster |
-//! | `contracts`, `account` | the settlement chain: contracts, validators, transactions |
+//! | `contracts`, `bridge`, `account` | the settlement chain: contracts, validators, transactions |
 //! | `rpc`, `transaction`, `load`, `observe`, `wait` | a client of the nodes |
 
 mod account;
 mod anvil;
+mod bridge;
 mod cluster;
 mod command;
 mod contracts;
@@ -38,6 +39,7 @@ pub use account::Account;
 pub use ande_forks::Fork;
 pub use ande_node::config::Mode;
 pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID};
+pub use bridge::{BridgeContracts, with_gate};
 pub use cluster::{Cluster, ClusterConfig};
 pub use command::{Options, Voice, operate, parse_duration};
 pub use contracts::{Contracts, DeployPlan, deploy, fund, register, wei};

@@ -36,8 +36,16 @@ pub struct ExecHead {
     pub timestamp: u64,
 }
 
-/// An entry of the forced queue that a block consumes: its bytes, or why they need not be executed.
-pub type ForcedInput = Result<Bytes, ForcedOutcome>;
+/// An entry of the forced queue that a block consumes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ForcedInput {
+    /// A signed transaction.
+    Transaction(Bytes),
+    /// What the bridge queued: the input of a transaction of the courier.
+    Message(Bytes),
+    /// Why it need not be executed.
+    Skipped(ForcedOutcome),
+}
 
 /// What an executor thinks of a payload.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -24,9 +24,10 @@ pub use engine_api::{
 };
 pub use error::{ExecutionError, PayloadError};
 pub use evm::{
-    BlockReceipts, CallError, CallRequest, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader,
-    ExecutedReceipt, GenesisError, MAX_GENESIS_BYTES, NoSenders, ReadError, SenderSource,
-    SimulatedBlock, SimulationError, finish_import, simulation_code, system_contracts,
+    BlockReceipts, BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS, CallError, CallRequest,
+    EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, ExecutedReceipt, GATE, GenesisError,
+    MAX_GENESIS_BYTES, NoSenders, ReadError, SenderSource, SimulatedBlock, SimulationError,
+    finish_import, simulation_code, system_contracts,
 };
 pub use executor::{
     Attributes, ExecHead, Executor, ForcedInput, InclusionIndex, PayloadStatus, Recovery,

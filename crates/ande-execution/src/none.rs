@@ -137,15 +137,19 @@ impl NoneExecutor {
         head: u64,
         forced: Vec<ForcedInput>,
     ) -> Result<(Vec<Bytes>, Vec<B256>, Bytes), ExecutionError> {
-        let raws: Vec<&Bytes> = forced.iter().flatten().collect();
-        let known: Vec<B256> = raws.into_iter().map(transaction_hash).collect();
+        let known = forced.iter().filter_map(|input| match input {
+            ForcedInput::Transaction(raw) => Some(transaction_hash(raw)),
+            _ => None,
+        });
+        let known: Vec<B256> = known.collect();
         let mut included = self.included(head, &known).await?.into_iter().zip(known);
         let (mut raws, mut hashes) = (Vec::new(), Vec::new());
         let mut outcomes = Vec::with_capacity(forced.len());
         for input in forced {
             let outcome = match input {
-                Err(outcome) => outcome,
-                Ok(raw) => match included.next() {
+                ForcedInput::Skipped(outcome) => outcome,
+                ForcedInput::Message(_) => ForcedOutcome::Malformed,
+                ForcedInput::Transaction(raw) => match included.next() {
                     Some((false, hash)) if !hashes.contains(&hash) => {
                         raws.push(raw);
                         hashes.push(hash);

@@ -61,10 +61,15 @@ pub const CHAIN: [&str; 25] = [
 pub const REPLAY: [&str; 2] = ["replay-after-execute", "replay-after-commit"];
 
 /// Where `corrupt` makes a node faulty: a wrong balance, a validator that contradicts itself, a
-/// proposer that leaves the forced transactions out, or a validator that votes down all proposers that
-/// weigh less than itself.
-pub const FAULTS: [&str; 4] =
-    ["execute-balance", "sign-twice", "build-without-forced", "judge-lighter"];
+/// proposer that leaves the forced transactions out, a validator that takes them for messages of the
+/// bridge, or one that votes down all proposers that weigh less than itself.
+pub const FAULTS: [&str; 5] = [
+    "execute-balance",
+    "sign-twice",
+    "build-without-forced",
+    "forced-as-messages",
+    "judge-lighter",
+];
 
 /// Whether a fault happens here.
 #[cfg(not(feature = "enabled"))]

@@ -11,7 +11,7 @@ use ande_contracts::{
 use ande_primitives::{Domain, QuorumFraction, ScheduleRules, genesis_batch_hash};
 use serde::{Deserialize, Serialize};
 
-use crate::{DeploymentError, L1Client, L1Config, L1Error};
+use crate::{Coordinators, DeploymentError, L1Client, L1Config, L1Error};
 
 /// Releases of the contracts that this software works with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -83,7 +83,9 @@ pub async fn check_deployment(
 
     let consensus = Asked { client, address: config.consensus, what: CONSENSUS };
     let got = consensus.call(&AndeConsensus::coordinatorCall {}).await?;
-    if got != config.coordinator {
+    if got != config.coordinator
+        && got != successor(client, config).await.map_err(DeploymentError::L1)?
+    {
         return Err(DeploymentError::CoordinatorMismatch { expected: config.coordinator, got });
     }
     let expected = genesis_batch_hash(l2_chain_id, l2_genesis_hash);
@@ -92,6 +94,12 @@ pub async fn check_deployment(
         return Err(DeploymentError::GenesisMismatch { expected, got });
     }
     read_config(client, config.consensus).await.map_err(DeploymentError::L1)
+}
+
+/// The last coordinator that took over from the configured one; that one itself without any.
+async fn successor(client: &L1Client, config: &L1Config) -> Result<Address, L1Error> {
+    let (first, latest) = (Coordinators::first(config.coordinator), client.latest_block().await?);
+    Ok(first.at(client, config.consensus, &latest).await?.present())
 }
 
 /// The contract's parameters at the latest block.

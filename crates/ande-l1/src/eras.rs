@@ -7,7 +7,7 @@ use ande_contracts::{AndeConsensus, AndeSequencerCoordinator as Coordinator};
 use ande_primitives::{Era, Height};
 use ande_store::EraStart;
 
-use crate::{L1Block, L1Client, L1Error, LogSpan};
+use crate::{Coordinators, L1Block, L1Client, L1Error, LogSpan};
 
 /// The beginnings of the eras after `known` up to `now`, which is the era at `block`. A halt and an
 /// escape batch begin an era; both events name the last height that a certified batch has.
@@ -16,33 +16,22 @@ use crate::{L1Block, L1Client, L1Error, LogSpan};
 /// The chain cannot be asked, or has no event of one of them.
 pub(crate) async fn read_eras(
     client: &L1Client,
-    [consensus, coordinator]: [Address; 2],
+    (consensus, coordinators): (Address, &Coordinators),
     known: Era,
     now: Era,
     block: &L1Block,
 ) -> Result<Vec<EraStart>, L1Error> {
     let wanted = now.0.saturating_sub(known.0) as usize;
     let mut found = BTreeMap::new();
-    let (mut end, mut span) = (block.number, LogSpan::default());
+    let filter =
+        Filter::new().address([vec![consensus], coordinators.all()].concat()).event_signature(
+            vec![AndeConsensus::Halted::SIGNATURE_HASH, Coordinator::EscapeBatch::SIGNATURE_HASH],
+        );
+    let (mut end, mut span) = (Some(block.number), LogSpan::default());
     // The last ones are the nearest.
-    while found.len() < wanted {
-        let start = end.saturating_sub(span.blocks() - 1);
-        let filter = Filter::new()
-            .address(vec![consensus, coordinator])
-            .event_signature(vec![
-                AndeConsensus::Halted::SIGNATURE_HASH,
-                Coordinator::EscapeBatch::SIGNATURE_HASH,
-            ])
-            .from_block(start)
-            .to_block(end);
-        let logs = match client.logs(&filter).await {
-            Ok(logs) => logs,
-            Err(error) => {
-                tokio::time::sleep(span.refused(error)?).await;
-                continue;
-            }
-        };
-        span.answered();
+    while found.len() < wanted
+        && let Some(logs) = span.back(client, &filter, &mut end).await?
+    {
         for log in logs {
             let begun = if log.address() == consensus {
                 AndeConsensus::Halted::decode_log(&log.inner)
@@ -62,10 +51,6 @@ pub(crate) async fn read_eras(
                 found.insert(era, EraStart { era, first, forced_up_to, l1_block });
             }
         }
-        if start == 0 {
-            break;
-        }
-        end = start - 1;
     }
     if found.len() < wanted {
         return Err(L1Error::WrongAnswer {

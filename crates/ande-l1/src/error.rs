@@ -136,6 +136,11 @@ pub enum DeploymentError {
         /// How that was noticed.
         why: String,
     },
+    /// The bridge of the genesis is not there.
+    #[error(
+        "the genesis names the bridge {0}, where no AndeBridge of this consensus contract is; deploy it with DeployBridge.s.sol"
+    )]
+    NoBridge(Address),
     /// The two contracts do not belong together.
     #[error(
         "the consensus contract works with coordinator {got}, the configuration says {expected}; call setCoordinator or correct the configuration"

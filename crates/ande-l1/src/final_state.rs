@@ -10,7 +10,7 @@ use ande_store::{L1Cursor, Store, StoreError};
 use tracing::{debug, info, warn};
 
 use crate::{
-    L1Block, L1Client, L1Error, L1View,
+    Coordinators, L1Block, L1Client, L1Error, L1View,
     beginning::read_beginning,
     eras::read_eras,
     forced::{forced_tail, read_forced},
@@ -48,7 +48,7 @@ impl From<StoreError> for PollError {
 pub(crate) struct FinalState {
     client: L1Client,
     consensus: Address,
-    coordinator: Address,
+    coordinators: Coordinators,
     store: Store,
     /// First block that the store has or will have, and whose validators the contract names.
     first: Height,
@@ -63,7 +63,7 @@ pub(crate) struct FinalState {
 }
 
 impl FinalState {
-    pub(crate) const fn new(
+    pub(crate) fn new(
         client: L1Client,
         (consensus, coordinator): (Address, Address),
         store: Store,
@@ -72,7 +72,7 @@ impl FinalState {
         Self {
             client,
             consensus,
-            coordinator,
+            coordinators: Coordinators::first(coordinator),
             store,
             first,
             is_beginning_known: false,
@@ -133,11 +133,12 @@ impl FinalState {
             debug!(block = block.number, "contracts are not in a final block yet");
             return Ok(());
         }
+        self.coordinators = self.coordinators.at(&client, consensus, block).await?;
         self.store_beginning(at).await?;
         next.launched = client.call(consensus, &AndeConsensus::launchedCall {}, at).await?;
         next.era = Era(client.call(consensus, &AndeConsensus::eraCall {}, at).await?);
         self.store_eras(next.era, block).await?;
-        next.final_tip = Some(read_tip(&client, self.coordinator, block.hash).await?);
+        next.final_tip = Some(read_tip(&client, self.coordinators.present(), block.hash).await?);
         self.store_forced(&mut next.forced, block).await?;
         let Some(rules) = next.config.map(|config| config.rules).filter(|_| next.launched) else {
             // Sets that a halt made void are never used again.
@@ -156,7 +157,7 @@ impl FinalState {
         view: &mut ForcedView,
         block: &L1Block,
     ) -> Result<(), PollError> {
-        let (client, coordinator) = (self.client.clone(), self.coordinator);
+        let (client, coordinator) = (self.client.clone(), self.coordinators.present());
         let tail = forced_tail(&client, coordinator, block).await?;
         let last = self.store.last_forced().await?;
         let (mut next, mut acc) = last.map_or((0, B256::ZERO), |last| (last.index + 1, last.acc));
@@ -181,7 +182,7 @@ impl FinalState {
         let until = tail.min(next.saturating_add(FORCED_PER_LOOK));
         while next < until {
             let end = until.min(next + FORCED_PAGE);
-            let page = read_forced(&client, coordinator, next, end, acc, block).await?;
+            let page = read_forced(&client, &self.coordinators, next, end, acc, block).await?;
             self.store.put_forced(&page).await?;
             acc = page.last().map_or(acc, |entry| entry.acc);
             next = end;
@@ -195,7 +196,7 @@ impl FinalState {
     }
 
     async fn are_deployed(&self, at: BlockId) -> Result<bool, L1Error> {
-        for address in [self.consensus, self.coordinator] {
+        for address in [self.consensus, self.coordinators.present()] {
             if self.client.code_at(address, at).await?.is_empty() {
                 return Ok(false);
             }
@@ -208,7 +209,9 @@ impl FinalState {
         if self.is_beginning_known {
             return Ok(());
         }
-        if let Some((first, era)) = read_beginning(&self.client, self.coordinator, at).await? {
+        if let Some((first, era)) =
+            read_beginning(&self.client, self.coordinators.present(), at).await?
+        {
             if self.store.era() < era {
                 self.store.put_eras_up_to(first, era).await?;
             }
@@ -224,7 +227,7 @@ impl FinalState {
         if now <= known {
             return Ok(());
         }
-        let contracts = [self.consensus, self.coordinator];
+        let contracts = (self.consensus, &self.coordinators);
         let starts = read_eras(&self.client, contracts, known, now, block).await?;
         self.store.put_eras(&starts).await?;
         for start in starts {

@@ -11,7 +11,7 @@ use alloy::{
 use ande_contracts::AndeSequencerCoordinator as Coordinator;
 use ande_primitives::{Canonical as _, ForcedTransaction};
 
-use crate::{L1Block, L1Client, L1Error};
+use crate::{Coordinators, L1Block, L1Client, L1Error};
 
 /// Number of entries ever queued, at `block`.
 ///
@@ -34,13 +34,14 @@ pub(crate) async fn forced_tail(
 /// When the chain cannot be asked, or what it answers is not the queue.
 pub(crate) async fn read_forced(
     client: &L1Client,
-    coordinator: Address,
+    coordinators: &Coordinators,
     from: u64,
     to: u64,
     mut previous: B256,
     block: &L1Block,
 ) -> Result<Vec<ForcedTransaction>, L1Error> {
     let at = BlockId::hash(block.hash);
+    let coordinator = coordinators.present();
     let delay = client.call(coordinator, &Coordinator::forcedDelayCall {}, at).await?;
     let mut entries = Vec::new();
     // Entries of one block come with one question.
@@ -51,12 +52,12 @@ pub(crate) async fn read_forced(
             let number = stored.l1Block;
             let mut events = Vec::new();
             if number <= block.number {
-                events = enqueued_in(client, coordinator, index..to, number..=number).await?;
+                events = enqueued_in(client, coordinators, index..to, number..=number).await?;
             }
             if events.is_empty() {
                 // Contracts on Arbitrum's chains see the number of another chain's block.
                 let blocks = blocks_at(client, stored.enqueuedAt, block).await?;
-                events = enqueued_in(client, coordinator, index..to, blocks).await?;
+                events = enqueued_in(client, coordinators, index..to, blocks).await?;
             }
             logs = (number, events);
         }
@@ -111,12 +112,12 @@ async fn blocks_at(
 /// with them.
 async fn enqueued_in(
     client: &L1Client,
-    coordinator: Address,
+    coordinators: &Coordinators,
     entries: Range<u64>,
     blocks: RangeInclusive<u64>,
 ) -> Result<Vec<Log>, L1Error> {
     let filter = Filter::new()
-        .address(coordinator)
+        .address(coordinators.all())
         .event_signature(Coordinator::ForcedEnqueued::SIGNATURE_HASH)
         .topic1(entries.map(topic_of).collect::<Vec<_>>())
         .from_block(*blocks.start())
@@ -132,7 +133,7 @@ fn event_of(
     let topic = topic_of(index);
     let log = logs
         .iter()
-        .find(|log| log.address() == coordinator && log.topics().get(1) == Some(&topic))
+        .find(|log| log.topics().get(1) == Some(&topic))
         .ok_or_else(|| wrong(coordinator, format!("there is no event of entry {index}")))?;
     Coordinator::ForcedEnqueued::decode_log(&log.inner)
         .map(|log| log.data)

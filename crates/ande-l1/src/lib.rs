@@ -14,8 +14,10 @@ mod backlog;
 mod beginning;
 mod blobs;
 mod block;
+mod bridge;
 mod client;
 mod config;
+mod coordinators;
 mod deployment;
 mod endpoint;
 mod endpoints;
@@ -45,8 +47,10 @@ pub use blobs::{
     Blob, BlobBundle, BlobForm, BlobSource, CommitmentAndProof, KzgError, versioned_hash,
 };
 pub use block::L1Block;
+pub use bridge::BridgeView;
 pub use client::L1Client;
 pub use config::{Finality, L1Config};
+pub use coordinators::Coordinators;
 pub use deployment::{ContractConfig, ContractRelease, check_deployment, read_config};
 pub use endpoint::{Answer, EndpointStatus, Params, Standing};
 pub use error::{DeploymentError, L1Error};

@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use tracing::debug;
 
-use crate::L1Error;
+use alloy::rpc::types::{Filter, Log};
+
+use crate::{L1Client, L1Error};
 
 /// Blocks of the first question, and of any other at most.
 const WIDEST: u64 = 10_000;
@@ -32,6 +34,27 @@ impl Default for LogSpan {
 }
 
 impl LogSpan {
+    /// The logs of the blocks up to `end` that one question gets; `end` moves below them. None after block 0.
+    pub(crate) async fn back(
+        &mut self,
+        client: &L1Client,
+        filter: &Filter,
+        end: &mut Option<u64>,
+    ) -> Result<Option<Vec<Log>>, L1Error> {
+        let Some(last) = *end else { return Ok(None) };
+        loop {
+            let start = last.saturating_sub(self.blocks() - 1);
+            match client.logs(&filter.clone().from_block(start).to_block(last)).await {
+                Ok(logs) => {
+                    self.answered();
+                    *end = start.checked_sub(1);
+                    return Ok(Some(logs));
+                }
+                Err(error) => tokio::time::sleep(self.refused(error)?).await,
+            }
+        }
+    }
+
     /// Blocks that the next question may reach over, at least one.
     #[must_use]
     pub const fn blocks(self) -> u64 {

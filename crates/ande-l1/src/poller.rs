@@ -7,7 +7,7 @@ use std::{
 
 use alloy::{
     eips::BlockId,
-    primitives::{B256, Keccak256},
+    primitives::{Address, B256, Keccak256},
     rpc::types::Filter,
 };
 use ande_contracts::AndeSequencerCoordinator as Coordinator;
@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use crate::{
-    L1Block, L1Client, L1Config, L1Error, L1View, Pace,
+    BridgeView, Coordinators, L1Block, L1Client, L1Config, L1Error, L1View, Pace,
     final_state::{FinalState, PollError},
     read_config, read_tip,
     validators::read_validators,
@@ -43,6 +43,8 @@ pub(crate) struct Poller {
     client: L1Client,
     config: L1Config,
     pace: Pace,
+    bridge: Option<Address>,
+    coordinators: Coordinators,
     final_state: FinalState,
     view: watch::Sender<L1View>,
     /// Digest of the events after the final block when the latest state was read, if it is known.
@@ -68,12 +70,15 @@ impl Poller {
         client: L1Client,
         config: L1Config,
         pace: Pace,
+        bridge: Option<Address>,
         (store, first): (Store, Height),
         view: watch::Sender<L1View>,
     ) -> Self {
         let contracts = (config.consensus, config.coordinator);
         Self {
             final_state: FinalState::new(client.clone(), contracts, store, first),
+            bridge,
+            coordinators: Coordinators::first(config.coordinator),
             client,
             config,
             pace,
@@ -249,8 +254,10 @@ impl Poller {
         if self.refused_span.is_some_and(|refused| span >= refused) {
             return Ok(None);
         }
+        let mut contracts = self.coordinators.all();
+        contracts.extend(self.bridge.into_iter().chain([config.consensus]));
         let filter = Filter::new()
-            .address(vec![config.consensus, config.coordinator])
+            .address(contracts)
             .from_block((from + 1).min(latest.number))
             .to_block(latest.number);
         let logs = match self.client.logs(&filter).await {
@@ -274,10 +281,15 @@ impl Poller {
         Ok(Some(Events { latest: hasher.finalize(), any_final }))
     }
 
-    async fn read_latest(&self, next: &mut L1View, latest: &L1Block) -> Result<(), L1Error> {
+    async fn read_latest(&mut self, next: &mut L1View, latest: &L1Block) -> Result<(), L1Error> {
         let client = &self.client;
         let at = BlockId::hash(latest.hash);
-        let coordinator = self.config.coordinator;
+        self.coordinators = self.coordinators.at(client, self.config.consensus, latest).await?;
+        next.coordinators = self.coordinators.clone();
+        if let Some(bridge) = self.bridge {
+            next.bridge = Some(BridgeView::read(client, bridge, at).await?);
+        }
+        let coordinator = self.coordinators.present();
         next.tip = Some(read_tip(client, coordinator, latest.hash).await?);
         next.last_term = Term(client.call(coordinator, &Coordinator::lastTermCall {}, at).await?);
         next.validators = read_validators(client, self.config.consensus, at).await?;

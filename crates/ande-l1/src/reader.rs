@@ -1,6 +1,6 @@
 //! The entrance to the settlement chain: checks the deployment and starts to follow the chain.
 
-use alloy::primitives::B256;
+use alloy::primitives::{Address, B256};
 use ande_primitives::Height;
 use ande_store::{Store, StoreError};
 use tokio::{sync::watch, task::JoinHandle};
@@ -8,7 +8,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     ContractConfig, DeploymentError, L1Block, L1Client, L1Config, L1Error, L1View, Pace,
-    check_deployment, poller::Poller,
+    bridge::check_bridge, check_deployment, poller::Poller,
 };
 
 /// Why the reader stopped. The node must exit: its validator sets are in doubt.
@@ -27,6 +27,7 @@ pub struct L1Reader {
     config: L1Config,
     pace: Pace,
     first: Height,
+    bridge: Option<Address>,
 }
 
 impl L1Reader {
@@ -36,13 +37,20 @@ impl L1Reader {
     /// [`L1Error::NoEndpoint`].
     pub fn connect(config: L1Config) -> Result<Self, L1Error> {
         let client = L1Client::new(&config.rpc_urls, config.chain_id, config.timeout)?;
-        Ok(Self { client, config, pace: Pace::new(), first: Height(0) })
+        Ok(Self { client, config, pace: Pace::new(), first: Height(0), bridge: None })
     }
 
     /// Leaves out the sets of epochs that end before the first block that the store will have.
     #[must_use]
     pub const fn beginning_with(mut self, first: Height) -> Self {
         self.first = first;
+        self
+    }
+
+    /// Checks and follows the bridge too, if the chain has one.
+    #[must_use]
+    pub const fn with_bridge(mut self, bridge: Option<Address>) -> Self {
+        self.bridge = bridge;
         self
     }
 
@@ -73,8 +81,13 @@ impl L1Reader {
         l2_chain_id: u64,
         l2_genesis_hash: B256,
     ) -> Result<ContractConfig, DeploymentError> {
-        check_deployment(&self.client.by_majority(), &self.config, l2_chain_id, l2_genesis_hash)
-            .await
+        let client = self.client.by_majority();
+        let contract =
+            check_deployment(&client, &self.config, l2_chain_id, l2_genesis_hash).await?;
+        if let Some(bridge) = self.bridge {
+            check_bridge(&client, bridge, self.config.consensus).await?;
+        }
+        Ok(contract)
     }
 
     /// The final block now, as a majority of the endpoints has it.
@@ -98,7 +111,8 @@ impl L1Reader {
     ) -> (watch::Receiver<L1View>, JoinHandle<Result<(), ReaderError>>) {
         let (sender, receiver) = watch::channel(L1View::default());
         let client = self.client.by_majority();
-        let poller = Poller::new(client, self.config, self.pace, (store, self.first), sender);
+        let poller =
+            Poller::new(client, self.config, self.pace, self.bridge, (store, self.first), sender);
         (receiver, tokio::spawn(async move { Ok(poller.run(shutdown).await?) }))
     }
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use alloy::primitives::{Address, B256};
 use ande_primitives::{Epoch, Era, Member, Term};
 
-use crate::{BatchTip, ContractConfig, EndpointStatus, ValidatorInfo};
+use crate::{BatchTip, BridgeView, ContractConfig, Coordinators, EndpointStatus, ValidatorInfo};
 
 /// Growth of the forced queue that is remembered.
 const GROWTHS: usize = 16;
@@ -72,6 +72,10 @@ pub struct L1View {
     pub launched: bool,
     /// Highest frozen epoch at the final block.
     pub last_frozen_epoch: Option<Epoch>,
+    /// The coordinators up to the latest block.
+    pub coordinators: Coordinators,
+    /// The bridge at the latest block, where the chain has one.
+    pub bridge: Option<BridgeView>,
     /// Last accepted batch at the latest block.
     pub tip: Option<BatchTip>,
     /// Last accepted batch at the final block.

@@ -27,6 +27,9 @@ pub const EXIT_CODES: [(u8, &str); 4] = [
 /// What is wrong with a genesis file.
 #[derive(Debug, thiserror::Error)]
 pub enum GenesisFault {
+    /// Its gate names another settlement chain.
+    #[error("its bridge is on the settlement chain {0}, which is not l1.chain_id")]
+    Bridge(u64),
     /// It cannot be read.
     #[error("it cannot be read; chain.genesis must name a file")]
     Read(#[from] std::io::Error),

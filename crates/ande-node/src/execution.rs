@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alloy_primitives::Address;
 use ande_execution::{
     ClientStatus, ClientTimeouts, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader,
     ExecutionClient, ExecutionClientConfig, ExecutionClientExecutor, Executor, JwtSecret,
@@ -54,6 +55,12 @@ impl Genesis {
         if found != expected {
             return Err(wrong(GenesisFault::Chain { found, expected }));
         }
+        if let Some(link) = genesis
+            .bridge()
+            .filter(|link| config.settles() && link.l1_chain_id != config.l1.chain_id)
+        {
+            return Err(wrong(GenesisFault::Bridge(link.l1_chain_id)));
+        }
         Ok(Self::Evm(Box::new(genesis), kept.clone()))
     }
 
@@ -63,6 +70,12 @@ impl Genesis {
             Self::Evm(genesis, _) => genesis.payload(),
             Self::None(genesis) => genesis.payload(),
         }
+    }
+
+    /// The bridge on the settlement chain, if the chain has one.
+    pub(crate) fn bridge(&self) -> Option<Address> {
+        let Self::Evm(genesis, _) = self else { return None };
+        genesis.bridge().map(|link| link.bridge)
     }
 
     /// Whether blocks may have transactions without a chain id.

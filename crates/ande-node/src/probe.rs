@@ -21,7 +21,7 @@ pub fn genesis_hash(config: &NodeConfig) -> Result<B256, NodeError> {
 /// # Errors
 /// The first thing that is wrong.
 pub async fn check_settlement(config: &NodeConfig, genesis_hash: B256) -> Result<(), NodeError> {
-    let reader = L1Reader::connect(config.l1.clone())?;
+    let reader = L1Reader::connect(config.l1.clone())?.with_bridge(Genesis::read(config)?.bridge());
     settlement::verify_once(&reader, config, genesis_hash).await?
 }
 

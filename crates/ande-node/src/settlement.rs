@@ -14,7 +14,7 @@ use tokio::{sync::watch, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use crate::{config::NodeConfig, error::NodeError};
+use crate::{config::NodeConfig, error::NodeError, execution::Genesis};
 
 /// Pause between attempts while the settlement chain cannot be reached.
 const RETRY: Duration = Duration::from_secs(2);
@@ -42,10 +42,17 @@ impl Settlement {
     pub(crate) async fn connect(
         config: &NodeConfig,
         store: &Store,
-        genesis_hash: B256,
+        genesis: &Genesis,
         stop: &CancellationToken,
     ) -> Result<Self, NodeError> {
-        let reader = L1Reader::connect(config.l1.clone())?;
+        let reader = L1Reader::connect(config.l1.clone())?.with_bridge(genesis.bridge());
+        let genesis_hash = genesis.payload().hash();
+        if let Genesis::Evm(genesis, _) = genesis
+            && genesis.bridge().is_some()
+            && !genesis.uncovered().is_zero()
+        {
+            warn!(wei = %genesis.uncovered(), "the genesis gives away ether that no deposit covers: deposit nothing of value");
+        }
         let has_sets = store.last_set().await?.is_some();
         if !has_sets {
             verify(&reader, config, has_sets, genesis_hash, stop).await?;

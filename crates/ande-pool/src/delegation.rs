@@ -28,8 +28,8 @@ pub(crate) fn authorities(
     let mut authorities: Vec<Address> = recover_all(&signed).into_iter().flatten().collect();
     authorities.sort_unstable();
     authorities.dedup();
-    match chain.undelegable.filter(|account| authorities.contains(account)) {
-        Some(account) => Err(PoolError::Undelegable(account)),
+    match chain.courier.filter(|account| authorities.contains(account)) {
+        Some(account) => Err(PoolError::Courier(account)),
         None => Ok(authorities.into()),
     }
 }

@@ -32,9 +32,9 @@ pub enum PoolError {
     /// An EIP-7702 transaction that delegates nobody.
     #[error("set code tx must have at least one authorization tuple")]
     NoAuthorization,
-    /// An authorization of an account whose key is published.
-    #[error("authorization of {0}, which can never be delegated")]
-    Undelegable(Address),
+    /// A transaction or an authorization of the bridge's courier.
+    #[error("signed by {0}, which signs for the bridge alone")]
+    Courier(Address),
     /// A second transaction of an account that is delegated, or about to be.
     #[error("in-flight transaction limit reached for delegated accounts")]
     DelegatedLimit,
@@ -184,7 +184,7 @@ impl PoolError {
             Self::Oversized { .. } | Self::InitCodeSize { .. } => "oversized",
             Self::Blob | Self::SetCode | Self::UnknownType(_) => "type",
             Self::ChainId { .. } | Self::Unprotected => "chain_id",
-            Self::InvalidSender | Self::Undelegable(_) => "signature",
+            Self::InvalidSender | Self::Courier(_) => "signature",
             Self::TipAboveMaxFee { .. } | Self::Underpriced { .. } => "underpriced",
             Self::FeeBelowBaseFee { .. } => "base_fee",
             Self::NonceMax | Self::NonceTooLow { .. } => "nonce",
@@ -214,7 +214,7 @@ impl PoolError {
                 | Self::InitCodeSize { .. }
                 | Self::Blob
                 | Self::NoAuthorization
-                | Self::Undelegable(_)
+                | Self::Courier(_)
                 | Self::UnknownType(_)
                 | Self::ChainId { .. }
                 | Self::Unprotected

@@ -172,14 +172,14 @@ pub struct SigningChain {
     pub id: u64,
     /// Whether legacy transactions without a chain id count too. They are valid on every chain.
     pub or_any: bool,
-    /// An account whose key is published. No transaction may carry an authorization of it: anybody could
-    /// give it code.
-    pub undelegable: Option<Address>,
+    /// The courier of the bridge, whose key is published. No transaction may carry an authorization of it:
+    /// anybody could give it code.
+    pub courier: Option<Address>,
 }
 
 impl From<u64> for SigningChain {
     fn from(id: u64) -> Self {
-        Self { id, or_any: false, undelegable: None }
+        Self { id, or_any: false, courier: None }
     }
 }
 

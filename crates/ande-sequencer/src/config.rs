@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::{ClockTolerance, Ordering};
 use alloy_primitives::Address;
+use ande_execution::COURIER;
 use ande_pool::SigningChain;
 use ande_primitives::{MAX_BLOCK_BYTES, MAX_BLOCK_TRANSACTIONS};
 
@@ -14,8 +15,10 @@ pub struct SequencerConfig {
     pub l2_chain_id: u64,
     /// Whether blocks may have legacy transactions without a chain id; must be equal on all validators.
     pub takes_unprotected: bool,
-    /// An account of which no block may have an authorization; must be equal on all validators.
-    pub undelegable: Option<Address>,
+    /// Whose entries of the forced queue are messages for the gate, as the genesis says.
+    pub bridge: Option<Address>,
+    /// Who gets the tips of blocks built here from Prague on, in place of the signer.
+    pub fee_recipient: Option<Address>,
     /// Longest time without a block on an idle chain.
     pub heartbeat: Duration,
     /// Most transactions in a block built here.
@@ -44,7 +47,8 @@ impl SequencerConfig {
         Self {
             l2_chain_id,
             takes_unprotected: false,
-            undelegable: None,
+            bridge: None,
+            fee_recipient: None,
             heartbeat: Duration::from_secs(10),
             max_block_transactions: MAX_BLOCK_TRANSACTIONS,
             max_block_bytes: MAX_BLOCK_BYTES / 2,
@@ -60,11 +64,11 @@ impl SequencerConfig {
     }
 
     /// For which chain transactions must be signed.
-    pub(crate) const fn signing_chain(&self) -> SigningChain {
+    pub(crate) fn signing_chain(&self) -> SigningChain {
         SigningChain {
             id: self.l2_chain_id,
             or_any: self.takes_unprotected,
-            undelegable: self.undelegable,
+            courier: self.bridge.map(|_| COURIER),
         }
     }
 }

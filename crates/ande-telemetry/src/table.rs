@@ -276,6 +276,16 @@ metrics! {
         "Time of the first fork that a validator would not follow, 0 without one";
     fork_stop_time: Gauge = "ande_fork_stop_timestamp_seconds", "seconds",
         "Time from which this node does not vote because of a fork, 0 without one";
+    bridge_deposits: Counter = "ande_bridge_deposits_total", "messages",
+        "Messages of the settlement chain that arrived on the rollup";
+    bridge_undelivered: Gauge = "ande_bridge_undelivered", "messages",
+        "Messages that arrived and that their recipients have not taken";
+    bridge_unrecorded_age: FloatGauge = "ande_bridge_unrecorded_age_seconds", "seconds",
+        "How long withdrawals have waited for the next recorded root, 0 when none does";
+    bridge_unverified: Gauge = "ande_bridge_unverified_roots", "roots",
+        "Roots recorded at the bridge whose blocks or deposits this node has not seen";
+    bridge_mismatches: Counter = "ande_bridge_mismatches_total", "findings",
+        "Accepted batches, recorded roots and arrived deposits that contradict what this node knows";
     forced_waiting: Gauge = "ande_forced_waiting", "transactions",
         "Forced transactions that are final on the settlement chain and in no block";
     forced_oldest_age: FloatGauge = "ande_forced_oldest_age_seconds", "seconds",

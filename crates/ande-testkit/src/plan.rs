@@ -24,6 +24,8 @@ pub struct Plan {
     pub executor: Executor,
     /// The rules that the chain begins with.
     pub fork: Fork,
+    /// Whether it has a bridge.
+    pub bridge: bool,
     /// Time between blocks.
     pub block_time: Duration,
     /// Longest time without a block.
@@ -60,6 +62,7 @@ impl Default for Plan {
             stakes: vec![1000; 4],
             executor: Executor::Evm,
             fork: Fork::LATEST,
+            bridge: false,
             block_time: Duration::from_millis(200),
             heartbeat: Duration::from_secs(2),
             rotation: 10,
@@ -92,6 +95,7 @@ impl Plan {
             l2_chain_id: L2_CHAIN_ID,
             executor: self.executor,
             fork: self.fork,
+            bridge: self.bridge,
             block_time: self.block_time,
             rotation: self.rotation,
             windows_per_epoch: self.windows_per_epoch,

@@ -35,13 +35,19 @@ const GAS_PAGE: &str = "contracts/GAS.md";
 const PROFILE_DIR: &str = "contracts/snapshots/abi";
 
 /// The contracts that the node deploys or calls, with their sources below `src`.
-const CONTRACTS: [(&str, &str); 7] = [
+const CONTRACTS: [(&str, &str); 13] = [
     ("AndeToken", "token/AndeToken.sol"),
     ("AndeConsensus", "consensus/AndeConsensus.sol"),
     ("AndeSequencerCoordinator", "consensus/AndeSequencerCoordinator.sol"),
     ("RunningChainCoordinator", "consensus/RunningChainCoordinator.sol"),
     ("EcdsaQuorumVerifier", "verifiers/EcdsaQuorumVerifier.sol"),
     ("AndeForks", "forks/AndeForks.sol"),
+    ("AndeBridge", "bridge/AndeBridge.sol"),
+    ("AndeGate", "bridge/AndeGate.sol"),
+    ("AndeTokenBridge", "bridge/AndeTokenBridge.sol"),
+    ("AndeTokenGate", "bridge/AndeTokenGate.sol"),
+    ("AndeLastState", "bridge/AndeLastState.sol"),
+    ("AndeRewards", "rewards/AndeRewards.sol"),
     ("PayloadLog", "payloads/PayloadLog.sol"),
 ];
 

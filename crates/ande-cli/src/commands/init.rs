@@ -136,9 +136,15 @@ impl InitCommand {
             Self::Contracts { dir, l1_rpc } => {
                 let contracts = ande_devnet::launch_testnet(&dir, l1_rpc.as_str(), &note).await?;
                 output.show(&contracts, |it: &TestnetContracts| {
+                    let bridge = it.bridge.map(|it| {
+                        format!("bridge       {}\nrewards      {}\n", it.bridge, it.rewards)
+                    });
                     format!(
-                        "token        {}\nconsensus    {}\ncoordinator  {}\n",
-                        it.token, it.consensus, it.coordinator
+                        "token        {}\nconsensus    {}\ncoordinator  {}\n{}",
+                        it.token,
+                        it.consensus,
+                        it.coordinator,
+                        bridge.unwrap_or_default()
                     )
                 })
             }

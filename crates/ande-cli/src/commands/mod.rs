@@ -1,6 +1,7 @@
 //! What the tool can do: a file or folder for each command, called like it.
 
 mod batches;
+mod bridge;
 mod cluster;
 mod config;
 mod devnet;
@@ -26,10 +27,10 @@ mod verify_l1;
 mod why_stalled;
 
 pub(crate) use self::{
-    batches::BatchesArgs, cluster::ClusterCommand, config::ConfigCommand, devnet::DevnetArgs,
-    doctor::DoctorArgs, drain::DrainArgs, evidence::EvidenceArgs, haproxy::HaproxyCommand,
-    healthcheck::HealthcheckArgs, init::InitCommand, keys::KeysCommand, man::ManArgs,
-    pause::PauseArgs, payloads::PayloadsArgs, restore::RestoreArgs, schedule::ScheduleArgs,
-    snapshot::SnapshotCommand, status::StatusArgs, transfer::TransferArgs, tx::TxArgs,
-    validator::ValidatorCommand, verify_l1::VerifyL1Args, why_stalled::WhyStalledArgs,
+    batches::BatchesArgs, bridge::BridgeArgs, cluster::ClusterCommand, config::ConfigCommand,
+    devnet::DevnetArgs, doctor::DoctorArgs, drain::DrainArgs, evidence::EvidenceArgs,
+    haproxy::HaproxyCommand, healthcheck::HealthcheckArgs, init::InitCommand, keys::KeysCommand,
+    man::ManArgs, pause::PauseArgs, payloads::PayloadsArgs, restore::RestoreArgs,
+    schedule::ScheduleArgs, snapshot::SnapshotCommand, status::StatusArgs, transfer::TransferArgs,
+    tx::TxArgs, validator::ValidatorCommand, verify_l1::VerifyL1Args, why_stalled::WhyStalledArgs,
 };

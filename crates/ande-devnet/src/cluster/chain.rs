@@ -10,9 +10,10 @@ use super::ClusterConfig;
 use crate::{
     account::Account,
     anvil::{Anvil, L1_CHAIN_ID},
+    bridge::{add_gate, deploy_bridge},
     contracts::{DeployPlan, allow, deploy, existing, fund, register},
     deployment::{Deployment, Registered},
-    genesis::write_genesis_of,
+    genesis::{Executor, write_genesis_of},
     node::Node,
 };
 
@@ -50,11 +51,14 @@ pub(super) async fn new_chain(
             .collect(),
     };
     if config.settles {
+        if config.bridge && executor == Executor::Evm {
+            deployment.genesis_hash = add_gate(&config.dir)?;
+        }
         anvil.forget_state()?;
         say(&format!("starting the settlement chain on port {}", config.ports.settlement));
         anvil.start().await.wrap_err("settlement chain")?;
         say(&format!("deploying the contracts, registering {} validators", nodes.len()));
-        settle(&mut deployment, &config.stakes, anvil, nodes).await?;
+        settle(&mut deployment, config, anvil, nodes).await?;
     }
     Ok(deployment)
 }
@@ -62,7 +66,7 @@ pub(super) async fn new_chain(
 /// Deploys the contracts and registers the validators.
 async fn settle(
     deployment: &mut Deployment,
-    stakes: &[u64],
+    config: &ClusterConfig,
     anvil: &Anvil,
     nodes: &[Node],
 ) -> Result<()> {
@@ -80,7 +84,10 @@ async fn settle(
     };
     anvil.mine_instantly().await?;
     let contracts = deploy(&bank, &plan).await?;
-    for ((node, tokens), validator) in nodes.iter().zip(stakes).zip(&mut deployment.validators) {
+    deploy_bridge(&config.dir, &bank, contracts.consensus).await?;
+    for ((node, tokens), validator) in
+        nodes.iter().zip(&config.stakes).zip(&mut deployment.validators)
+    {
         if deployment.mode != Mode::Contract {
             allow(&bank, contracts.consensus, node.address()).await?;
         }

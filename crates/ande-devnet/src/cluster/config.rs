@@ -26,6 +26,8 @@ pub struct ClusterConfig {
     pub executor: Executor,
     /// The rules that a new chain begins with.
     pub fork: Fork,
+    /// Whether a new chain gets a bridge, where it has the EVM and a settlement chain.
+    pub bridge: bool,
     /// Time between blocks.
     pub block_time: Duration,
     /// Heights per window.

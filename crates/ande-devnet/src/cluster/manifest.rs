@@ -11,7 +11,7 @@ use eyre::Result;
 use serde::{Deserialize, Serialize};
 
 use super::Cluster;
-use crate::deployment::write_json;
+use crate::{bridge::BridgeContracts, deployment::write_json};
 
 const MANIFEST_FILE: &str = "devnet.json";
 
@@ -23,6 +23,9 @@ pub(super) struct Manifest {
     /// The settlement chain, in mode `contract`.
     #[serde(flatten)]
     pub(super) settlement: Option<ManifestSettlement>,
+    /// Its bridge, if it has one.
+    #[serde(flatten)]
+    pub(super) bridge: Option<BridgeContracts>,
     /// Chain id of the L2.
     pub(super) l2_chain_id: u64,
     /// JSON-RPC through the load balancer, if there is one.
@@ -107,6 +110,7 @@ impl Cluster {
                 consensus: self.deployment.consensus,
                 coordinator: self.deployment.coordinator,
             }),
+            bridge: BridgeContracts::of(&self.config.dir)?,
             l2_chain_id: self.deployment.l2_chain_id,
             lb_rpc: self.lb_rpc(),
             lb_ws: self.lb_ws(),

@@ -132,6 +132,7 @@ impl Options {
             l2_chain_id: L2_CHAIN_ID,
             executor: self.executor.or(stored.map(|chain| chain.executor)).unwrap_or(Executor::Evm),
             fork: self.fork.unwrap_or(Fork::LATEST),
+            bridge: mode == Mode::Contract,
             block_time,
             rotation,
             windows_per_epoch,

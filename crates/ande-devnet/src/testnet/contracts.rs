@@ -12,6 +12,7 @@ use super::{L1_BLOCK_TIME_SECS, SECRETS_DIR, Testnet};
 use crate::{
     account::Account,
     anvil::{mine_in_intervals, mine_instantly},
+    bridge::{BridgeContracts, deploy_bridge},
     contracts::{Contracts, DeployPlan, STEPS, deploy, existing, fund, register},
     keys::NodeKeys,
 };
@@ -25,6 +26,9 @@ pub struct TestnetContracts {
     pub consensus: Address,
     /// `AndeSequencerCoordinator`.
     pub coordinator: Address,
+    /// Bridge and rewards, where the genesis has the gate.
+    #[serde(flatten)]
+    pub bridge: Option<BridgeContracts>,
     /// Whether all of it was there before.
     pub was_there: bool,
 }
@@ -64,6 +68,7 @@ pub async fn launch_testnet(
         token: contracts.token,
         consensus: contracts.consensus,
         coordinator: contracts.coordinator,
+        bridge: BridgeContracts::of(dir)?,
         was_there,
     })
 }
@@ -110,6 +115,7 @@ async fn act(
         first_era: 0,
     };
     let contracts = deploy(bank, &plan).await?;
+    deploy_bridge(dir, bank, contracts.consensus).await?;
     for index in missing {
         let validator = &testnet.validators[*index];
         say(&format!("registering {} ({})", validator.name, validator.address));

@@ -17,7 +17,8 @@ use eyre::{Context as _, Result};
 
 use super::{Testnet, TestnetOptions, TestnetValidator, endpoint, names};
 use crate::{
-    genesis::{Executor, L2_CHAIN_ID, genesis_hash, write_genesis},
+    bridge::add_gate,
+    genesis::{Executor, L2_CHAIN_ID, read_genesis, write_genesis},
     keys::{NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE},
     node_config::{CONFIG_FILE, ConfigFile, NodeSettings},
 };
@@ -48,9 +49,9 @@ pub struct Owner {
 pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result<(Testnet, Owner)> {
     fs::create_dir_all(dir).wrap_err_with(|| format!("cannot make {}", dir.display()))?;
     let before = Testnet::load(dir)?;
-    let genesis = match genesis_hash(dir)? {
-        Some(hash) => hash,
-        None => write_genesis(dir, Executor::Evm, L2_CHAIN_ID)?,
+    let genesis = match read_genesis(dir)? {
+        Some(genesis) => genesis.hash(),
+        None => write_genesis(dir, Executor::Evm, L2_CHAIN_ID).and_then(|_| add_gate(dir))?,
     };
     let secrets = dir.join(SECRETS_DIR);
     let mut validators = Vec::new();

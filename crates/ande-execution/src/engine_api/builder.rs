@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use alloy_primitives::{B64, Bytes};
+use alloy_primitives::{B64, B256, Bytes};
 use ande_forks::Fork;
 use url::Url;
 
@@ -47,6 +47,7 @@ pub enum BlockBuilder {
 pub(super) struct BuildOrder<'a> {
     pub(super) attributes: &'a Attributes,
     pub(super) fork: Fork,
+    pub(super) message_root: B256,
     pub(super) gas_limit: u64,
     pub(super) transactions: &'a [Bytes],
 }
@@ -61,7 +62,7 @@ impl ExecutionClient {
         &self,
         order: BuildOrder<'_>,
     ) -> Result<Payload, ExecutionClientError> {
-        let attributes = WireAttributes::new(order.attributes);
+        let attributes = WireAttributes::new(order.attributes, order.message_root);
         match &self.builder {
             BlockBuilder::Embedded => {
                 Err(ExecutionClientError::Setup("no dialect is set for building blocks".into()))

@@ -282,7 +282,16 @@ impl Inner {
         let parent = ClientBlock { number: head.number, hash: head.hash };
         let reader = self.embedded.reader();
         let fork = reader.forks().at(attributes.timestamp_ms / 1000);
-        let order = BuildOrder { attributes, fork, gas_limit: reader.gas_limit(), transactions };
+        let message_root = reader
+            .message_root()
+            .map_err(|error| ExecutionClientError::Setup(error.to_string()))?;
+        let order = BuildOrder {
+            attributes,
+            fork,
+            message_root,
+            gas_limit: reader.gas_limit(),
+            transactions,
+        };
         client
             .build(parent, order, deadline)
             .await

@@ -96,11 +96,11 @@ pub(super) struct WireAttributes<'a> {
 }
 
 impl<'a> WireAttributes<'a> {
-    pub(super) fn new(attributes: &Attributes) -> Self {
+    pub(super) fn new(attributes: &Attributes, prev_randao: B256) -> Self {
         let header = header_for(attributes);
         Self {
             timestamp: U64::from(header.timestamp),
-            prev_randao: header.mix_hash,
+            prev_randao,
             suggested_fee_recipient: header.beneficiary,
             withdrawals: [],
             parent_beacon_block_root: attributes.parent_consensus_hash,

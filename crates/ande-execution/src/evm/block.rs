@@ -72,8 +72,14 @@ pub(crate) struct Outcome {
 }
 
 /// The header of the block after `parent` with everything that is known before it runs.
-pub(crate) fn next_header(spec: Spec, parent: &Header, attributes: &Attributes) -> Header {
+pub(crate) fn next_header(
+    spec: Spec,
+    parent: &Header,
+    message_root: B256,
+    attributes: &Attributes,
+) -> Header {
     Header {
+        mix_hash: message_root,
         gas_limit: parent.gas_limit,
         base_fee_per_gas: Some(next_base_fee(parent)),
         requests_hash: no_requests(spec.fork),

@@ -64,7 +64,7 @@ impl Message {
     pub(crate) fn new(chain: &Chain, request: CallRequest) -> Result<Self, CallError> {
         let (header, database) = if request.pending {
             let Tip { header, database, .. } = chain.at_head()?;
-            (pending_header(chain, &header), database)
+            (pending_header(chain, &header, chain.message_root(&database)?), database)
         } else {
             let state = chain.state(request.at)?;
             ((*chain.header(request.at)?).clone(), chain.database(state))
@@ -154,11 +154,12 @@ pub(crate) fn allowance(database: &mut Overlay, tx: &TxEnv) -> Result<u64, CallE
 }
 
 /// The header that the next block has if it is built now by the last proposer.
-fn pending_header(chain: &Chain, head: &Header) -> Header {
+fn pending_header(chain: &Chain, head: &Header, message_root: B256) -> Header {
     let timestamp = (now_ms() / 1000).max(head.timestamp);
     next_header(
         chain.spec(timestamp),
         head,
+        message_root,
         &Attributes {
             number: head.number + 1,
             timestamp_ms: timestamp.saturating_mul(1000),

@@ -3,8 +3,13 @@
 use alloy_primitives::Bytes;
 use ande_primitives::ForcedOutcome;
 
-use super::{SenderSource, senders::Candidate, senders::candidates};
-use crate::ForcedInput;
+use super::{
+    SenderSource,
+    gate::{COURIER, Courier},
+    senders::Candidate,
+    senders::candidates,
+};
+use crate::{ExecutionError, ForcedInput};
 
 /// Forced entries: those to execute, and what is known of the others.
 #[derive(Debug)]
@@ -15,23 +20,31 @@ pub(crate) struct Forced {
 }
 
 impl Forced {
-    pub(crate) fn new(inputs: Vec<ForcedInput>, senders: &dyn SenderSource) -> Self {
+    pub(super) fn new(
+        inputs: Vec<ForcedInput>,
+        senders: &dyn SenderSource,
+        mut courier: Option<Courier>,
+    ) -> Result<Self, ExecutionError> {
         let mut judged = Vec::with_capacity(inputs.len());
         let mut opened = Vec::with_capacity(inputs.len());
         for input in inputs {
-            let outcome = match input {
-                Err(outcome) => Some(outcome),
-                Ok(raw) => match candidates(&vec![raw].into(), senders).pop() {
-                    Some(Ok(candidate)) => {
-                        opened.push(candidate);
-                        None
+            let candidate = match (input, &mut courier) {
+                (ForcedInput::Skipped(outcome), _) => Err(outcome),
+                (ForcedInput::Message(input), Some(courier)) => Ok(courier.sign(input)?),
+                (ForcedInput::Message(_), None) => Err(ForcedOutcome::Malformed),
+                (ForcedInput::Transaction(raw), courier) => {
+                    match candidates(&vec![raw].into(), senders).pop() {
+                        Some(Ok(it)) if courier.is_some() && it.tx.signer() == COURIER => {
+                            Err(ForcedOutcome::Refused)
+                        }
+                        Some(Ok(it)) => Ok(it),
+                        _ => Err(ForcedOutcome::Malformed),
                     }
-                    _ => Some(ForcedOutcome::Malformed),
-                },
+                }
             };
-            judged.push(outcome);
+            judged.push(candidate.map(|candidate| opened.push(candidate)).err());
         }
-        Self { judged, candidates: opened }
+        Ok(Self { judged, candidates: opened })
     }
 
     /// What became of each entry, when `executed` became of the candidates.

@@ -8,7 +8,12 @@ use alloy_primitives::{Address, B256, U256};
 use alloy_trie::{KECCAK_EMPTY, TrieAccount};
 use ande_forks::{Fork, ForkSchedule};
 
-use super::{chain_config, database::delegation, genesis_file};
+use super::{
+    chain_config,
+    database::delegation,
+    gate::{BridgeLink, COURIER, GATE, MIN_GAS_LIMIT},
+    genesis_file,
+};
 use crate::{
     Payload,
     header::{blank_header, no_requests},
@@ -89,6 +94,7 @@ pub struct EvmGenesis {
     pub(super) config: ChainConfig,
     forks: ForkSchedule,
     fork_contract: Option<Address>,
+    bridge: Option<BridgeLink>,
     takes_unprotected: bool,
     header: Header,
     state: BTreeMap<Address, (TrieAccount, GenesisAccount)>,
@@ -153,10 +159,29 @@ impl EvmGenesis {
         self.fork_contract
     }
 
+    /// The bridge that its gate names.
+    #[must_use]
+    pub const fn bridge(&self) -> Option<BridgeLink> {
+        self.bridge
+    }
+
+    /// Wei that it gives away: they can be withdrawn, and no deposit covers them.
+    #[must_use]
+    pub fn uncovered(&self) -> U256 {
+        let others = self.state.iter().filter(|(address, _)| ![GATE, COURIER].contains(address));
+        others.map(|(_, (account, _))| account.balance).sum()
+    }
+
     fn new(genesis: Genesis) -> Result<Self, GenesisError> {
         let forks = chain_config::schedule(&genesis.config, genesis.timestamp)?;
         let fork = forks.at(genesis.timestamp);
         let base_fee = check_header(&genesis)?;
+        let bridge = BridgeLink::of(&genesis.alloc)
+            .map_err(|problem| GenesisError::Account { address: COURIER, problem })?;
+        if bridge.is_some() && genesis.gas_limit < MIN_GAS_LIMIT {
+            let problem = format!("a chain with a bridge needs at least {MIN_GAS_LIMIT}");
+            return Err(GenesisError::Field { field: "gasLimit", problem });
+        }
         let mut total = U256::ZERO;
         let mut state = BTreeMap::new();
         for (address, account) in genesis.alloc {
@@ -192,7 +217,7 @@ impl EvmGenesis {
         let config = genesis.config;
         let takes_unprotected = chain_config::takes_unprotected(&config)?;
         let fork_contract = chain_config::fork_contract(&config)?;
-        Ok(Self { config, forks, fork_contract, takes_unprotected, header, state })
+        Ok(Self { config, forks, fork_contract, bridge, takes_unprotected, header, state })
     }
 
     /// Chain id of the L2.

@@ -15,6 +15,7 @@ use super::{
     chain::{Chain, Tip, fault},
     database::StateDatabase,
     forced::Forced,
+    gate::{COURIER, Courier},
     record::Record,
     senders::candidates,
     spec::Spec,
@@ -46,6 +47,7 @@ pub(super) struct BlockProcessor {
 /// A block to execute.
 struct Block {
     spec: Spec,
+    courier: Option<Courier>,
     header: Header,
     transactions: Transactions,
 }
@@ -73,6 +75,13 @@ impl BlockProcessor {
         self.kept.lock().clear();
     }
 
+    /// The head, with what the bridge gives the next block.
+    fn tip(&self) -> Result<(Tip, B256, Option<Courier>), ReadError> {
+        let tip = self.chain.at_head()?;
+        let (root, courier) = (self.chain.message_root(&tip.database)?, self.chain.courier(&tip)?);
+        Ok((tip, root, courier))
+    }
+
     /// See [`Executor::propose_forced`](crate::Executor::propose_forced).
     pub(super) fn propose(
         &self,
@@ -80,21 +89,23 @@ impl BlockProcessor {
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,
     ) -> Result<Payload, ExecutionError> {
-        let Tip { head, header: parent, database } = self.chain.at_head().map_err(read_fault)?;
+        let (Tip { head, header: parent, database }, root, courier) =
+            self.tip().map_err(read_fault)?;
         if !is_on(&head.into(), attributes) {
             return Err(not_on_head(&head.into(), attributes));
         }
         let spec = self.chain.known_spec(attributes.timestamp_ms / 1000);
         let spec = spec.map_err(ExecutionError::Unavailable)?;
-        let mut header = next_header(spec, &parent, attributes);
+        let mut header = next_header(spec, &parent, root, attributes);
         check_clock(parent.timestamp, &header)?;
         let mut seen = B256Set::with_capacity_and_hasher(transactions.len(), <_>::default());
         let given = transactions.len();
-        let mut forced = Forced::new(forced, &*self.senders);
+        let mut forced = Forced::new(forced, &*self.senders, courier)?;
         let mut fit = std::mem::take(&mut forced.candidates);
         let first = fit.len();
         for candidate in candidates(&transactions.into(), &*self.senders).into_iter().flatten() {
-            if seen.insert(candidate.hash) {
+            let is_couriers = courier.is_some() && candidate.tx.signer() == COURIER;
+            if !is_couriers && seen.insert(candidate.hash) {
                 fit.push(candidate);
             }
         }
@@ -140,7 +151,8 @@ impl BlockProcessor {
             Ok(header) => header,
             Err(error) => return Ok(PayloadStatus::Invalid(error.to_string())),
         };
-        let Tip { head, header: parent, database } = self.chain.at_head().map_err(read_fault)?;
+        let (Tip { head, header: parent, database }, root, courier) =
+            self.tip().map_err(read_fault)?;
         if !is_on(&head.into(), attributes) {
             return Ok(not_judged(&head.into(), attributes));
         }
@@ -148,7 +160,7 @@ impl BlockProcessor {
             Ok(spec) => spec,
             Err(reason) => return Ok(PayloadStatus::Syncing(reason)),
         };
-        let mut expected = next_header(spec, &parent, attributes);
+        let mut expected = next_header(spec, &parent, root, attributes);
         expected.transactions_root = payload.transactions.root();
         expected.extra_data = match &forced {
             Some(forced) if forced.is_empty() => Bytes::new(),
@@ -179,8 +191,9 @@ impl BlockProcessor {
         if self.kept.lock().get(&hash).is_some() {
             return Ok(PayloadStatus::Valid);
         }
-        let forced = forced.map(|forced| Forced::new(forced, &*self.senders));
-        let block = Block { spec, header, transactions: payload.transactions };
+        let forced =
+            forced.map(|forced| Forced::new(forced, &*self.senders, courier)).transpose()?;
+        let block = Block { spec, courier, header, transactions: payload.transactions };
         self.execute(&head, &database, expected, forced, block)
     }
 
@@ -192,7 +205,7 @@ impl BlockProcessor {
         database: &StateDatabase<StateView>,
         mut expected: Header,
         forced: Option<Forced>,
-        Block { spec, header, mut transactions }: Block,
+        Block { spec, courier, header, mut transactions }: Block,
     ) -> Result<PayloadStatus, ExecutionError> {
         let mut all = Vec::with_capacity(transactions.len());
         if let Some(forced) = &forced {
@@ -225,6 +238,10 @@ impl BlockProcessor {
             Err(RunError::Fault(reason)) => return Err(ExecutionError::State(reason)),
         };
         failpoint_blocking("execute-after-run");
+        let ahead = first.max(forced_included(&header.extra_data));
+        if let Some(Err(reason)) = courier.map(|it| it.check(&all, ahead, &outcome.changes)) {
+            return Ok(PayloadStatus::Invalid(reason));
+        }
         if let Some(forced) = &forced {
             expected.extra_data = forced.extra_data(&outcome.forced);
             if expected.extra_data != header.extra_data {

@@ -105,6 +105,7 @@ impl EvmReader {
             let mut header = next_header(
                 spec,
                 &parent,
+                self.chain.message_root(&simulation.database)?,
                 &Attributes {
                     number,
                     timestamp_ms: 0,

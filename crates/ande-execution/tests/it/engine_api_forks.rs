@@ -44,8 +44,14 @@ fn with_both_forks(blocks: u64) -> String {
     genesis_with_forks(&[("prague", PRAGUE), ("osaka", (PRAGUE + blocks - 1) | 1)])
 }
 
-fn joined(node: &Node, client: ExecutionClient, stored: Vec<Payload>) -> ExecutionClientExecutor {
-    let timeouts = ClientTimeouts { verdict: Duration::from_secs(60), ..ClientTimeouts::default() };
+pub fn joined(
+    node: &Node,
+    client: ExecutionClient,
+    stored: Vec<Payload>,
+) -> ExecutionClientExecutor {
+    let patience = Duration::from_secs(60);
+    let timeouts =
+        ClientTimeouts { verdict: patience, build: patience, ..ClientTimeouts::default() };
     ExecutionClientExecutor::new(node.executor.clone(), client, Arc::new(Stored(stored)), timeouts)
 }
 

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub)]
 
 mod common;
+mod engine_api_bridge;
 mod engine_api_builder;
 mod engine_api_common;
 mod engine_api_differential;

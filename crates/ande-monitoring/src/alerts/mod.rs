@@ -1,5 +1,6 @@
 //! The alerts.
 
+mod bridge;
 mod chain;
 mod edge;
 mod forks;
@@ -14,6 +15,7 @@ pub const ALERTS: &[(&str, &[Alert])] = &[
     ("chain", chain::ALERTS),
     ("forks", forks::ALERTS),
     ("settlement", settlement::ALERTS),
+    ("bridge", bridge::ALERTS),
     ("edge", edge::ALERTS),
 ];
 

@@ -161,6 +161,32 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
             ],
         },
         Row {
+            title: "Bridge",
+            panels: &[
+                lines(
+                    "Messages to the rollup",
+                    "none",
+                    &[
+                        q("max(ande_bridge_deposits_total)", "arrived"),
+                        q("max(ande_bridge_undelivered)", "not taken"),
+                    ],
+                ),
+                lines(
+                    "Withdrawals wait for a record",
+                    "s",
+                    &[q("max(ande_bridge_unrecorded_age_seconds)", "oldest")],
+                ),
+                lines(
+                    "Signs of forgery",
+                    "none",
+                    &[
+                        q("max(ande_bridge_mismatches_total)", "mismatches"),
+                        q("min(ande_bridge_unverified_roots)", "unverified roots"),
+                    ],
+                ),
+            ],
+        },
+        Row {
             title: "Forced transactions",
             panels: &[
                 lines(

@@ -1,7 +1,8 @@
-//! `[consensus]`: how long the engine waits.
+//! `[consensus]`: how long the engine waits, and who gets the tips.
 
 use std::time::Duration;
 
+use alloy_primitives::Address;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -22,6 +23,10 @@ pub struct RawConsensus {
     /// Wait for votes in round 0, milliseconds; half the block time, 100 to 1000, when absent, or 200
     /// without a settlement contract and an execution client.
     pub vote_timeout_ms: Option<u64>,
+    /// Address that gets the tips of this validator's blocks, and on the settlement chain its share of the
+    /// fees of forced transactions: an account that you control on both chains. The signer when absent,
+    /// and before Prague.
+    pub fee_recipient: Option<String>,
 }
 
 /// How long the engine waits in round 0.
@@ -34,6 +39,17 @@ pub struct ConsensusTimeouts {
 }
 
 impl Checker {
+    pub(super) fn fee_recipient(&mut self, raw: &RawConsensus) -> Option<Address> {
+        let text = raw.fee_recipient.as_ref()?;
+        let address = text.parse().ok().filter(|address: &Address| !address.is_zero());
+        if address.is_none() {
+            self.problem(format!(
+                "consensus.fee_recipient = \"{text}\" is not the address of an account"
+            ));
+        }
+        address
+    }
+
     /// `is_near`: the nodes are of one operator, and no execution client has to judge blocks in time.
     pub(super) fn consensus(
         &mut self,

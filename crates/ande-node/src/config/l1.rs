@@ -19,6 +19,7 @@ pub struct RawL1 {
     /// `AndeConsensus`.
     pub consensus: Option<String>,
     /// `AndeSequencerCoordinator`.
+    /// It stays the chain's first one: the node finds those that replaced it.
     pub coordinator: Option<String>,
     /// First height whose validators the contract names, on a chain that `[[cluster]]` makes until then: that of
     /// contracts for a running chain.

@@ -158,6 +158,8 @@ pub struct NodeConfig {
     pub celestia: Option<CelestiaConfig>,
     /// How long the engine waits in round 0.
     pub timeouts: ConsensusTimeouts,
+    /// Who gets the tips in place of the signer.
+    pub fee_recipient: Option<alloy_primitives::Address>,
     /// Logging.
     pub log: LogConfig,
     /// Time between leaving the load balancer and closing listeners.
@@ -226,6 +228,7 @@ impl NodeConfig {
             later_contract,
             after_contract,
             timeouts,
+            fee_recipient: c.fee_recipient(&raw.consensus),
         };
         c.finish(config)
     }

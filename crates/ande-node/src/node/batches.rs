@@ -1,10 +1,17 @@
 //! How the blocks of a node get to the settlement chain.
 
-use ande_batcher::{Batcher, BatcherParts, CheckpointService, Ledger};
+use ande_batcher::{Batcher, BatcherError, BatcherParts, CheckpointService, Ledger};
 use ande_l1::{BlobSource, FeePolicy, TxConfig, TxManager};
 use ande_peer::PeerClient;
+use ande_rpc::Draining;
 
-use super::{Node, chain::ChainServices, fork_contract, services::Services};
+use super::{
+    Node,
+    bridge_watch::{Alarm, BridgeWatch},
+    chain::ChainServices,
+    fork_contract,
+    services::Services,
+};
 use crate::{data_layer, eras, error::NodeError, settlement::Settlement};
 
 /// Starts what reads the settlement chain and posts there. Gives what signs the batches of others.
@@ -15,6 +22,7 @@ pub(super) fn start(
     node: &Node,
     chain: &ChainServices,
     settlement: Settlement,
+    draining: Draining,
     services: &mut Services,
 ) -> Result<CheckpointService, NodeError> {
     let Node { config, keys, store, .. } = node;
@@ -52,7 +60,6 @@ pub(super) fn start(
             pace,
             layer,
             consensus: config.l1.consensus,
-            coordinator: config.l1.coordinator,
             view: node.l1.clone(),
             metrics: node.metrics.clone(),
         },
@@ -66,8 +73,23 @@ pub(super) fn start(
     services.spawn("deployment check", async move {
         check.await.unwrap_or(Err(NodeError::Service("deployment check")))
     });
+    let alarm = Alarm { metrics: node.metrics.clone(), draining, freeze: node.freeze.clone() };
+    let watch = chain.execution.reader().and_then(|evm| BridgeWatch::of(node, evm, alarm.clone()));
+    let has_bridge = watch.is_some();
+    if let Some(watch) = watch {
+        services.spawn_steady("bridge watch", watch.run(node.stop.clone()));
+    }
     let stop = node.stop.clone();
-    services.spawn("batcher", async move { batcher.run(stop).await });
+    services.spawn("batcher", async move {
+        match batcher.run(stop.child_token()).await {
+            Err(error @ BatcherError::Diverged { .. }) if has_bridge => {
+                alarm.raise(&format!("forged batch: {error}"));
+                stop.cancelled().await;
+                Ok(())
+            }
+            ended => ended,
+        }
+    });
     services.spawn("era", eras::watch_era(node.l1.clone(), node.era, node.stop.clone()));
     Ok(checkpoints)
 }

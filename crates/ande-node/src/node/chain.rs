@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ande_execution::MIN_CLIENT_BLOCK_TIME;
-use ande_forks::ForkOutlook;
+use ande_forks::{Fork, ForkOutlook};
 use ande_pool::{Pool, PoolLimits};
 use ande_primitives::MAX_COMMITTEE;
 use ande_sequencer::{
@@ -56,6 +56,11 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
     if config.settles() {
         ingress = ingress.refusing(keys.node.id(), config.max_unposted_time, node.l1.clone());
     }
+    if config.fee_recipient.is_some() && execution.forks.schedule().at(u64::MAX) < Fork::Prague {
+        tracing::warn!(
+            "consensus.fee_recipient acts from Prague on; until then tips go to the signer"
+        );
+    }
     let forks = watch::Sender::new(execution.forks.clone());
     let outlook = watch::Sender::new(fork_watch::outlook(&execution.forks, u64::MAX, None, &[]));
     let chain = Chain::open(ChainParts {
@@ -88,6 +93,8 @@ fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
         max_unposted_bytes: config.max_unposted_bytes,
         ordering: genesis.ordering(),
         takes_unprotected: genesis.takes_unprotected(),
+        bridge: genesis.bridge(),
+        fee_recipient: config.fee_recipient,
         // Some node of the cluster may have an external execution client.
         own_second: config.chain.block_time >= MIN_CLIENT_BLOCK_TIME,
         // Every other reader has looked by then.

@@ -1,6 +1,7 @@
 //! Puts a node together, runs it, and takes it down in order.
 
 mod batches;
+mod bridge_watch;
 mod chain;
 mod consensus;
 mod follow;
@@ -104,8 +105,7 @@ async fn assemble(
     let mut storage = Storage::open(&config, &keys, block_zero.hash()).await?;
     let has_forgotten = storage.has_forgotten;
     let validators = if config.settles() {
-        let hash = block_zero.hash();
-        let settlement = Settlement::connect(&config, &storage.store, hash, &stop).await?;
+        let settlement = Settlement::connect(&config, &storage.store, &genesis, &stop).await?;
         Validators::OfContract(settlement)
     } else {
         let members = Arc::new(Members::open(&config, storage.store.clone()).await?);
@@ -125,7 +125,7 @@ async fn assemble(
     let view = engine.view();
     let checkpoints = match validators {
         Validators::OfContract(settlement) => {
-            Some(batches::start(&node, &chain, settlement, &mut services)?)
+            Some(batches::start(&node, &chain, settlement, draining.clone(), &mut services)?)
         }
         Validators::Configured(_) => None,
     };
@@ -159,7 +159,7 @@ async fn assemble(
     let application = chain.chain.clone();
     let catching_up = consensus::catching_up(&node)?;
     let forgetful = node.signer.clone().filter(|_| has_forgotten);
-    let store = node.store.clone();
+    let (store, freeze) = (node.store.clone(), node.freeze.clone());
     services.spawn("consensus engine", async move {
         if let Some(mut sources) = catching_up {
             let caught_up = stop.run_until_cancelled(sources.catch_up(&*application)).await;
@@ -173,7 +173,11 @@ async fn assemble(
             let closed = storage::close_forgotten_height(&signer, &store, next);
             stop.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
         }
-        engine.run(application, stop).await.map_err(NodeError::from)
+        engine.run(application, freeze.clone()).await?;
+        if freeze.is_cancelled() {
+            stop.cancelled().await;
+        }
+        Ok::<_, NodeError>(())
     });
 
     let outcome = services.supervise().await;
@@ -216,6 +220,8 @@ struct Node {
     metrics: Metrics,
     /// Asks the consensus engine to hand over.
     transfer: Transfer,
+    /// Stops the consensus engine alone.
+    freeze: CancellationToken,
     stop: CancellationToken,
 }
 
@@ -249,6 +255,7 @@ impl Node {
             directory: Arc::new(directory),
             metrics: Metrics::new(),
             transfer: Transfer::default(),
+            freeze: stop.child_token(),
             stop,
         })
     }

@@ -93,10 +93,10 @@ fn authorizations_are_paid_for_and_none_is_of_a_published_key() {
     let three = recover(set_code(0, &[(1, 0); 3]), CHAIN_ID);
     assert_eq!(three, Err(PoolError::IntrinsicGas { gas: 71_000, needed: 96_000 }));
     let public = key(9).address();
-    let chain = SigningChain { undelegable: Some(public), ..CHAIN_ID.into() };
+    let chain = SigningChain { courier: Some(public), ..CHAIN_ID.into() };
     for id in [0, CHAIN_ID] {
         assert!(recover(set_code(0, &[(1, id)]), chain).is_ok());
         let refused = recover(set_code(0, &[(1, id), (9, id)]), chain);
-        assert_eq!(refused, Err(PoolError::Undelegable(public)));
+        assert_eq!(refused, Err(PoolError::Courier(public)));
     }
 }

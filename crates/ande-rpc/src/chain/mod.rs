@@ -12,6 +12,6 @@ pub(crate) use self::{
     feed::{Feed, Fresh, feed},
     logs::{LogFilter, matching_logs},
     reference::Reference,
-    state::{StateAt, blocking},
+    state::{StateAt, blocking, receipts_of},
     transactions::locate,
 };

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use alloy_primitives::keccak256;
 use ande_execution::Payload;
-use ande_primitives::Height;
+use ande_primitives::{ForcedOutcome, Height};
 
 use super::{ande::MAX_STORED, args::Args};
 use crate::{
@@ -17,7 +17,10 @@ pub(crate) async fn forced_transaction(
     context: Arc<Context>,
     args: Args,
 ) -> Result<Option<ForcedView>, RpcError> {
-    let index = args.index(0)?;
+    entry(&context, args.index(0)?).await
+}
+
+pub(super) async fn entry(context: &Context, index: u64) -> Result<Option<ForcedView>, RpcError> {
     if index >= MAX_STORED {
         return Ok(None);
     }
@@ -38,7 +41,7 @@ pub(crate) async fn forced_transaction(
         block_number: None,
         block_hash: None,
     };
-    let Some(height) = consumed_at(&context, index).await? else { return Ok(Some(view)) };
+    let Some(height) = consumed_at(context, index).await? else { return Ok(Some(view)) };
     let Some(commit) = context.commit_at(height).await? else { return Ok(Some(view)) };
     let outcomes = Payload::of_block(&commit.block)
         .forced_outcomes()
@@ -48,6 +51,11 @@ pub(crate) async fn forced_transaction(
     let Some(outcome) = outcomes.get(place).copied() else {
         return Err(RpcError::Internal("a stored block does not say what became of it"));
     };
+    if outcome == ForcedOutcome::Included {
+        // A message of the bridge gets its transaction in the block.
+        let before = outcomes[..place].iter().filter(|earlier| **earlier == outcome).count();
+        view.tx_hash = commit.block.transactions.get(before).map_or(view.tx_hash, keccak256);
+    }
     view.reason = outcome.reason();
     (view.status, view.outcome) = match view.reason {
         None => (ForcedStatus::Included, None),

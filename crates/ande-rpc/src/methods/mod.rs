@@ -3,6 +3,7 @@
 mod admin;
 mod ande;
 mod args;
+mod bridge;
 mod debug;
 mod eth;
 mod execution;
@@ -124,6 +125,8 @@ impl Table {
         self.add("ande_getBatches", 2, ande::get_batches)?;
         self.add("ande_getTransactionProof", 1, ande::get_transaction_proof)?;
         self.add("ande_forcedTransaction", 1, forced::forced_transaction)?;
+        self.add("ande_getDeposit", 1, bridge::get_deposit)?;
+        self.add("ande_getMessageProof", 1, bridge::get_message_proof)?;
         self.add("admin_nodeInfo", 0, admin::node_info)?;
         self.add("admin_peers", 0, admin::peers)?;
         self.add("admin_drain", 0, admin::drain)?;

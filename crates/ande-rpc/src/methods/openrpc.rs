@@ -83,6 +83,19 @@ fn methods() -> Vec<Value> {
             &[("index", "Place in the queue, from 0", component("Count"), true)],
             nullable(component("ForcedTransaction")),
         ),
+        method(
+            "ande_getDeposit",
+            "A message of the bridge to the rollup; null while it is not final on the settlement chain",
+            &[("number", "Number of the message, from 0", component("Count"), true)],
+            nullable(component("Deposit")),
+        ),
+        method(
+            "ande_getMessageProof",
+            "A message of the rollup to the settlement chain, with the input of `record` or `claim` \
+             for the bridge; null for unknown ones",
+            &[("number", "Number of the message, from 0", component("Count"), true)],
+            nullable(component("MessageProof")),
+        ),
     ]
 }
 
@@ -275,6 +288,29 @@ fn schemas() -> Value {
             ("reason", text(), false),
             ("blockNumber", number(), false),
             ("blockHash", hash(), false),
+        ]),
+        "Message": object("Ether for an account, or data for a contract", vec![
+            ("number", number(), true),
+            ("from", address(), true),
+            ("to", address(), true),
+            ("amount", hex("Wei", "^0x[0-9a-f]+$"), true),
+            ("payload", bytes(), true),
+        ]),
+        "Deposit": object("A message to the rollup; `retry` is input for the gate", vec![
+            ("message", component("Message"), true),
+            ("entry", number(), true),
+            ("blockNumber", number(), false),
+            ("txHash", hash(), false),
+            ("delivered", flag(), true),
+            ("retry", bytes(), false),
+        ]),
+        "MessageProof": object("A message to the settlement chain, claimed or not", vec![
+            ("message", component("Message"), true),
+            ("blockNumber", number(), true),
+            ("state", json!({ "type": "string", "enum": ["sent", "posted", "recorded", "ready"] }), true),
+            ("readyAt", number(), false),
+            ("record", bytes(), false),
+            ("claim", bytes(), false),
         ]),
         "Status": object("State of the node", vec![
             ("service", any(), true),

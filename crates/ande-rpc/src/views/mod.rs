@@ -1,6 +1,7 @@
 //! The documents that methods and endpoints answer with.
 
 mod batch;
+mod bridge;
 mod certificate;
 mod committee;
 mod forced;
@@ -11,6 +12,7 @@ mod turn;
 
 pub(crate) use self::{
     batch::{BatchView, TransactionProof, state_name},
+    bridge::{DepositView, MessageProof, MessageState, MessageView},
     certificate::CertificateView,
     committee::{CommitteeView, ScheduleEntry},
     forced::{ForcedStatus, ForcedView},

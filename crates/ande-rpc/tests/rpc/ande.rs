@@ -3,6 +3,7 @@
 use alloy::sol_types::SolStruct as _;
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
 use ande_clock::now_ms;
+use ande_execution::ForcedInput::{Skipped, Transaction};
 use ande_primitives::{
     BatchHeader, Canonical as _, DaPointer, Epoch, Era, ForcedOutcome, ForcedTransaction, Header,
     Height, QuorumCertificate, Signature, Skip, Term, forced_accumulator, inclusion_root,
@@ -393,10 +394,11 @@ async fn forced_transactions_say_what_became_of_them() {
     });
     assert_eq!(node.call("ande_forcedTransaction", json!([3])).await.unwrap(), waiting);
     node.block(vec![]).await;
-    let forced = vec![Ok(raws[0].clone()), Err(ForcedOutcome::Malformed)];
+    let forced = vec![Transaction(raws[0].clone()), Skipped(ForcedOutcome::Malformed)];
     let first = node.block_with(forced, vec![]).await.block;
     node.block(vec![]).await;
-    let second = node.block_with(vec![Ok(raws[2].clone())], vec![legacy_paying(13, 0)]).await.block;
+    let second =
+        node.block_with(vec![Transaction(raws[2].clone())], vec![legacy_paying(13, 0)]).await.block;
     node.block(vec![]).await;
     assert_eq!((&first.transactions[..], second.transactions.len()), (&raws[..1], 1));
     for (index, block, status, outcome, reason) in [

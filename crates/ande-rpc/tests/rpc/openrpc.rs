@@ -66,6 +66,8 @@ async fn the_document_describes_what_is_served() {
         "ande_getBatches",
         "ande_getTransactionProof",
         "ande_forcedTransaction",
+        "ande_getDeposit",
+        "ande_getMessageProof",
     ];
     assert_eq!(described, BTreeSet::from(names));
 }

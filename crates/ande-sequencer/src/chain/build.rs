@@ -8,6 +8,7 @@ use ande_clock::now_ms;
 use ande_consensus::{AppError, Candidate, Turn};
 use ande_execution::{Attributes, Payload};
 use ande_failpoint::failpoint;
+use ande_forks::Fork;
 use ande_primitives::{Block, Header};
 use tracing::{debug, warn};
 
@@ -63,7 +64,8 @@ impl Chain {
         let config = &self.parts.config;
         let timestamp_ms = block_timestamp(now_ms(), tip.parent.timestamp_ms, config.own_second);
         let fork = self.fork_at(timestamp_ms).map_err(AppError::Unavailable)?;
-        let attributes = tip.attributes(timestamp_ms, self.parts.signer);
+        let chosen = config.fee_recipient.filter(|_| fork >= Fork::Prague);
+        let attributes = tip.attributes(timestamp_ms, chosen.unwrap_or(self.parts.signer));
         let mut forced = self.next_forced(tip.forced, turn.start.height, fork).await?;
         if !forced.inputs.is_empty() {
             // Alone first: what their senders cannot pay for takes no room from others.

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use alloy_primitives::keccak256;
 use alloy_rlp::Encodable as _;
 use ande_consensus::{AppError, Verdict};
-use ande_execution::{ForcedInput, Payload};
+use ande_execution::{COURIER_BYTES, COURIER_GAS, ForcedInput, Payload};
 use ande_failpoint::corrupts;
 use ande_forks::Fork;
 use ande_pool::{BlockRoom, PoolError, PooledTransaction, check_type};
@@ -52,23 +52,38 @@ impl ForcedPlan {
         transaction: Result<PooledTransaction, PoolError>,
         room: &BlockRoom,
     ) -> bool {
-        if self.inputs.len() as u64 >= MAX_FORCED_PER_BATCH {
-            return false;
-        }
-        let input = match transaction {
-            Err(error) => Err(outcome_of(&error)),
-            Ok(_) if entry.raw.length() > room.bytes => Err(ForcedOutcome::TooLarge),
-            Ok(transaction) if transaction.gas_limit() > room.gas => Err(ForcedOutcome::GasLimit),
+        let bytes = entry.raw.length();
+        let skipped = match transaction {
+            Err(error) => outcome_of(&error),
+            Ok(_) if bytes > room.bytes => ForcedOutcome::TooLarge,
+            Ok(transaction) if transaction.gas_limit() > room.gas => ForcedOutcome::GasLimit,
             Ok(transaction) => {
-                let bytes = self.bytes.saturating_add(entry.raw.length());
-                let gas = self.gas.saturating_add(transaction.gas_limit());
-                if bytes > room.bytes || gas > room.gas {
-                    return false;
-                }
-                (self.bytes, self.gas) = (bytes, gas);
-                Ok(entry.raw)
+                let input = ForcedInput::Transaction(entry.raw.clone());
+                return self.add(&entry, input, (bytes, transaction.gas_limit()), room);
             }
         };
+        self.add(&entry, ForcedInput::Skipped(skipped), (0, 0), room)
+    }
+
+    /// The same for an entry of the bridge, which is never skipped.
+    fn take_message(&mut self, entry: &ForcedTransaction, room: &BlockRoom) -> bool {
+        let size = (entry.raw.len() + COURIER_BYTES, COURIER_GAS);
+        self.add(entry, ForcedInput::Message(entry.raw.clone()), size, room)
+    }
+
+    fn add(
+        &mut self,
+        entry: &ForcedTransaction,
+        input: ForcedInput,
+        (bytes, gas): (usize, u64),
+        room: &BlockRoom,
+    ) -> bool {
+        let (bytes, gas) = (self.bytes.saturating_add(bytes), self.gas.saturating_add(gas));
+        if self.inputs.len() as u64 >= MAX_FORCED_PER_BATCH || bytes > room.bytes || gas > room.gas
+        {
+            return false;
+        }
+        (self.bytes, self.gas) = (bytes, gas);
         self.inputs.push(input);
         self.position = Some(ForcedPosition { up_to: entry.index + 1, acc: entry.acc });
         true
@@ -83,7 +98,7 @@ fn outcome_of(error: &PoolError) -> ForcedOutcome {
         PoolError::TipAboveMaxFee { .. }
         | PoolError::NonceMax
         | PoolError::NoAuthorization
-        | PoolError::Undelegable(_)
+        | PoolError::Courier(_)
         | PoolError::FloorGas { .. }
         | PoolError::InitCodeSize { .. }
         | PoolError::IntrinsicGas { .. } => ForcedOutcome::Refused,
@@ -214,7 +229,14 @@ impl Chain {
             let transaction = check_type(&entry.raw, fork)
                 .and(transaction)
                 .and_then(|transaction| transaction.check_fork(fork).map(|()| transaction));
-            if !forced.take(entry, transaction, &pool.room) {
+            let fits = if Some(entry.sender) == self.parts.config.bridge
+                || corrupts("forced-as-messages")
+            {
+                forced.take_message(&entry, &pool.room)
+            } else {
+                forced.take(entry, transaction, &pool.room)
+            };
+            if !fits {
                 break;
             }
         }
@@ -314,10 +336,11 @@ mod tests {
         assert!(!forced.take(entry(4, 100), Ok(transaction(60_000)), &ROOM), "no gas left");
         assert!(!forced.take(entry(4, 950), Ok(transaction(21_000)), &ROOM), "no bytes left");
         assert!(forced.take(entry(4, 950), Err(PoolError::InvalidSender), &ROOM));
-        let outcomes: Vec<_> = forced.inputs.iter().map(|input| input.clone().err()).collect();
         use ForcedOutcome::{GasLimit, Malformed, TooLarge, WrongChain};
-        let expected = [Some(WrongChain), Some(TooLarge), Some(GasLimit), None, Some(Malformed)];
-        assert_eq!(outcomes, expected);
+        let mut expected =
+            [WrongChain, TooLarge, GasLimit, Malformed].map(ForcedInput::Skipped).to_vec();
+        expected.insert(3, ForcedInput::Transaction(entry(3, 100).raw));
+        assert_eq!(forced.inputs, expected);
         let position = ForcedPosition { up_to: 5, acc: B256::with_last_byte(4) };
         assert_eq!(forced.position, Some(position));
         assert_eq!(forced.gas, 60_000);

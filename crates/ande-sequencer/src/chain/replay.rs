@@ -52,8 +52,9 @@ impl<'a, E: Executor + ?Sized> Replay<'a, E> {
 
     async fn execute(&self, block: &Block) -> Result<(), SequencerError> {
         let header = &block.header;
-        let attributes = self.tip.attributes(header.timestamp_ms, header.proposer);
-        let status = self.executor.adopt(&attributes, &Payload::of_block(block)).await?;
+        let payload = Payload::of_block(block);
+        let attributes = self.tip.attributes_of(header, &payload);
+        let status = self.executor.adopt(&attributes, &payload).await?;
         if status != PayloadStatus::Valid {
             return Err(SequencerError::Inconsistent(format!(
                 "block {} does not execute to what was certified: {status:?}",

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use alloy_primitives::{Address, B256};
 use ande_consensus::Parent;
-use ande_execution::Attributes;
+use ande_execution::{Attributes, Payload};
 use ande_primitives::Header;
 
 use super::candidate_rules::ForcedPosition;
@@ -38,12 +38,18 @@ impl Tip {
         }
     }
 
+    /// What a block that was made on this one is executed with. Its proposer chose who gets the tips.
+    pub(crate) fn attributes_of(&self, header: &Header, payload: &Payload) -> Attributes {
+        let named = payload.decode_header().map_or(header.proposer, |it| it.beneficiary);
+        self.attributes(header.timestamp_ms, named)
+    }
+
     /// What a block on this one is executed with.
-    pub(crate) fn attributes(&self, timestamp_ms: u64, proposer: Address) -> Attributes {
+    pub(crate) fn attributes(&self, timestamp_ms: u64, fee_recipient: Address) -> Attributes {
         Attributes {
             number: self.parent.height.next().0,
             timestamp_ms,
-            fee_recipient: proposer,
+            fee_recipient,
             parent_execution_hash: self.execution_hash,
             parent_consensus_hash: self.parent.hash,
         }

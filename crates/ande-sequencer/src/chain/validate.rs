@@ -5,6 +5,7 @@ use ande_clock::now_ms;
 use ande_consensus::{Candidate, StartHeight, Verdict};
 use ande_execution::{ExecutionError, ForcedInput, Payload, PayloadStatus};
 use ande_failpoint::{corrupts, failpoint};
+use ande_forks::Fork;
 use ande_pool::check_type;
 use ande_primitives::{Header, with_causes};
 
@@ -61,6 +62,12 @@ impl Chain {
         let types = candidate.block.transactions.iter().try_for_each(|raw| check_type(raw, fork));
         types.map_err(|error| Verdict::Invalid(error.to_string()))?;
         let payload = Payload::of_block(&candidate.block);
+        // Programs that know only Cancun take no other.
+        if fork < Fork::Prague
+            && tip.attributes_of(header, &payload).fee_recipient != header.proposer
+        {
+            return Err(Verdict::Invalid("before Prague the beneficiary is the proposer".into()));
+        }
         let included = check_outcomes(tip.forced, header, &payload).map_err(Verdict::Invalid)?;
         let forced = match stage {
             Stage::Candidate => Some(self.judge_forced(tip.forced, header, fork).await?),
@@ -98,7 +105,7 @@ impl Chain {
         payload: &Payload,
         forced: Option<Vec<ForcedInput>>,
     ) -> Result<(), Verdict> {
-        let attributes = tip.attributes(header.timestamp_ms, header.proposer);
+        let attributes = tip.attributes_of(header, payload);
         let (executor, is_certified) = (&self.parts.executor, forced.is_none());
         let status = match forced {
             Some(forced) => executor.validate_forced(&attributes, forced, payload).await,

@@ -134,7 +134,7 @@ impl SignerRecovery {
         let arrived: Vec<Arrived> = arrived.collect();
         let chain = self.chain;
         if all_known {
-            return Ok(find(arrived, chain));
+            return Ok(without_courier(find(arrived, chain), chain));
         }
         let mut recovered = Vec::with_capacity(arrived.len());
         let pieces = {
@@ -158,7 +158,7 @@ impl SignerRecovery {
             let transaction = recovered.as_ref().ok()?;
             Some((transaction.hash(), transaction.summary()))
         }));
-        Ok(recovered)
+        Ok(without_courier(recovered, chain))
     }
 
     /// What is known of the transactions of a block, recovering the rest on all cores. Blocks.
@@ -189,6 +189,17 @@ impl SignerRecovery {
         }));
         looked
     }
+}
+
+/// Nobody may send or queue a transaction of the courier: blocks get those from the executor.
+fn without_courier(mut recovered: Vec<Recovered>, chain: SigningChain) -> Vec<Recovered> {
+    let Some(courier) = chain.courier else { return recovered };
+    for one in &mut recovered {
+        if one.as_ref().is_ok_and(|transaction| transaction.sender() == courier) {
+            *one = Err(PoolError::Courier(courier));
+        }
+    }
+    recovered
 }
 
 fn work(mut jobs: Vec<Job>, chain: SigningChain) {

@@ -13,7 +13,7 @@ use async_trait::async_trait;
 use tokio::sync::Mutex;
 
 use crate::{
-    fixture::{Admit as _, Node, candidate, wallet},
+    fixture::{Admit as _, Node, candidate, courier, wallet},
     forced::{final_on, now, queue},
 };
 
@@ -103,8 +103,8 @@ impl Pair {
     async fn open(dir_a: &Path, dir_b: &Path) -> Self {
         let answer = Arc::new(Mutex::new(Answer::Nothing));
         let builder = answer.clone();
-        let proposer = Node::evm_with(dir_a, |evm| Arc::new(WithBuilder { evm, answer: builder }));
-        let validator = Node::evm_with_sets(dir_b).await;
+        let proposer = Node::bridged(dir_a, |evm| Arc::new(WithBuilder { evm, answer: builder }));
+        let validator = Node::bridged(dir_b, |evm| Arc::new(evm)).await;
         Self { proposer: proposer.await, validator, answer, round: 0 }
     }
 
@@ -217,4 +217,18 @@ async fn a_block_that_begins_with_forced_transactions_is_not_left_to_the_client(
     pair.proposer.pool.admit(pooled.clone()).await.unwrap();
     assert_eq!(pair.proposes(of(&[&pooled])).await, [forced, pooled]);
     assert_eq!(pair.counts(), [0, 0, 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_block_of_the_client_loses_what_the_courier_signed() {
+    let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let mut pair = Pair::open(dir_a.path(), dir_b.path()).await;
+    let honest = wallet(1).tip(0, 2);
+    let answer = changed(&[&honest], |payload| {
+        payload.transactions = vec![payload.transactions[0].clone(), courier().tip(0, 1)].into();
+        let root = payload.transactions.root();
+        change_header(payload, |header| header.transactions_root = root);
+    });
+    assert_eq!(pair.proposes(answer).await, [honest]);
+    assert_eq!(pair.counts(), [0, 1, 0]);
 }

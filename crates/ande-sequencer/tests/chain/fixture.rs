@@ -13,9 +13,10 @@ use alloy::{
 };
 use alloy_primitives::{Address, B256, Bytes, Signature, TxKind, U256, keccak256};
 use ande_consensus::{Application as _, Candidate, StartHeight, SubmitError, Turn};
+use ande_contracts::AndeGate;
 use ande_execution::{
-    EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, Executor, NoneExecutor, NoneGenesis,
-    state::StateOptions,
+    BridgeLink, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, Executor, NoneExecutor,
+    NoneGenesis, state::StateOptions,
 };
 use ande_forks::{Fork, ForkOutlook, ForkSchedule};
 use ande_l1::L1View;
@@ -42,6 +43,10 @@ pub const FUNDED: u8 = 10;
 /// This one has ether and code.
 pub const WITH_CODE: u8 = 99;
 
+pub const BRIDGE: Address = Address::repeat_byte(0xb1);
+/// Who gets the tips from Prague on.
+pub const TIPS: Address = Address::repeat_byte(0x71);
+
 pub fn key() -> ValidatorKey {
     ValidatorKey::from_bytes(&[0x42; 32]).unwrap()
 }
@@ -54,6 +59,10 @@ pub struct Wallet(PrivateKeySigner);
 
 pub fn wallet(number: u8) -> Wallet {
     Wallet(PrivateKeySigner::from_slice(keccak256([number]).as_slice()).unwrap())
+}
+
+pub fn courier() -> Wallet {
+    Wallet(PrivateKeySigner::from_bytes(&keccak256("ANDE courier")).unwrap())
 }
 
 impl Wallet {
@@ -130,7 +139,7 @@ pub fn set(epoch: u64) -> EpochSet {
     }
 }
 
-fn evm_genesis() -> EvmGenesis {
+fn evm_genesis(more: &str) -> EvmGenesis {
     let funded = (0..FUNDED)
         .map(|number| {
             format!(r#""{}": {{"balance": "0x3635c9adc5dea00000"}}"#, wallet(number).address())
@@ -151,7 +160,7 @@ fn evm_genesis() -> EvmGenesis {
             "difficulty": "0x0", "coinbase": "0x0000000000000000000000000000000000000000",
             "baseFeePerGas": "0x3b9aca00",
             "alloc": {{
-                {funded},
+                {more}{funded},
                 "{with_code}": {{"balance": "0x3635c9adc5dea00000", "code": "0x00"}}
             }}
         }}"#
@@ -188,16 +197,17 @@ impl Node {
 
     /// With the embedded EVM.
     pub async fn open_evm(dir: &Path) -> Self {
-        Self::open_evm_with(dir, PoolLimits::default(), |evm| Arc::new(evm)).await
+        Self::open_evm_with(dir, "", PoolLimits::default(), |evm| Arc::new(evm)).await
     }
 
     /// With the embedded EVM inside of something, and a pool with these limits.
     async fn open_evm_with(
         dir: &Path,
+        more_accounts: &str,
         limits: PoolLimits,
         wrap: impl FnOnce(EmbeddedExecutor) -> Arc<dyn Executor>,
     ) -> Self {
-        let genesis = evm_genesis();
+        let genesis = evm_genesis(more_accounts);
         let store = open_store(dir, genesis.hash()).await;
         let senders = Arc::new(SenderCache::new());
         let config = EvmConfig { genesis, dir: dir.join("state"), state: StateOptions::default() };
@@ -210,20 +220,25 @@ impl Node {
         Self::assemble(store, executor, pool, senders, Ordering::TipDescending, Some(reader)).await
     }
 
-    pub async fn evm_with(
-        dir: &Path,
-        wrap: impl FnOnce(EmbeddedExecutor) -> Arc<dyn Executor>,
-    ) -> Self {
-        Self::open_evm_with(dir, PoolLimits::default(), wrap).await.and_sets().await
-    }
-
     pub async fn evm_with_sets(dir: &Path) -> Self {
         Self::open_evm(dir).await.and_sets().await
     }
 
     /// With the embedded EVM and a pool with these limits.
     pub async fn limited_with_sets(dir: &Path, limits: PoolLimits) -> Self {
-        Self::open_evm_with(dir, limits, |evm| Arc::new(evm)).await.and_sets().await
+        Self::open_evm_with(dir, "", limits, |evm| Arc::new(evm)).await.and_sets().await
+    }
+
+    /// With the gate in the genesis, and the embedded EVM inside of something.
+    pub async fn bridged(
+        dir: &Path,
+        wrap: impl FnOnce(EmbeddedExecutor) -> Arc<dyn Executor>,
+    ) -> Self {
+        let link = BridgeLink { l1_chain_id: 1, bridge: BRIDGE };
+        let accounts = link.accounts(AndeGate::DEPLOYED_BYTECODE.clone());
+        let more =
+            accounts.map(|(address, it)| format!(r#""{address}": {},"#, serde_json::json!(it)));
+        Self::open_evm_with(dir, &more.concat(), PoolLimits::default(), wrap).await.and_sets().await
     }
 
     async fn and_sets(self) -> Self {
@@ -244,6 +259,8 @@ impl Node {
         let config = SequencerConfig {
             heartbeat: Duration::from_secs(3600),
             ordering,
+            bridge: evm.as_ref().and_then(EvmReader::bridge).map(|link| link.bridge),
+            fee_recipient: Some(TIPS),
             ..SequencerConfig::new(L2_CHAIN)
         };
         let metrics = Metrics::new();

@@ -4,7 +4,11 @@ use std::time::Duration;
 
 use alloy_primitives::{Address, B256, Bytes, TxKind, U256};
 use ande_consensus::{Application as _, StartHeight, Verdict};
-use ande_execution::{Attributes, ForcedInput, Payload};
+use ande_execution::{
+    Attributes,
+    ForcedInput::{self, Skipped, Transaction},
+    Payload,
+};
 use ande_primitives::{
     Block, ForcedOutcome, ForcedTransaction, MAX_FORCED_PER_BATCH, Round, forced_accumulator,
 };
@@ -17,11 +21,18 @@ pub fn now() -> u64 {
 
 /// Entries with these bytes, queued at `enqueued_at`.
 pub fn queue(raws: &[Bytes], enqueued_at: u64) -> Vec<ForcedTransaction> {
+    queue_of(raws.iter().map(|raw| (Address::repeat_byte(5), raw)), enqueued_at)
+}
+
+/// The same with who queued each.
+pub fn queue_of<'a>(
+    raws: impl IntoIterator<Item = (Address, &'a Bytes)>,
+    enqueued_at: u64,
+) -> Vec<ForcedTransaction> {
     let mut acc = B256::ZERO;
     (0u64..)
         .zip(raws)
-        .map(|(index, raw)| {
-            let sender = Address::repeat_byte(5);
+        .map(|(index, (sender, raw))| {
             acc = forced_accumulator(acc, sender, index, 9, enqueued_at, raw);
             ForcedTransaction {
                 index,
@@ -51,7 +62,7 @@ pub async fn judged(node: &Node, start: &StartHeight, block: Block) -> Verdict {
     node.chain.validate(start, &candidate(block, Round(0))).await
 }
 
-fn reason(verdict: Verdict) -> (bool, String) {
+pub fn reason(verdict: Verdict) -> (bool, String) {
     match verdict {
         Verdict::Invalid(reason) => (true, reason),
         Verdict::Unknown(reason) => (false, reason),
@@ -61,7 +72,7 @@ fn reason(verdict: Verdict) -> (bool, String) {
 }
 
 /// A block of `node` that consumes the first `count` entries as `inputs` say.
-async fn built(
+pub async fn built(
     node: &Node,
     count: usize,
     entries: &[ForcedTransaction],
@@ -195,8 +206,8 @@ async fn without_execution_only_bytes_and_the_chain_are_looked_at() {
     assert_eq!(judged(&b, &start, block.clone()).await, Verdict::Valid);
     // Another order of the forced ones, and another opinion of one.
     for (inputs, what) in [
-        (vec![Ok(raws[5].clone()), Ok(raws[0].clone())], "does not begin"),
-        (vec![Ok(raws[0].clone()), Err(Malformed)], "extra_data"),
+        (vec![Transaction(raws[5].clone()), Transaction(raws[0].clone())], "does not begin"),
+        (vec![Transaction(raws[0].clone()), Skipped(Malformed)], "extra_data"),
     ] {
         let (start, block) = built(&a, 2, &entries, inputs).await;
         let (invalid, reason) = reason(judged(&b, &start, block).await);
@@ -253,7 +264,7 @@ async fn a_due_entry_must_not_be_left_out() {
     entries.push(second);
     let (start, without) = a.build(Round(0)).await;
     final_on(&a, &entries).await;
-    let (_, with_first) = built(&a, 1, &entries, vec![Ok(raws[0].clone())]).await;
+    let (_, with_first) = built(&a, 1, &entries, vec![Transaction(raws[0].clone())]).await;
     // Who does not know the entry cannot miss it.
     assert_eq!(judged(&b, &start, without.clone()).await, Verdict::Valid);
     final_on(&b, &entries).await;
@@ -273,16 +284,21 @@ async fn blocks_with_another_queue_are_invalid() {
     let raws: Vec<Bytes> = (0..4).map(|who| wallet(who).tip(0, 1)).collect();
     let entries = queue(&raws, now());
     final_on(&b, &entries).await;
-    let ok = |which: &[usize]| which.iter().map(|index| Ok(raws[*index].clone())).collect();
+    let ok =
+        |which: &[usize]| which.iter().map(|index| Transaction(raws[*index].clone())).collect();
     let stranger = wallet(9).tip(0, 1);
     let cases: [(&str, usize, Vec<ForcedInput>); 5] = [
         ("another order", 2, ok(&[1, 0])),
         ("one passed over", 2, ok(&[0, 2])),
-        ("one that is not in the queue", 2, vec![Ok(raws[0].clone()), Ok(stranger)]),
+        (
+            "one that is not in the queue",
+            2,
+            vec![Transaction(raws[0].clone()), Transaction(stranger)],
+        ),
         (
             "one skipped that can be executed",
             2,
-            vec![Ok(raws[0].clone()), Err(ForcedOutcome::NonceTooLow)],
+            vec![Transaction(raws[0].clone()), Skipped(ForcedOutcome::NonceTooLow)],
         ),
         ("fewer than it says", 3, ok(&[0, 1])),
     ];

@@ -29,7 +29,7 @@ pub(crate) async fn send(cluster: &TestCluster, to: &str, words: &[&str]) -> Res
 }
 
 /// Waits until all nodes have blocks of `era` from a height on.
-async fn in_era(cluster: &TestCluster, era: u32, first: u64) -> Result<()> {
+pub(crate) async fn in_era(cluster: &TestCluster, era: u32, first: u64) -> Result<()> {
     for node in 0..cluster.size() {
         let chain = cluster.chain(node)?;
         let what = format!("block {first} of node-{} is of era {era}", node + 1);

@@ -1,5 +1,6 @@
 //! Clusters of real processes.
 
+mod bridge;
 mod celestia;
 mod client;
 mod cluster_changes;

@@ -78,7 +78,7 @@ pub(crate) async fn replace_data(cluster: &mut TestCluster) -> Result<()> {
 }
 
 /// Has a node lose its data, begin again with the newest state of another one, and vote.
-async fn begin_with_state(
+pub(crate) async fn begin_with_state(
     cluster: &mut TestCluster,
     node: usize,
     through_file: bool,

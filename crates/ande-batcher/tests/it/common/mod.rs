@@ -301,7 +301,6 @@ impl Node {
                 pace,
                 layer,
                 consensus: l1.consensus,
-                coordinator: l1.coordinator,
                 view: view.clone(),
                 metrics: metrics.clone(),
             },

@@ -28,7 +28,7 @@ pub(crate) fn fenced(text: &str) -> Vec<&str> {
 }
 
 /// Whether what the documents take for granted is installed.
-fn can_run(cluster: &TestCluster) -> bool {
+pub(crate) fn can_run(cluster: &TestCluster) -> bool {
     let missing = ["bash", "curl", "jq"].into_iter().find(|tool| in_path(tool).is_none());
     if let Some(tool) = missing {
         cluster.say(&format!("{tool} is not installed: left out"));
@@ -49,7 +49,7 @@ pub(crate) fn path() -> Result<String> {
 }
 
 /// A copy of the contracts as Foundry builds them, so that nothing is left behind.
-fn contracts(dir: &Path) -> Result<()> {
+pub(crate) fn contracts(dir: &Path) -> Result<()> {
     let source = repository_root();
     fs::create_dir_all(dir.join("node_modules"))?;
     for part in ["contracts", "foundry.toml", "node_modules/@openzeppelin"] {

@@ -7,23 +7,28 @@ use alloy::{
     primitives::{keccak256, utils::parse_ether},
     signers::local::PrivateKeySigner,
 };
-use ande_devnet::{Account, fund, repository_root, wait_until};
+use ande_devnet::{Account, BANK_KEY, fund, repository_root, wait_until};
 use ande_testkit::{Plan, TestCluster, cast};
 use eyre::{Result, WrapErr as _, ensure};
 
 use super::{LIMIT, STAKE, can_run, contracts, path, read, run};
+use crate::forks::now;
 
 /// Documents whose commands run here.
-const RUN: [&str; 6] = [
+const RUN: [&str; 7] = [
     "README.md",
     "docs/getting-started.md",
     "docs/modes.md",
     "docs/coming-from.md",
     "docs/build-on-it.md",
+    "docs/forks.md",
     "contracts/README.md",
 ];
 /// Documents whose commands other tests run, or that are written by `cargo xtask gen`.
-const ELSEWHERE: [&str; 5] = [
+const ELSEWHERE: [&str; 8] = [
+    "docs/bridge.md",
+    "docs/guardian.md",
+    "docs/rewards.md",
     "docs/operator-guide.md",
     "docs/add-contracts.md",
     "docs/followers.md",
@@ -149,6 +154,8 @@ async fn variables(cluster: &TestCluster) -> Result<BTreeMap<&'static str, Strin
         ("PEER_ID", keccak256(validator.address()).to_string()),
         ("FEE", "0.0002ether".into()),
         ("KEY", secret(&deployer)),
+        ("OWNER", BANK_KEY.into()),
+        ("TIME", (now() + 86_400).to_string()),
         ("VALIDATOR", validator.address().to_string()),
         ("VALIDATOR_KEY", secret(&validator)),
         ("PATH", path()?),

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: MIT OR Apache-2.0
+pragma solidity ^0.8.28;
+
+import {Address} from "@openzeppelin/contracts/utils/Address.sol";
+
+import {Unauthorized} from "../consensus/AndeErrors.sol";
+import {Gateway} from "./Gateway.sol";
+import {AlreadyClaimed, BadMessage, COURIER, DEPTH, Message, NotDelivered} from "./Message.sol";
+import {MessageTree} from "./MessageTree.sol";
+
+/// @title AndeGate
+/// @notice The rollup's end of the bridge. Lies in the genesis with the reserve that deposits are paid from, and is
+///         nobody's.
+contract AndeGate is Gateway {
+    using MessageTree for MessageTree.Tree;
+
+    /// @dev Kept back to remember a message whose recipient burns all gas.
+    uint256 internal constant RESERVED_GAS = 80_000;
+
+    /// @notice `AndeBridge` on the settlement chain. Slot 0, filled by the genesis.
+    // slither-disable-next-line constable-states,uninitialized-state
+    address public bridge;
+    /// @dev Upper part of slot 0.
+    // slither-disable-next-line constable-states,uninitialized-state
+    uint64 private _settlementChainId;
+    /// @notice Hash over all messages sent. Slot 1: the next block has it as `mixHash`.
+    bytes32 public root;
+    /// @notice Hash chain over the inputs of all calls of `deliver`, which nodes compare with the forced queue.
+    bytes32 public arrivedHash;
+    /// @notice Number of the next message of the settlement chain.
+    uint64 public arrived;
+    /// @notice Messages that arrived and that their recipients have not taken.
+    uint64 public undelivered;
+    /// @notice Leaf of such a message by its number, else zero.
+    mapping(uint64 number => bytes32) public waiting;
+    /// @notice Block of each message sent.
+    uint64[] public sentIn;
+    MessageTree.Tree private _tree;
+
+    event Received(uint64 indexed number, address indexed from, address indexed to, uint256 amount, bool delivered);
+    event Sent(uint64 indexed number, address indexed from, address indexed to, uint256 amount, bytes payload);
+
+    /// @notice A message of the settlement chain arrives. Never reverts for anything that a recipient does.
+    function deliver(Message calldata message) external {
+        require(msg.sender == COURIER, Unauthorized(msg.sender));
+        require(message.number >= arrived, AlreadyClaimed(message.number));
+        arrived = message.number + 1;
+        arrivedHash = keccak256(abi.encode(arrivedHash, keccak256(msg.data)));
+        try this.hand{gas: gasleft() - RESERVED_GAS}(message) {}
+        catch {
+            waiting[message.number] = message.leaf();
+            ++undelivered;
+            emit Received(message.number, message.from, message.to, message.amount, false);
+        }
+    }
+
+    /// @notice Tries a message again that its recipient refused. Anyone, with any gas.
+    function retry(Message calldata message) external {
+        require(waiting[message.number] == message.leaf(), NotDelivered());
+        delete waiting[message.number];
+        --undelivered;
+        this.hand(message);
+    }
+
+    /// @dev A call of its own: nothing stays of what a recipient did before a wrong answer.
+    function hand(Message calldata message) external {
+        require(msg.sender == address(this), Unauthorized(msg.sender));
+        emit Received(message.number, message.from, message.to, message.amount, true);
+        if (message.amount == 0) _handData(message);
+        else Address.sendValue(payable(message.to), message.amount);
+    }
+
+    /// @notice Sends ether to an account of the settlement chain.
+    function withdraw(address to) external payable returns (uint64 number) {
+        require(msg.value != 0 && to != address(0) && to != bridge, BadMessage());
+        return _send(to, msg.value, "");
+    }
+
+    /// @notice Number of the next message to the settlement chain.
+    function sent() public view returns (uint64) {
+        return uint64(sentIn.length);
+    }
+
+    /// @notice `mixHash` of the block at `height`: the root of the messages sent before it.
+    function rootIn(uint64 height) external view returns (bytes32) {
+        uint256 count = _sentBefore(height);
+        return count == 0 ? bytes32(0) : _tree.edge(count, DEPTH);
+    }
+
+    /// @notice Proof of a message against `rootIn(height)`.
+    function prove(uint64 number, uint64 height) external view returns (bytes32[] memory) {
+        uint256 count = _sentBefore(height);
+        require(number < count, BadMessage());
+        return _tree.prove(number, count);
+    }
+
+    /// @inheritdoc Gateway
+    function otherChainId() public view override returns (uint64) {
+        return _settlementChainId;
+    }
+
+    function _sendData(address to, bytes calldata payload) internal override returns (uint64) {
+        require(msg.value == 0, BadMessage());
+        return _send(to, 0, payload);
+    }
+
+    function _send(address to, uint256 amount, bytes memory payload) private returns (uint64 number) {
+        number = sent();
+        require(number < 2 ** DEPTH - 1, BadMessage());
+        sentIn.push(uint64(block.number));
+        root = _tree.push(number, Message(number, msg.sender, to, amount, payload).leaf());
+        emit Sent(number, msg.sender, to, amount, payload);
+    }
+
+    function _sentBefore(uint64 height) private view returns (uint256 low) {
+        uint256 high = sentIn.length;
+        while (low < high) {
+            uint256 middle = (low + high) / 2;
+            if (sentIn[middle] < height) low = middle + 1;
+            else high = middle;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MIT OR Apache-2.0
+pragma solidity ^0.8.28;
+
+import {COURIER, Message} from "../../src/bridge/Message.sol";
+import {AndeRewards} from "../../src/rewards/AndeRewards.sol";
+import {BridgeFixture} from "../utils/BridgeFixture.sol";
+import {VM} from "../utils/Vm.sol";
+import {GasFixture} from "./GasFixture.sol";
+
+/// @title BridgeGasTest
+/// @notice Whole transactions of bridge and rewards, each when it is not the first of its kind.
+/// forge-config: default.isolate = true
+contract BridgeGasTest is BridgeFixture, GasFixture {
+    function setUp() external {
+        deployBridge();
+        deployTokenPair();
+        deposit(INSIDE, 100 ether);
+        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 1000e18);
+        deliver();
+        withdraw(USER, 1 ether);
+        VM.prank(INSIDE);
+        tokenGate.withdraw(USER, 1e18);
+        uint64 index = settle();
+        claim(0, index);
+        claim(1, index);
+    }
+
+    /// R95.
+    function test_gas_bridge() external {
+        Message memory m = deposit(INSIDE, 1 ether);
+        _report("bridge_deposit", 145_000);
+        VM.prank(COURIER);
+        gate.deliver(m);
+        _report("gate_deliver", 84_000);
+        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 1e18);
+        _report("bridge_depositToken", 200_000);
+        withdraw(OUTSIDE, 1 ether);
+        _report("gate_withdraw", 106_000);
+        withdraw(OUTSIDE, 1 ether);
+        _report("gate_withdraw_fourth", 150_000);
+        VM.prank(INSIDE);
+        tokenGate.withdraw(OUTSIDE, 1e18);
+        uint64 index = record(post(gate.root()));
+        _report("bridge_record", 160_000);
+        pass(DAY);
+        claim(2, index);
+        _report("bridge_claim_firstOfDay_newAccount", 153_000);
+        claim(3, index);
+        _report("bridge_claim", 93_000);
+        claim(4, index);
+        _report("bridge_claimToken", 171_000);
+    }
+
+    /// R95.
+    function test_gas_rewards() external {
+        AndeRewards rewards = new AndeRewards(address(consensus));
+        token.approve(address(rewards), type(uint256).max);
+        rewards.fund(token, 1, 8, 600e18);
+        finishEpochs(9);
+        uint64[] memory epochs = new uint64[](1);
+        epochs[0] = 8;
+        rewards.claim(1, 1, epochs, new uint8[](1));
+        _report("rewards_claim_1epoch", 145_000);
+        epochs = new uint64[](7);
+        for (uint64 i = 0; i < 7; ++i) {
+            epochs[i] = i + 1;
+        }
+        rewards.claim(1, 1, epochs, new uint8[](7));
+        _report("rewards_claim_7epochs", 220_000);
+    }
+}

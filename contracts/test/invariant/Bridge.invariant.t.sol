@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: MIT OR Apache-2.0
+pragma solidity ^0.8.28;
+
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
+import {GATE, Message} from "../../src/bridge/Message.sol";
+import {BridgeFixture} from "../utils/BridgeFixture.sol";
+import {VM} from "../utils/Vm.sol";
+
+/// @title BridgeHandler
+/// @notice Users, validators, guardian and owner of a bridge in any order.
+contract BridgeHandler is BridgeFixture {
+    uint256 private _deposited;
+    /// @dev Batch of the first record with each message.
+    uint64[] private _recordedIn;
+    uint256 private _day;
+    /// @dev What the account outside may have by the end of that day.
+    uint256 private _mostOutside;
+
+    constructor() {
+        deployBridge();
+    }
+
+    function _isOpen() private view returns (bool) {
+        return clock >= bridge.pausedUntil();
+    }
+
+    function act(uint256 seed) external {
+        seed = uint256(keccak256(abi.encode(seed, clock, queued.length, withdrawals.length)));
+        (uint256 what, uint256 value) = (seed % 20, seed >> 8);
+        VM.warp(clock);
+        VM.recordLogs();
+        if (what < 4) _deposit(bound(value, 1, 200 ether));
+        else if (what < 9) _batch(value);
+        else if (what < 14) _claim(value);
+        else if (what < 16) pass(value % (2 * DAY));
+        else if (what == 16) _pause(value);
+        else if (what == 17) _escape();
+        else if (what == 18) _halt();
+        else if (value % 4 == 0) accept(proposeCoordinator());
+        readLogs();
+    }
+
+    function _deposit(uint256 amount) private {
+        if (!_isOpen() || !consensus.launched() || address(bridge).balance + amount > bridge.cap()) return;
+        deposit(INSIDE, amount);
+        _deposited += amount;
+    }
+
+    function _batch(uint256 value) private {
+        if (!consensus.launched()) relaunch();
+        VM.roll(coordinator.tip().endHeight);
+        deliver();
+        assertEq(gate.arrived(), bridge.sent(), "I3");
+        if (INSIDE.balance != 0) withdraw(OUTSIDE, bound(value, 1, INSIDE.balance));
+        Headers memory h = post(gate.root());
+        if (!_isOpen() || _recordedIn.length == withdrawals.length) return;
+        uint64 index = record(h);
+        assertEq(bridge.records(index)[0].root, gate.rootIn(h.batch.endHeight), "I5");
+        while (_recordedIn.length < withdrawals.length) _recordedIn.push(index);
+    }
+
+    function _claim(uint256 value) private {
+        if (_recordedIn.length == 0) return;
+        if (_isOpen()) _collect();
+        uint64 number = uint64(value % _recordedIn.length);
+        uint64 index = _recordedIn[bound(value >> 64, number, _recordedIn.length - 1)];
+        bool due = _isOpen() && !bridge.claimed(number) && clock >= bridge.records(index)[0].readyAt;
+        assertTrue((refusal(claiming(number, index)) == 0) == due, "I2");
+    }
+
+    function _collect() private {
+        if (_day != clock / DAY) {
+            (_day, _mostOutside) = (clock / DAY, OUTSIDE.balance + Math.max(address(bridge).balance / 10, 10 ether));
+        }
+        bridge.collect(OUTSIDE);
+    }
+
+    function _pause(uint256 value) private {
+        bool open = _isOpen();
+        if (open) VM.prank(GUARDIAN);
+        refusal(open || value % 4 == 0 ? abi.encodeCall(bridge.pause, ()) : abi.encodeCall(bridge.unpause, ()));
+    }
+
+    function _escape() private {
+        if (coordinator.escapableAt() == 0) return;
+        for (uint32 era = consensus.era(); consensus.era() == era;) {
+            setTime(Math.max(clock, coordinator.escapableAt()));
+            coordinator.escapeBatch();
+        }
+    }
+
+    function _halt() private {
+        pass(DAY);
+        if (consensus.launched()) consensus.declareHalt();
+    }
+
+    function check() external view {
+        uint256 leaving = bridge.owed(OUTSIDE);
+        for (uint64 i = 0; i < withdrawals.length; ++i) {
+            if (!bridge.claimed(i)) leaving += withdrawals[i].amount;
+        }
+        uint256 arriving = 0;
+        for (uint256 i = gate.arrived(); i < queued.length; ++i) {
+            arriving += this.amountOf(queued[i]);
+        }
+        assertEq(address(bridge).balance, RESERVE - GATE.balance + arriving + leaving, "I1");
+        assertEq(INSIDE.balance + OUTSIDE.balance + arriving + leaving, _deposited, "what users have");
+        assertLe(OUTSIDE.balance, _mostOutside, "I6");
+    }
+
+    function amountOf(bytes calldata input) external pure returns (uint256) {
+        return abi.decode(input[4:], (Message)).amount;
+    }
+
+    /// @notice Whatever happened, every wei gets out.
+    function takeAllOut() external {
+        VM.recordLogs();
+        pass(70 days);
+        deliver();
+        _batch(INSIDE.balance);
+        pass(DAY);
+        for (uint64 i = 0; i < withdrawals.length; ++i) {
+            if (!bridge.claimed(i)) claim(i, _recordedIn[i]);
+        }
+        for (uint256 day = 0; day < 60; ++day) {
+            pass(DAY);
+            bridge.collect(OUTSIDE);
+        }
+        assertEq(OUTSIDE.balance, _deposited, "I7");
+    }
+}
+
+/// @title BridgeInvariants
+/// @notice The invariants of docs/spec/bridge.md that the contracts keep, after any sequence of actions.
+contract BridgeInvariants {
+    bool public constant IS_TEST = true;
+
+    BridgeHandler private handler;
+
+    struct FuzzSelector {
+        address addr;
+        bytes4[] selectors;
+    }
+
+    function setUp() external {
+        handler = new BridgeHandler();
+    }
+
+    function targetContracts() external view returns (address[] memory targets) {
+        targets = new address[](1);
+        targets[0] = address(handler);
+    }
+
+    function targetSelectors() external view returns (FuzzSelector[] memory targets) {
+        targets = new FuzzSelector[](1);
+        targets[0] = FuzzSelector(address(handler), new bytes4[](1));
+        targets[0].selectors[0] = handler.act.selector;
+    }
+
+    /// R111, R117, R118, R119.
+    function invariant_noWeiIsMadeOrLost() external view {
+        handler.check();
+    }
+
+    function afterInvariant() external {
+        handler.takeAllOut();
+    }
+}

@@ -1,0 +1,147 @@
+//! Both ends of the bridge, found from a node of the rollup.
+
+use alloy::{
+    primitives::{Address, Bytes, U256},
+    providers::{DynProvider, Provider as _, ProviderBuilder},
+    signers::local::PrivateKeySigner,
+};
+use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeGate::AndeGateInstance};
+use ande_execution::GATE;
+use ande_forks::date;
+use clap::Args;
+use eyre::{Context as _, ContextCompat as _, Result, ensure};
+use serde::{Deserialize, Serialize};
+use url::Url;
+
+use crate::amount::format_tokens;
+
+/// The two chains.
+#[derive(Debug, Args)]
+pub(super) struct Endpoints {
+    /// Endpoint of the rollup, one that you trust: it says where the bridge is
+    #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:8545")]
+    pub(super) node: Url,
+    /// Endpoint of the settlement chain
+    #[arg(
+        long,
+        value_name = "URL",
+        env = "CONSENSUS_RPC_URL",
+        hide_env_values = true,
+        default_value = "http://127.0.0.1:18545"
+    )]
+    pub(super) l1_rpc: Url,
+}
+
+pub(super) struct Ends {
+    pub(super) bridge: AndeBridgeInstance<DynProvider>,
+    pub(super) gate: AndeGateInstance<DynProvider>,
+}
+
+impl Endpoints {
+    /// Connects, with a key that pays on both chains.
+    pub(super) async fn open(&self, key: Option<PrivateKeySigner>) -> Result<Ends> {
+        let Self { node, l1_rpc } = self;
+        let [l2, l1] = [node, l1_rpc].map(|url| match key.clone() {
+            Some(key) => ProviderBuilder::new().wallet(key).connect_http(url.clone()).erased(),
+            None => ProviderBuilder::new().connect_http(url.clone()).erased(),
+        });
+        let code = l2.get_code_at(GATE).await;
+        let code =
+            code.wrap_err_with(|| format!("the rollup at {node} does not answer; see --node"))?;
+        ensure!(!code.is_empty(), "the chain of {node} has no bridge: its genesis has no gate");
+        let gate = AndeGateInstance::new(GATE, l2);
+        let got = l1.get_chain_id().await;
+        let got = got.wrap_err_with(|| {
+            format!("the settlement chain at {l1_rpc} does not answer; see --l1-rpc")
+        })?;
+        let wanted = gate.otherChainId().call().await?;
+        ensure!(got == wanted, "the bridge is on chain {wanted}, and --l1-rpc is of chain {got}");
+        Ok(Ends { bridge: AndeBridgeInstance::new(gate.bridge().call().await?, l1), gate })
+    }
+}
+
+/// How far a message to the rollup is.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all(deserialize = "camelCase"))]
+pub(super) struct Deposit {
+    pub(super) block_number: Option<u64>,
+    delivered: bool,
+    retry: Option<Bytes>,
+}
+
+impl Deposit {
+    pub(super) fn words(&self) -> String {
+        match (self.block_number, &self.retry) {
+            (None, _) => "arrives when the settlement chain is final".to_owned(),
+            (Some(block), None) => format!("arrived in block {block}"),
+            (Some(_), Some(input)) => {
+                format!("its recipient refused it; to try again: cast send {GATE} {input}")
+            }
+        }
+    }
+}
+
+/// How far a message to the settlement chain is.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all(deserialize = "camelCase"))]
+pub(super) struct Withdrawal {
+    pub(super) message: Addressed,
+    pub(super) state: State,
+    ready_at: Option<u64>,
+    pub(super) record: Option<Bytes>,
+    pub(super) claim: Option<Bytes>,
+    /// What the day limit has left over for its recipient.
+    #[serde(default)]
+    pub(super) owed: U256,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Addressed {
+    pub(super) to: Address,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum State {
+    Sent,
+    Posted,
+    Recorded,
+    Ready,
+    Claimed,
+}
+
+impl Withdrawal {
+    pub(super) fn words(&self) -> String {
+        match self.state {
+            State::Sent => "waits for a batch".to_owned(),
+            State::Posted => "waits for its root to be recorded".to_owned(),
+            State::Recorded => format!("can be claimed at {}", date(self.ready_at.unwrap_or(0))),
+            State::Ready => "can be claimed".to_owned(),
+            State::Claimed if self.owed.is_zero() => "claimed".to_owned(),
+            State::Claimed => format!(
+                "claimed; {} ether are above the day's limit: claim again after midnight UTC",
+                format_tokens(self.owed)
+            ),
+        }
+    }
+}
+
+impl Ends {
+    pub(super) async fn deposit(&self, number: u64) -> Result<Deposit> {
+        ensure!(number < self.bridge.sent().call().await?, "the bridge has no deposit {number}");
+        let found: Option<_> =
+            self.gate.provider().client().request("ande_getDeposit", (number,)).await?;
+        Ok(found.unwrap_or_default())
+    }
+
+    pub(super) async fn withdrawal(&self, number: u64) -> Result<Withdrawal> {
+        let found: Option<Withdrawal> =
+            self.gate.provider().client().request("ande_getMessageProof", (number,)).await?;
+        let mut found = found.wrap_err_with(|| format!("the rollup has no withdrawal {number}"))?;
+        if self.bridge.claimed(number).call().await? {
+            found.state = State::Claimed;
+            found.owed = self.bridge.owed(found.message.to).call().await?;
+        }
+        Ok(found)
+    }
+}

@@ -1,0 +1,50 @@
+//! `ande bridge genesis`: the gate for a chain that has not begun.
+
+use std::{fs::File, io::Write as _, path::PathBuf};
+
+use alloy::primitives::Address;
+use ande_execution::{BridgeLink, EvmGenesis};
+use clap::Args;
+use eyre::{Context as _, Result};
+use serde_json::json;
+
+use crate::{
+    amount::format_tokens,
+    output::{Output, note},
+};
+
+#[derive(Debug, Args)]
+pub(super) struct GenesisArgs {
+    /// Genesis file without the gate
+    file: PathBuf,
+    /// Where AndeBridge will be: `cast compute-address DEPLOYER --nonce 0`
+    #[arg(long, value_name = "ADDRESS")]
+    bridge: Address,
+    /// Chain id of the settlement chain
+    #[arg(long, value_name = "ID")]
+    l1_chain_id: u64,
+    /// The file to write, which must not exist
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+}
+
+impl GenesisArgs {
+    pub(super) fn run(self, output: Output) -> Result<()> {
+        let name = || self.file.display().to_string();
+        let link = BridgeLink { l1_chain_id: self.l1_chain_id, bridge: self.bridge };
+        let text = ande_node::read_text(&self.file).wrap_err_with(name)?;
+        let text = ande_devnet::with_gate(&text, link).wrap_err_with(name)?;
+        let genesis = EvmGenesis::of_new_chain(&text).wrap_err_with(name)?;
+        File::create_new(&self.out)
+            .and_then(|mut file| file.write_all(text.as_bytes()))
+            .wrap_err_with(|| format!("cannot write {}", self.out.display()))?;
+        if !genesis.uncovered().is_zero() {
+            note(&format!(
+                "the genesis gives away {} ether, whose holders can withdraw what others deposit",
+                format_tokens(genesis.uncovered())
+            ));
+        }
+        let made = json!({ "genesis_hash": genesis.hash(), "uncovered": genesis.uncovered() });
+        output.show(&made, |_| format!("genesis hash  {}\n", genesis.hash()))
+    }
+}

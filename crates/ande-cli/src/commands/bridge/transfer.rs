@@ -1,0 +1,250 @@
+//! `ande bridge deposit`, `withdraw` and `claim`.
+
+use std::{path::PathBuf, time::Duration};
+
+use alloy::{
+    contract::RawCallBuilder,
+    primitives::{Address, Bytes, U256},
+    providers::{DynProvider, Provider as _},
+    sol_types::{SolCall as _, SolEvent},
+};
+use ande_contracts::{AndeBridge, AndeGate};
+use clap::Args;
+use eyre::{ContextCompat as _, Result, bail, ensure};
+use serde::Serialize;
+
+use super::ends::{Deposit, Endpoints, Ends, State, Withdrawal};
+use crate::{
+    amount::parse_tokens,
+    deployment::signer,
+    output::{Output, note},
+    password::Password,
+    send::{Step, cast_line, describe, quoted, send, send_for_receipt},
+};
+
+/// Time between two looks at a message that is waited for.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// Who sends, and where.
+#[derive(Debug, Args)]
+struct Sender {
+    /// Key file of the account that pays
+    #[arg(long, value_name = "FILE")]
+    key: Option<PathBuf>,
+    /// Its keystore, as `ande keys` and wallets write it
+    #[arg(long, value_name = "FILE", conflicts_with = "key")]
+    keystore: Option<PathBuf>,
+    #[command(flatten)]
+    password: Password,
+    /// Print what would be sent, as a `cast` command, and send nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Go on until it has arrived on the other chain
+    #[arg(long, conflicts_with = "dry_run")]
+    wait: bool,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct TransferArgs {
+    /// Ether, such as 0.5
+    #[arg(value_parser = parse_tokens)]
+    amount: U256,
+    /// Who gets it on the other chain [default: the same account]
+    #[arg(long, value_name = "ADDRESS")]
+    to: Option<Address>,
+    /// Send although the receiver is a contract on this chain and none on the other
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    sender: Sender,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct ClaimArgs {
+    /// Number of the withdrawal or message
+    number: u64,
+    #[command(flatten)]
+    sender: Sender,
+}
+
+/// What was sent, and how far the message is.
+#[derive(Debug, Default, Serialize)]
+struct Done {
+    steps: Vec<Step>,
+    number: Option<u64>,
+    state: String,
+}
+
+impl Done {
+    fn show(&self, what: &str, output: Output) -> Result<()> {
+        let state = self.number.map(|number| format!("{what} {number}: {}\n", self.state));
+        output.show(self, |_| describe(&self.steps) + &state.unwrap_or_default())
+    }
+}
+
+impl Sender {
+    async fn open(&self) -> Result<(Ends, Option<Address>)> {
+        let key = match (&self.key, &self.keystore) {
+            (Some(file), _) => Some(ande_node::read_validator_key(file)?),
+            (None, Some(keystore)) => Some(self.password.open(keystore)?),
+            (None, None) if self.dry_run => None,
+            (None, None) => bail!("say who pays: --key or --keystore"),
+        };
+        Ok((self.endpoints.open(key.as_ref().map(signer)).await?, key.map(|key| key.address())))
+    }
+
+    /// Sends a message; its event says which number it got.
+    async fn message<E: SolEvent>(
+        &self,
+        call: RawCallBuilder<&DynProvider>,
+        cast: String,
+        number: fn(E) -> u64,
+    ) -> Result<Done> {
+        if self.dry_run {
+            return Ok(Done { steps: vec![Step::planned(cast)], ..Done::default() });
+        }
+        let receipt = send_for_receipt(call).await?;
+        let number = receipt.decoded_log::<E>().map(|event| number(event.data));
+        Ok(Done { steps: vec![Step::done(cast, &receipt)], number, state: String::new() })
+    }
+
+    /// Takes a withdrawal one step further; with `--wait` to its end.
+    async fn claim(&self, ends: &Ends, number: u64, done: &mut Done) -> Result<()> {
+        let (mut found, mut said) = (ends.withdrawal(number).await?, None);
+        while self.wait && found.state < State::Ready {
+            if said.replace(found.state) != Some(found.state) {
+                note(&format!("withdrawal {number} {}", found.words()));
+            }
+            tokio::time::sleep(LOOK).await;
+            found = ends.withdrawal(number).await?;
+        }
+        let (bridge, input) = (*ends.bridge.address(), next_input(ends, number, &found).await?);
+        let cast = format!(
+            "cast send {bridge} {input} --rpc-url {}",
+            quoted(self.endpoints.l1_rpc.as_str())
+        );
+        if self.dry_run {
+            done.steps.push(Step::planned(cast));
+            return Ok(());
+        }
+        let call = RawCallBuilder::new_raw(ends.bridge.provider(), input).to(bridge);
+        done.steps.push(send(call, cast).await?);
+        done.number = Some(number);
+        done.state = match found.state {
+            State::Posted => "its root is recorded; claim again after the delay".to_owned(),
+            _ => ends.withdrawal(number).await?.words(),
+        };
+        Ok(())
+    }
+}
+
+/// What the bridge needs next. The node's bytes are signed only when they call what they should.
+async fn next_input(ends: &Ends, number: u64, found: &Withdrawal) -> Result<Bytes> {
+    let given = |input: &Option<Bytes>, selector: [u8; 4]| {
+        input.clone().filter(|it| it.starts_with(&selector))
+    };
+    let input = match found.state {
+        State::Posted => given(&found.record, AndeBridge::recordCall::SELECTOR),
+        State::Ready => given(&found.claim, AndeBridge::claimCall::SELECTOR),
+        State::Claimed if found.owed.min(ends.bridge.leftToday().call().await?).is_zero() => {
+            bail!("withdrawal {number} is {}", found.words())
+        }
+        State::Claimed => Some(ends.bridge.collect(found.message.to).calldata().clone()),
+        State::Sent | State::Recorded => None,
+    };
+    input.wrap_err_with(|| {
+        format!("withdrawal {number} {}; come back then, or add --wait", found.words())
+    })
+}
+
+impl TransferArgs {
+    /// The receiver. A multisig of one chain is usually nobody's on the other.
+    async fn receiver(
+        &self,
+        own: Option<Address>,
+        here: &DynProvider,
+        there: &DynProvider,
+    ) -> Result<Address> {
+        let to = self.to.or(own).wrap_err("say who gets it: --to")?;
+        // Not the code of a delegated account, which has a key.
+        let is_contract = |code: Bytes| code.first().is_some_and(|first| *first != 0xef);
+        let is_lost =
+            is_contract(here.get_code_at(to).await?) && there.get_code_at(to).await?.is_empty();
+        ensure!(
+            self.force || !is_lost,
+            "{to} is a contract on this chain only, so nobody may get the ether on the other; --force sends it anyway"
+        );
+        Ok(to)
+    }
+
+    pub(super) async fn deposit(self, output: Output) -> Result<()> {
+        let (ends, own) = self.sender.open().await?;
+        let Ends { bridge, gate } = &ends;
+        let to = self.receiver(own, bridge.provider(), gate.provider()).await?;
+        let value = self.amount.saturating_add(bridge.fee().call().await?);
+        let cast = cast_line(
+            *bridge.address(),
+            "deposit(address)",
+            &words(to, value),
+            &self.sender.endpoints.l1_rpc,
+        );
+        let call = bridge.deposit(to).value(value).clear_decoder();
+        let mut done =
+            self.sender.message(call, cast, |sent: AndeBridge::Sent| sent.number).await?;
+        if let Some(number) = done.number {
+            let mut found = Deposit::default();
+            if self.sender.wait {
+                note(&format!("deposit {number} {}", found.words()));
+            }
+            while self.sender.wait && found.block_number.is_none() {
+                tokio::time::sleep(LOOK).await;
+                found = ends.deposit(number).await?;
+            }
+            done.state = found.words();
+        }
+        done.show("deposit", output)
+    }
+
+    pub(super) async fn withdraw(self, output: Output) -> Result<()> {
+        let (ends, own) = self.sender.open().await?;
+        let Ends { bridge, gate } = &ends;
+        let to = self.receiver(own, gate.provider(), bridge.provider()).await?;
+        let held = bridge.provider().get_balance(*bridge.address()).await?;
+        ensure!(
+            self.amount <= held,
+            "the bridge holds only {held} wei: it pays out what was deposited"
+        );
+        let cast = cast_line(
+            *gate.address(),
+            "withdraw(address)",
+            &words(to, self.amount),
+            &self.sender.endpoints.node,
+        );
+        let call = gate.withdraw(to).value(self.amount).clear_decoder();
+        let mut done = self.sender.message(call, cast, |sent: AndeGate::Sent| sent.number).await?;
+        if let Some(number) = done.number {
+            done.state = format!("sent; after the delay: ande bridge claim {number}");
+            if self.sender.wait {
+                note(&format!("withdrawal {number} is sent"));
+                // Behind a load balancer the next node may be a block behind.
+                tokio::time::sleep(LOOK).await;
+                self.sender.claim(&ends, number, &mut done).await?;
+            }
+        }
+        done.show("withdrawal", output)
+    }
+}
+
+fn words(to: Address, value: U256) -> [String; 3] {
+    [to.to_string(), "--value".to_owned(), value.to_string()]
+}
+
+impl ClaimArgs {
+    pub(super) async fn run(self, output: Output) -> Result<()> {
+        let ((ends, _), mut done) = (self.sender.open().await?, Done::default());
+        self.sender.claim(&ends, self.number, &mut done).await?;
+        done.show("withdrawal", output)
+    }
+}

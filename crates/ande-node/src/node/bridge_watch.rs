@@ -1,0 +1,161 @@
+//! Holds what the bridge would pay by against this node's chain, and the chain's deposits against the queue.
+//!
+//! A node follows what a quorum certified without asking the queue. So a forged deposit gives roots that
+//! agree with the own chain: only the second comparison finds it.
+
+use std::{
+    collections::HashSet,
+    error::Error,
+    time::{Duration, Instant},
+};
+
+use alloy::sol_types::SolCall;
+use alloy_primitives::{Address, B256, keccak256};
+use ande_contracts::AndeGate;
+use ande_execution::EvmReader;
+use ande_l1::{BridgeView, L1View};
+use ande_primitives::{Era, Height};
+use ande_rpc::Draining;
+use ande_store::Store;
+use ande_telemetry::Metrics;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+use tracing::{error, warn};
+
+use super::Node;
+
+const EVERY: Duration = Duration::from_secs(1);
+/// Entries of the queue that are read at once.
+const PAGE: u64 = 256;
+
+type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
+
+/// What a node does about a forgery. It does not end: then it could neither alert nor prove what the chain was.
+#[derive(Clone)]
+pub(super) struct Alarm {
+    pub(super) metrics: Metrics,
+    pub(super) draining: Draining,
+    /// Stops the consensus engine.
+    pub(super) freeze: CancellationToken,
+}
+
+impl Alarm {
+    pub(super) fn raise(&self, finding: &str) {
+        error!(finding, "the guardian must pause the bridge; this node takes no more blocks");
+        self.metrics.bridge_mismatches.inc();
+        self.draining.stop();
+        self.freeze.cancel();
+    }
+}
+
+pub(super) struct BridgeWatch {
+    bridge: Address,
+    evm: EvmReader,
+    store: Store,
+    era: Era,
+    l1: watch::Receiver<L1View>,
+    metrics: Metrics,
+    alarm: Alarm,
+    /// Entries of the queue that were read, and the gate's `arrivedHash` after them.
+    queue: (u64, B256),
+    /// Block up to which the deposits were compared.
+    checked: u64,
+    has_forged_deposit: bool,
+    /// Heights and roots of the records that were compared.
+    compared: HashSet<(u64, B256)>,
+    /// Since when messages wait for a record after the one with this root.
+    waiting: Option<(B256, Instant)>,
+}
+
+impl BridgeWatch {
+    /// None for a chain without a bridge.
+    pub(super) fn of(node: &Node, evm: EvmReader, alarm: Alarm) -> Option<Self> {
+        Some(Self {
+            bridge: evm.bridge()?.bridge,
+            evm,
+            store: node.store.clone(),
+            era: node.era,
+            l1: node.l1.clone(),
+            metrics: node.metrics.clone(),
+            alarm,
+            queue: (0, B256::ZERO),
+            checked: 0,
+            has_forged_deposit: false,
+            compared: HashSet::new(),
+            waiting: None,
+        })
+    }
+
+    pub(super) async fn run(mut self, stop: CancellationToken) {
+        while stop.run_until_cancelled(tokio::time::sleep(EVERY)).await.is_some() {
+            let Some(view) = self.l1.borrow().bridge.clone() else { continue };
+            if let Err(error) = self.look(&view).await {
+                warn!(%error, "the bridge cannot be compared with the chain");
+            }
+            let open =
+                view.records.iter().filter(|it| !self.compared.contains(&(it.height, it.root)));
+            self.metrics.bridge_unverified.set(open.count() as u64);
+        }
+    }
+
+    async fn look(&mut self, view: &BridgeView) -> Result<()> {
+        let head = self.evm.head().number;
+        self.compare_deposits(head).await?;
+        let mut compared = HashSet::new();
+        for record in
+            view.records.iter().filter(|it| it.height <= self.checked && it.era <= self.era.0)
+        {
+            let (height, recorded) = (record.height, record.root);
+            compared.insert((height, recorded));
+            if !self.compared.contains(&(height, recorded)) {
+                let own = self.ask(head, AndeGate::rootInCall { height }).await?;
+                if own != recorded {
+                    self.alarm.raise(&format!(
+                        "forged root {recorded} for block {height}, which has {own}"
+                    ));
+                }
+            }
+        }
+        self.compared = compared;
+
+        let is_recorded = self.ask(head, AndeGate::rootCall {}).await? == view.root();
+        let waiting = self.waiting.filter(|(root, _)| *root == view.root());
+        self.waiting = (!is_recorded).then(|| waiting.unwrap_or((view.root(), Instant::now())));
+        let age = self.waiting.map_or(0.0, |(_, since)| since.elapsed().as_secs_f64());
+        self.metrics.bridge_unrecorded_age.set(age);
+        self.metrics.bridge_undelivered.set(self.ask(head, AndeGate::undeliveredCall {}).await?);
+        Ok(())
+    }
+
+    /// Compares what has arrived up to block `head`, once the entries that it consumed are final here.
+    async fn compare_deposits(&mut self, head: u64) -> Result<()> {
+        let Some(commit) = self.store.commit_at(Height(head)).await? else { return Ok(()) };
+        let arrived = self.ask(head, AndeGate::arrivedHashCall {}).await?;
+        let consumed = commit.block.header.forced_up_to;
+        let (next, hash) = &mut self.queue;
+        while *next < consumed {
+            let page = self.store.forced(*next, PAGE.min(consumed - *next) as usize).await?;
+            let Some(last) = page.last() else { return Ok(()) };
+            *next = last.index + 1;
+            for entry in page.iter().filter(|entry| entry.sender == self.bridge) {
+                *hash = keccak256([*hash, keccak256(&entry.raw)].concat());
+                self.metrics.bridge_deposits.inc();
+            }
+        }
+        if arrived != *hash && !std::mem::replace(&mut self.has_forged_deposit, true) {
+            let honest = self.checked;
+            self.alarm.raise(&format!("forged deposits after block {honest}, up to {head}"));
+        }
+        self.checked = head;
+        Ok(())
+    }
+
+    async fn ask<C: SolCall<Return: Send> + Send + 'static>(
+        &self,
+        at: u64,
+        call: C,
+    ) -> Result<C::Return> {
+        let evm = self.evm.clone();
+        Ok(tokio::task::spawn_blocking(move || evm.ask_gate(at, &call)).await??)
+    }
+}

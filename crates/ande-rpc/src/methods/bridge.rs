@@ -1,0 +1,132 @@
+//! `ande_getDeposit` and `ande_getMessageProof`: messages to the rollup and from it.
+
+use std::sync::Arc;
+
+use alloy::sol_types::{SolCall as _, SolEvent as _};
+use alloy_primitives::{Address, U256};
+use ande_contracts::{AndeBridge, AndeGate};
+use ande_execution::{EvmReader, GATE};
+
+use super::{ande::MAX_STORED, args::Args, forced};
+use crate::{
+    RpcError,
+    chain::receipts_of,
+    context::Context,
+    views::{DepositView, MessageProof, MessageState, MessageView},
+};
+
+/// Entries of the queue that are read at once.
+const PAGE: usize = 32;
+
+fn bridge(context: &Context) -> Option<Address> {
+    Some(context.services.evm.as_ref()?.bridge()?.bridge)
+}
+
+pub(crate) async fn get_deposit(
+    context: Arc<Context>,
+    args: Args,
+) -> Result<Option<DepositView>, RpcError> {
+    let number = args.index(0)?;
+    let Some((entry, message)) = find_entry(&context, number).await? else { return Ok(None) };
+    let arrived = forced::entry(&context, entry).await?.filter(|it| it.block_number.is_some());
+    let waiting = AndeGate::waitingCall { number };
+    let waits =
+        context.read(move |evm| Ok(!evm.ask_gate(evm.head().number, &waiting)?.is_zero())).await?;
+    let AndeGate::Message { from, to, amount, payload, .. } = message.clone();
+    Ok(Some(DepositView {
+        message: MessageView { number, from, to, amount, payload },
+        entry,
+        block_number: arrived.as_ref().and_then(|it| it.block_number),
+        delivered: arrived.is_some() && !waits,
+        tx_hash: arrived.map(|it| it.tx_hash),
+        retry: waits.then(|| AndeGate::retryCall { message }.abi_encode().into()),
+    }))
+}
+
+/// A message is at least as many entries after an earlier one as their numbers differ.
+async fn find_entry(
+    context: &Context,
+    number: u64,
+) -> Result<Option<(u64, AndeGate::Message)>, RpcError> {
+    let Some(bridge) = bridge(context) else { return Ok(None) };
+    let mut from = number;
+    while from < MAX_STORED {
+        let page = context.services.store.forced(from, PAGE).await?;
+        let Some(last) = page.last() else { break };
+        from = last.index + 1;
+        for entry in page.iter().filter(|entry| entry.sender == bridge) {
+            let Ok(call) = AndeGate::deliverCall::abi_decode(&entry.raw) else { continue };
+            if call.message.number == number {
+                return Ok(Some((entry.index, call.message)));
+            }
+            from = from.max(entry.index + number.saturating_sub(call.message.number));
+        }
+    }
+    Ok(None)
+}
+
+pub(crate) async fn get_message_proof(
+    context: Arc<Context>,
+    args: Args,
+) -> Result<Option<MessageProof>, RpcError> {
+    let number = args.index(0)?;
+    if bridge(&context).is_none() {
+        return Ok(None);
+    }
+    let l1 = context.services.l1.borrow().clone();
+    let records = l1.bridge.clone().unwrap_or_default().records;
+    let found = context.read_heavy(move |evm| prove(evm, number, &records)).await?;
+    let Some(mut proof) = found else { return Ok(None) };
+    match (proof.ready_at, l1.bridge.zip(l1.tip)) {
+        (Some(time), _) if time <= l1.latest_time => proof.state = MessageState::Ready,
+        (Some(_), _) => proof.state = MessageState::Recorded,
+        (None, Some((bridge, tip))) if tip.end_height.0 > proof.block_number => {
+            proof.state = MessageState::Posted;
+            proof.record = bridge.next_record(&context.services.store, &tip).await?;
+        }
+        (None, _) => {}
+    }
+    Ok(Some(proof))
+}
+
+/// The message, proven against the oldest of `records` that has it and is of this chain.
+fn prove(
+    evm: &EvmReader,
+    number: u64,
+    records: &[AndeBridge::Record],
+) -> Result<Option<MessageProof>, RpcError> {
+    let head = evm.head().number;
+    if number >= evm.ask_gate(head, &AndeGate::sentCall {})? {
+        return Ok(None);
+    }
+    let block_number = evm.ask_gate(head, &AndeGate::sentInCall(U256::from(number)))?;
+    let receipts = receipts_of(evm, block_number)?;
+    let logs = receipts.receipts.iter().flat_map(|one| one.receipt.logs());
+    let mut events = logs
+        .filter(|log| log.address == GATE)
+        .filter_map(|log| AndeGate::Sent::decode_log_data(log).ok());
+    let AndeGate::Sent { from, to, amount, payload, .. } = events
+        .find(|event| event.number == number)
+        .ok_or(RpcError::Internal("the block has no such message"))?;
+    let mut found = MessageProof {
+        message: MessageView { number, from, to, amount, payload: payload.clone() },
+        block_number,
+        state: MessageState::Sent,
+        ready_at: None,
+        record: None,
+        claim: None,
+    };
+    for record in records.iter().rev().filter(|record| record.height > block_number) {
+        let height = record.height;
+        if evm.ask_gate(head, &AndeGate::rootInCall { height })? == record.root {
+            let claim = AndeBridge::claimCall {
+                message: AndeBridge::Message { number, from, to, amount, payload },
+                batchIndex: record.batchIndex.to(),
+                proof: evm.ask_gate(head, &AndeGate::proveCall { number, height })?,
+            };
+            (found.ready_at, found.claim) = (Some(record.readyAt), Some(claim.abi_encode().into()));
+            break;
+        }
+    }
+    Ok(Some(found))
+}

@@ -1,0 +1,192 @@
+//! The commands for users, validators and the guardian, run as they stand.
+
+use std::{collections::BTreeMap, fs, path::PathBuf, time::Instant};
+
+use alloy::{
+    primitives::{Address, U256, utils::parse_ether},
+    providers::Provider as _,
+    signers::local::PrivateKeySigner,
+};
+use ande_contracts::AndeToken;
+use ande_devnet::{Account, BANK_KEY, Executor, L2_CHAIN_ID, fund, wait_until, wei, write_genesis};
+use ande_testkit::{Monitoring, TestCluster};
+use eyre::{Result, ensure};
+
+use super::{addresses, bridge, forgery::forge_root, gate, mismatches, start};
+use crate::{
+    devnet::BUSY,
+    documents::{can_run, contracts, fenced, path, read, run},
+    eras::HOUR,
+};
+
+const TIPS: Address = Address::repeat_byte(0x71);
+
+/// Somebody with ether and tokens on the settlement chain, and nothing on the rollup.
+struct Reader {
+    address: Address,
+    dir: PathBuf,
+    variables: BTreeMap<String, String>,
+}
+
+impl Reader {
+    async fn new(cluster: &TestCluster) -> Result<Self> {
+        let (l1, deployed) = (cluster.cluster().l1_url(), cluster.cluster().contracts());
+        let (key, deployer) = (PrivateKeySigner::random(), PrivateKeySigner::random());
+        let (bank, dir) = (Account::bank(&l1)?, cluster.dir().join("reader"));
+        fund(&bank, deployed.token, key.address(), 10_000).await?;
+        bank.send_ether(deployer.address(), wei(1)).await?;
+        contracts(&dir)?;
+        write_genesis(&dir, Executor::Evm, L2_CHAIN_ID)?;
+        fs::rename(dir.join("genesis.json"), dir.join("plain.json"))?;
+        let variables = [
+            ("L1", l1),
+            ("L2", cluster.node(0)?.rpc_url()),
+            ("KEY", key.to_bytes().to_string()),
+            ("ME", key.address().to_string()),
+            ("DEPLOYER", deployer.to_bytes().to_string()),
+            ("GUARDIAN", BANK_KEY.into()),
+            ("OWNER", BANK_KEY.into()),
+            ("TOKEN", deployed.token.to_string()),
+            ("CONSENSUS", deployed.consensus.to_string()),
+            ("BRIDGE", addresses(cluster)?.bridge.to_string()),
+            ("GATE", addresses(cluster)?.gate.to_string()),
+            ("REWARDS", addresses(cluster)?.rewards.to_string()),
+            ("PATH", path()?),
+        ];
+        let variables = variables.into_iter().map(|(name, value)| (name.into(), value)).collect();
+        run("umask 077; echo $KEY > my.key", &variables, &dir).await?;
+        Ok(Self { address: key.address(), dir, variables })
+    }
+
+    async fn run(&self, block: &str) -> Result<String> {
+        run(block, &self.variables, &self.dir).await
+    }
+}
+
+/// All blocks of a document.
+fn blocks<const N: usize>(document: &str) -> Result<[String; N]> {
+    let blocks: Vec<String> = fenced(&read(document)?).into_iter().map(str::to_owned).collect();
+    blocks.try_into().map_err(|_| eyre::eyre!("{document} has other blocks than the {N} that run"))
+}
+
+#[tokio::test]
+async fn value_goes_both_ways_and_a_forged_root_takes_none_of_it() -> Result<()> {
+    start()
+        .await?
+        .observed(async |cluster| {
+            if !can_run(cluster) {
+                return Ok(());
+            }
+            cluster.processes().node_mut(1)?.stop().await?;
+            let tips = [("ANDE_CONSENSUS__FEE_RECIPIENT".to_owned(), TIPS.to_string())];
+            cluster.processes().start_node_with(1, &tips)?;
+            let (mut reader, monitoring) =
+                (Reader::new(cluster).await?, Monitoring::start(cluster).await?);
+            let [funding, claiming] = blocks("docs/rewards.md")?;
+            reader.run(&funding).await?;
+            let load = cluster.load(4).await?;
+            both_ways(cluster, &reader).await?;
+            let report = load.finish().await?;
+            paid(cluster, &mut reader, &claiming).await?;
+            cluster.check_invariants(&report.acknowledged).await?;
+            guardians_night(cluster, &mut reader, monitoring).await
+        })
+        .await
+}
+
+async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
+    let [with_ande, with_cast, tokens, deploying] = blocks("docs/bridge.md")?;
+    let held = async || {
+        Ok::<_, eyre::Report>(cluster.l1()?.get_balance(addresses(cluster)?.bridge).await?)
+    };
+    cluster.say(&reader.run(&with_ande).await?);
+    ensure!(held().await? == parse_ether("1.5")?);
+    reader.run(&with_cast).await?;
+    ensure!(held().await? == wei(2));
+    let token = AndeToken::new(cluster.cluster().contracts().token, cluster.l1()?);
+    let before = token.balanceOf(reader.address).call().await?;
+    let said = reader.run(&tokens).await?;
+    ensure!(before - token.balanceOf(reader.address).call().await? == wei(60), "{said}");
+    ensure!(said.contains(&wei(60).to_string()), "not on the rollup: {said}");
+    reader.run(&deploying).await?;
+    cluster.say("with cast: 1 ether in and 0.5 out, 100 tokens in and 40 out");
+
+    for (command, words) in [
+        ("claim 0 --key my.key", "is claimed"),
+        ("claim 99 --key my.key", "no withdrawal 99"),
+        ("deposit 1 --to $CONSENSUS --key my.key", "a contract on this chain only"),
+        ("deposit 1", "say who pays"),
+        ("withdraw 1 --to $ME --dry-run", "'withdraw(address)'"),
+        ("status --deposit 1 --json", r#""delivered": true"#),
+    ] {
+        let said =
+            reader.run(&format!("ande bridge {command} --node $L2 --l1-rpc $L1 || true")).await?;
+        ensure!(said.contains(words), "{command}: {said}");
+    }
+    Ok(())
+}
+
+async fn paid(cluster: &TestCluster, reader: &mut Reader, claiming: &str) -> Result<()> {
+    let rewards = ande_contracts::AndeRewards::new(addresses(cluster)?.rewards, cluster.l1()?);
+    let epoch = rewards.program(U256::ONE).call().await?.fromEpoch;
+    cluster.wait_batched(cluster.heights_of(epoch + 1).0, BUSY).await?;
+    reader.variables.insert("EPOCH".into(), epoch.to_string());
+    reader.run(claiming).await?;
+    let missed = u64::from(cluster.consensus()?.missedWindows(epoch, 1).call().await?);
+    let windows = u64::from(cluster.cluster().deployment().windows_per_epoch);
+    let token = AndeToken::new(cluster.cluster().contracts().token, cluster.l1()?);
+    let got = token.balanceOf(cluster.node(0)?.address()).call().await?;
+    ensure!(got == wei(150u64.saturating_sub(600 * missed / windows)), "{got}, {missed} missed");
+    ensure!(!gate(cluster)?.provider().get_balance(TIPS).await?.is_zero(), "no tips");
+    Ok(())
+}
+
+async fn guardians_night(
+    cluster: &TestCluster,
+    reader: &mut Reader,
+    monitoring: Option<Monitoring>,
+) -> Result<()> {
+    let [pausing, succeeding, leaving] = blocks("docs/guardian.md")?;
+    let alert = r#"ALERTS{alertname="AndeBridgeForged",alertstate="firing"}"#;
+    if let Some(monitoring) = &monitoring {
+        ensure!(monitoring.query(&format!("{alert}[10m]")).await?.is_empty(), "a false alarm");
+    }
+    let (l1, bridge) = (cluster.l1()?, bridge(cluster)?);
+    let held = l1.get_balance(*bridge.address()).await?;
+    let theft = forge_root(cluster, held).await?;
+    let forged = Instant::now();
+    let refused = async |words: &str| {
+        let data =
+            bridge.call_builder(&theft).call().await.err().and_then(|it| it.as_revert_data());
+        let said = data.map(|data| ande_contracts::Reverted::decode(data).to_string());
+        ensure!(said.as_ref().is_some_and(|said| said.contains(words)), "the theft: {said:?}");
+        Ok(())
+    };
+    refused("not before").await?;
+    if let Some(monitoring) = &monitoring {
+        wait_until("the alert fires", HOUR / 60, async || Ok(monitoring.query(alert).await?.pop()))
+            .await?;
+        cluster.say(&format!("AndeBridgeForged fires {:.1?} after the record", forged.elapsed()));
+    }
+    ensure!(reader.run(&pausing).await?.contains("PAUSED"));
+    for node in 0..cluster.size() {
+        let both = async || Ok(mismatches(cluster, node).await.filter(|found| *found == 2));
+        wait_until("the node has found the batch and the root", BUSY, both).await?;
+    }
+    let height = cluster.rpc(0)?.height().await?;
+    reader.variables.insert("HEIGHT".into(), height.to_string());
+    reader.run(&succeeding).await?;
+    cluster.pass_on_l1(HOUR * 24 * 59).await?;
+    refused("paused").await?;
+    cluster.pass_on_l1(HOUR * 24 * 12).await?;
+    refused("handed over").await?;
+    ensure!(l1.get_balance(*bridge.address()).await? == held, "something was lost");
+    reader.run(&leaving).await?;
+    let paid = held - l1.get_balance(bridge.successor().call().await?).await?;
+    let had = gate(cluster)?.provider().get_balance(reader.address).number(height).await?;
+    cluster.say(&format!(
+        "nothing lost of {held} wei; the successor paid {paid} for a balance of {had}"
+    ));
+    ensure!(paid == had && cluster.rpc(0)?.height().await? <= height + 1);
+    Ok(())
+}
