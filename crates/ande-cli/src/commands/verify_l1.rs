@@ -1,11 +1,12 @@
 //! `ande verify-l1`: the chain made again from the settlement chain alone.
 
-use std::path::PathBuf;
+use std::{path::PathBuf, time::Duration};
 
 use alloy::{
     primitives::B256,
     providers::{Provider as _, ProviderBuilder},
 };
+use ande_devnet::wait_until;
 use ande_node::{Rebuilt, rebuild};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
@@ -14,6 +15,9 @@ use url::Url;
 
 use super::restore::reporter;
 use crate::{deployment::ChainArgs, output::Output};
+
+/// A node that has just started may be behind the settlement chain.
+const CATCHING_UP: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Args)]
 #[command(
@@ -82,11 +86,12 @@ impl VerifyL1Args {
 /// Whether a node has the same block and state.
 async fn compare(url: &Url, rebuilt: &Rebuilt) -> Result<bool> {
     let provider = ProviderBuilder::new().connect_http(url.clone());
-    let block = provider
-        .get_block_by_number(rebuilt.height.into())
-        .await
-        .wrap_err_with(|| format!("the node at {url} does not answer"))?
-        .wrap_err_with(|| format!("the node at {url} has no block {}", rebuilt.height))?;
+    let what = format!("the node at {url} has block {}", rebuilt.height);
+    let block = wait_until(&what, CATCHING_UP, async || {
+        let block = provider.get_block_by_number(rebuilt.height.into()).await;
+        block.wrap_err_with(|| format!("the node at {url} does not answer"))
+    })
+    .await?;
     let found: (B256, B256) = (block.header.hash, block.header.state_root);
     Ok(found == (rebuilt.execution_hash, rebuilt.state_root))
 }
