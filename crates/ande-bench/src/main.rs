@@ -4,7 +4,7 @@
 //! | Where | What |
 //! |---|---|
 //! | `options`, `command` | the command line, and which measurement it asks for |
-//! | `compare`, `soak`, `overload`, `states`, `followers`, `failover` | the measurements |
+//! | `compare`, `soak`, `overload`, `states`, `followers`, `failover`, `data` | the measurements |
 //! | `target` | what is measured: nodes or anvil |
 //! | `drive` | sends transactions and watches until they are in blocks |
 //! | `signed`, `token` | transactions, signed before the clock starts |
@@ -14,6 +14,7 @@
 
 mod command;
 mod compare;
+mod data;
 mod drive;
 mod failover;
 mod followers;

@@ -73,6 +73,9 @@ pub(crate) struct Options {
     /// and how long when links between the nodes fail.
     #[arg(long, value_name = "TIMES", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers"])]
     pub(crate) failover: Option<u16>,
+    /// Only this: the same blocks as a batch and as a span batch of the OP Stack: bytes, blobs, fee, time.
+    #[arg(long, conflicts_with_all = ["start", "soak", "overload", "followers", "failover"])]
+    pub(crate) data: bool,
     /// Accounts of the large state; it has twice as many slots.
     #[arg(long, default_value_t = 1_000_000)]
     pub(crate) accounts: usize,
