@@ -79,14 +79,13 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     /// @inheritdoc IAndeForcedInclusion
     function enqueueForced(bytes calldata rawTx) external payable returns (uint64 index) {
         require(rawTx.length != 0 && rawTx.length <= MAX_FORCED_BYTES, ForcedSize(rawTx.length));
-        require(!_replaced, CoordinatorMismatch(address(this)));
         QueueState memory queue = _loadQueue();
+        index = queue.forcedTail;
+        // What a successor got before it takes over would stand in the place of the entries that it inherits.
+        if (index == 0 ? _successor() != address(0) : _replaced) revert CoordinatorMismatch(address(this));
         uint256 fee = _feeOf(queue);
         require(msg.value >= fee, FeeTooLow(fee));
 
-        index = queue.forcedTail;
-        // What a successor got before it takes over would stand in the place of the entries that it inherits.
-        if (index == 0 && _successor() != address(0)) revert CoordinatorMismatch(address(this));
         bytes32 acc = keccak256(
             abi.encode(_accBefore(index), msg.sender, index, block.number, block.timestamp, keccak256(rawTx))
         );
