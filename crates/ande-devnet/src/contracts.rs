@@ -10,8 +10,8 @@ use crate::{account::Account, keys::NodeKeys};
 
 /// Stake of each validator in whole tokens: the contract's minimum.
 pub(crate) const STAKE: u64 = 1_000;
-/// Ether given to each validator for its own transactions and for posting batches.
-const VALIDATOR_ETHER: &str = "1000";
+/// Ether given to each validator for its own transactions and for posting batches. The bank has 10,000.
+const VALIDATOR_ETHER: &str = "200";
 
 /// Parameters of a deployment.
 #[derive(Clone, Debug)]
