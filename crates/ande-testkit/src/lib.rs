@@ -36,4 +36,5 @@ pub use invariants::PostedBatch;
 pub use monitoring::Monitoring;
 pub use plan::Plan;
 pub use programs::{cast, forge, json_in, run_program};
+pub use progress::wait_rising;
 pub use wrong_clock::WrongClock;

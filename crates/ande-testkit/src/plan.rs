@@ -81,6 +81,13 @@ impl Default for Plan {
 }
 
 impl Plan {
+    /// For tests that wait for many epochs: blocks come without load, and batches as fast as they are posted.
+    #[must_use]
+    pub fn brisk() -> Self {
+        let plan = Self::default();
+        Self { heartbeat: plan.block_time, batch_interval: Duration::from_secs(3), ..plan }
+    }
+
     /// The cluster in `dir`, on ports that nobody uses unless its chain has some.
     pub(crate) fn config(self, dir: &Path) -> Result<ClusterConfig> {
         Ok(ClusterConfig {

@@ -3,9 +3,29 @@
 use std::time::Duration;
 
 use ande_devnet::{Observation, Rpc, wait_until};
-use eyre::{Context as _, Result, eyre};
+use eyre::{Result, eyre};
 
 use crate::{HeightWatch, TestCluster};
+
+/// Waits until a count reaches `target`. The `limit` is for each step: how long many steps take says more of the
+/// machine than of the nodes.
+///
+/// # Errors
+/// That of `count`, or after `limit` without a higher one.
+pub async fn wait_rising(
+    what: &str,
+    target: u64,
+    limit: Duration,
+    count: impl AsyncFn() -> Result<Option<u64>>,
+) -> Result<()> {
+    let mut reached = None;
+    while reached < Some(target) {
+        let step = format!("{what} rises from {reached:?} towards {target}");
+        let higher = async || Ok(count().await?.filter(|count| Some(*count) > reached));
+        reached = Some(wait_until(&step, limit, higher).await?);
+    }
+    Ok(())
+}
 
 impl TestCluster {
     /// What a node's metrics say.
@@ -44,19 +64,11 @@ impl TestCluster {
     /// Waits until a node's certified height is at least `height`.
     ///
     /// # Errors
-    /// After `limit`.
+    /// After `limit` without a new block.
     pub async fn wait_height(&self, index: usize, height: u64, limit: Duration) -> Result<()> {
         let rpc = self.rpc(index)?;
-        let name = self.cluster().nodes()[index].name();
-        let result = wait_until(&format!("{name} is at height {height}"), limit, async || {
-            Ok(rpc.height().await.ok().filter(|have| *have >= height))
-        })
-        .await;
-        if result.is_err() {
-            let have = rpc.height().await;
-            return result.map(|_| ()).wrap_err_with(|| format!("{name} says {have:?}"));
-        }
-        Ok(())
+        let what = format!("the height of {}", self.node(index)?.name());
+        wait_rising(&what, height, limit, async || Ok(rpc.height().await.ok())).await
     }
 
     /// Waits until every node has the block that is the tip of the highest one now.

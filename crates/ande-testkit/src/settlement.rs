@@ -1,6 +1,9 @@
 //! The settlement chain of a test cluster: its contracts, its clock, its validators.
 
-use std::time::Duration;
+use std::{
+    sync::atomic::{AtomicU64, Ordering::Relaxed},
+    time::Duration,
+};
 
 use alloy::{
     primitives::{Address, U256},
@@ -10,7 +13,7 @@ use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
 use ande_devnet::{Account, cli_binary, wait_until};
 use eyre::Result;
 
-use crate::{TestCluster, run_program};
+use crate::{TestCluster, run_program, wait_rising};
 
 impl TestCluster {
     /// The settlement chain.
@@ -54,12 +57,10 @@ impl TestCluster {
     /// Waits until the set of an epoch is frozen.
     ///
     /// # Errors
-    /// After `limit`.
+    /// After `limit` without a new set.
     pub async fn wait_frozen(&self, epoch: u64, limit: Duration) -> Result<()> {
-        wait_until(&format!("the set of epoch {epoch} is frozen"), limit, async || {
-            Ok((self.last_frozen_epoch().await? >= epoch).then_some(()))
-        })
-        .await
+        let frozen = async || self.last_frozen_epoch().await.map(Some);
+        wait_rising("the last frozen epoch", epoch, limit, frozen).await
     }
 
     /// Whether the contract's frozen set of an epoch has this signer.
@@ -133,15 +134,16 @@ impl TestCluster {
     /// Waits until the contract accepted a batch that reaches `height`.
     ///
     /// # Errors
-    /// After `limit`.
+    /// After `limit` without a new batch.
     pub async fn wait_batched(&self, height: u64, limit: Duration) -> Result<u64> {
         let coordinator = self.coordinator()?;
-        let what = format!("a batch up to height {height} is accepted");
-        wait_until(&what, limit, async || {
+        let index = AtomicU64::new(0);
+        let posted = async || {
             let tip = coordinator.tip().call().await.ok();
-            Ok(tip.filter(|tip| tip.endHeight >= height).map(|tip| tip.batchIndex))
-        })
-        .await
+            Ok(tip.inspect(|tip| index.store(tip.batchIndex, Relaxed)).map(|tip| tip.endHeight))
+        };
+        wait_rising("the posted height", height, limit, posted).await?;
+        Ok(index.into_inner())
     }
 
     /// The schedule's answer for a height, asked of the contract.

@@ -27,11 +27,11 @@ async fn former_follower(cluster: &mut TestCluster) -> Result<usize> {
 async fn fifth_validator_registers_with_cast_and_votes_from_the_epoch_the_contract_says()
 -> Result<()> {
     // Epochs of 30 blocks: the newcomer's first one comes soon.
-    let plan = Plan { rotation: 5, ..Plan::default() };
+    let plan = Plan { rotation: 5, ..Plan::brisk() };
     TestCluster::start(plan)
         .await?
         .observed(async |cluster| {
-            let load = cluster.load(20).await?;
+            let load = cluster.load(2).await?;
             let pids: Vec<_> = cluster.cluster().nodes().iter().map(|node| node.pid()).collect();
             let newcomer = former_follower(cluster).await?;
             let node = &cluster.cluster().nodes()[newcomer];

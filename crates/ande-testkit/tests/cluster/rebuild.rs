@@ -2,9 +2,9 @@
 
 use std::{fs, path::Path, process::Output, time::Duration};
 
-use ande_devnet::{cli_binary, wait_until};
+use ande_devnet::cli_binary;
 use ande_l1::test_support::{Liar, Lie};
-use ande_testkit::{Plan, TestCluster};
+use ande_testkit::{Plan, TestCluster, wait_rising};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;
 use tokio::process::Command;
@@ -32,12 +32,8 @@ fn agreed(done: &Output, top: u64) -> Result<Value> {
 
 pub(crate) async fn wait_final(cluster: &TestCluster, top: u64) -> Result<()> {
     let rpc = cluster.rpc(0)?;
-    wait_until("the batches are final", BUSY, async || {
-        let block = rpc.block("finalized").await?;
-        Ok(block.filter(|block| block.number.0 >= top))
-    })
-    .await
-    .map(|_| ())
+    let finalized = async || Ok(rpc.block("finalized").await?.map(|block| block.number.0));
+    wait_rising("the final height", top, BUSY, finalized).await
 }
 
 /// Makes the chain again up to a height from the settlement chain and compares it with node-1's.

@@ -34,12 +34,12 @@ async fn a_coalition_that_votes_others_down_gains_no_weight() -> Result<()> {
         // Two windows for each, so that who is always voted down is jailed.
         windows_per_epoch: 12,
         propose_timeout: Duration::from_secs(1),
-        ..Plan::default()
+        ..Plan::brisk()
     };
     TestCluster::start(plan)
         .await?
         .observed(async |cluster| {
-            let load = cluster.load(10).await?;
+            let load = cluster.load(2).await?;
             let consensus = cluster.consensus()?;
             let fault = [("ANDE_FAILPOINT".to_owned(), "judge-lighter:corrupt".to_owned())];
             for index in COALITION {

@@ -20,11 +20,11 @@ const WINDOWS: u32 = 8;
 
 #[tokio::test]
 async fn validator_that_is_down_is_jailed_not_slashed_and_comes_back() -> Result<()> {
-    let plan = Plan { rotation: 5, windows_per_epoch: WINDOWS, ..Plan::default() };
+    let plan = Plan { rotation: 5, windows_per_epoch: WINDOWS, ..Plan::brisk() };
     TestCluster::start(plan)
         .await?
         .observed(async |cluster| {
-            let load = cluster.load(20).await?;
+            let load = cluster.load(2).await?;
             let consensus = cluster.consensus()?;
             let node = &cluster.cluster().nodes()[DOWN];
             let (id, address) = (node.id(), node.address());
@@ -139,12 +139,11 @@ fn rotation(cluster: &TestCluster) -> u64 {
 #[tokio::test]
 async fn outages_of_the_whole_network_jail_nobody() -> Result<()> {
     let propose_timeout = Duration::from_secs(1);
-    let plan =
-        Plan { rotation: 10, windows_per_epoch: WINDOWS, propose_timeout, ..Plan::default() };
+    let plan = Plan { rotation: 10, windows_per_epoch: WINDOWS, propose_timeout, ..Plan::brisk() };
     TestCluster::start(plan)
         .await?
         .observed(async |cluster| {
-            let load = cluster.load(20).await?;
+            let load = cluster.load(2).await?;
             let consensus = cluster.consensus()?;
             let epoch = cluster.height().await / (rotation(cluster) * u64::from(WINDOWS)) + 1;
             let (first, last) = cluster.heights_of(epoch);

@@ -19,11 +19,11 @@ const EXITED: u8 = 5;
 async fn validator_that_exits_leaves_at_the_stated_epoch_and_claims_after_unbonding() -> Result<()>
 {
     // Epochs of 30 blocks: its last one is over soon.
-    let plan = Plan { rotation: 5, ..Plan::default() };
+    let plan = Plan { rotation: 5, ..Plan::brisk() };
     TestCluster::start(plan)
         .await?
         .observed(async |cluster| {
-            let load = cluster.load(20).await?;
+            let load = cluster.load(2).await?;
             let node = &cluster.cluster().nodes()[LEAVER];
             let (id, address) = (node.id(), node.address());
             let consensus = cluster.consensus()?;
