@@ -43,7 +43,7 @@ pub(crate) fn run() -> Result<()> {
     step(
         "upgrade a cluster",
         product("test")
-            .args(["--", "upgrade::", "--nocapture"])
+            .args(["--", "upgrade::", "without_gate::", "--nocapture", "--test-threads=1"])
             .env("ANDE_RELEASED_NODE", target.join("debug/ande-node")),
     )
 }

@@ -3,12 +3,18 @@ pragma solidity ^0.8.28;
 
 import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {GATE, Message} from "../../src/bridge/Message.sol";
+import {AndeRewards} from "../../src/rewards/AndeRewards.sol";
 import {BridgeFixture} from "../utils/BridgeFixture.sol";
 import {VM} from "../utils/Vm.sol";
 
 /// @title BridgeHandler
 /// @notice Users, validators, guardian and owner of a bridge in any order.
 contract BridgeHandler is BridgeFixture {
+    uint96 private constant PER_EPOCH = 1_000_003;
+
+    AndeRewards private _rewards;
+    mapping(uint64 epoch => uint256) private _paid;
+    uint256 private _validators = 4;
     uint256 private _deposited;
     /// @dev Batch of the first record with each message.
     uint64[] private _recordedIn;
@@ -18,6 +24,9 @@ contract BridgeHandler is BridgeFixture {
 
     constructor() {
         deployBridge();
+        _rewards = new AndeRewards(address(consensus));
+        token.approve(address(_rewards), type(uint256).max);
+        _rewards.fund(token, 1, 1000, PER_EPOCH);
     }
 
     function _isOpen() private view returns (bool) {
@@ -26,7 +35,7 @@ contract BridgeHandler is BridgeFixture {
 
     function act(uint256 seed) external {
         seed = uint256(keccak256(abi.encode(seed, clock, queued.length, withdrawals.length)));
-        (uint256 what, uint256 value) = (seed % 20, seed >> 8);
+        (uint256 what, uint256 value) = (seed % 25, seed >> 8);
         VM.warp(clock);
         VM.recordLogs();
         if (what < 4) _deposit(bound(value, 1, 200 ether));
@@ -36,6 +45,9 @@ contract BridgeHandler is BridgeFixture {
         else if (what == 16) _pause(value);
         else if (what == 17) _escape();
         else if (what == 18) _halt();
+        else if (what < 22) _endEpoch(uint32(value % 3));
+        else if (what == 22) _reward(uint64(value % (consensus.currentEpoch() + 1)));
+        else if (what == 23) register(++_validators, STAKE + value % STAKE);
         else if (value % 4 == 0) accept(proposeCoordinator());
         readLogs();
     }
@@ -94,6 +106,32 @@ contract BridgeHandler is BridgeFixture {
         if (consensus.launched()) consensus.declareHalt();
     }
 
+    /// @dev In its last window so many proposers are passed over.
+    function _endEpoch(uint32 skip) private {
+        _batch(0);
+        uint64 length = coordinator.epochLength();
+        Submission memory s = nextBatch(((coordinator.tip().endHeight + 1) / length + 1) * length - 1, "data");
+        uint64 window = consensus.windowOf(s.header.endHeight);
+        s.header.term = (window << 16) | skip;
+        if (skip != 0) setSkips(s, abi.encodePacked(window, skip));
+        certify(s, quorum(s.header.epoch));
+        submit(s);
+    }
+
+    /// @dev Every validator tries every place, whether the epoch is closed or was claimed or not.
+    function _reward(uint64 epoch) private {
+        uint256 before = token.balanceOf(address(_rewards));
+        (uint64[] memory epochs, uint8[] memory places) = (new uint64[](1), new uint8[](1));
+        epochs[0] = epoch;
+        for (uint32 id = 1; id <= _validators; ++id) {
+            for (places[0] = 0; places[0] < _validators; ++places[0]) {
+                try _rewards.claim(1, id, epochs, places) {} catch {}
+            }
+        }
+        _paid[epoch] += before - token.balanceOf(address(_rewards));
+        assertLe(_paid[epoch], PER_EPOCH, "I8");
+    }
+
     function check() external view {
         uint256 leaving = bridge.owed(OUTSIDE);
         for (uint64 i = 0; i < withdrawals.length; ++i) {
@@ -127,6 +165,10 @@ contract BridgeHandler is BridgeFixture {
             bridge.collect(OUTSIDE);
         }
         assertEq(OUTSIDE.balance, _deposited, "I7");
+        for (uint64 epoch = 1; epoch < consensus.currentEpoch(); ++epoch) {
+            _reward(epoch);
+            assertTrue(_paid[epoch] != 0, "a closed epoch pays");
+        }
     }
 }
 
@@ -157,7 +199,7 @@ contract BridgeInvariants {
         targets[0].selectors[0] = handler.act.selector;
     }
 
-    /// R111, R117, R118, R119.
+    /// R111, R117, R118, R119, R124.
     function invariant_noWeiIsMadeOrLost() external view {
         handler.check();
     }

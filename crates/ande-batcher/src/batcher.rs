@@ -165,7 +165,9 @@ async fn follow(
         }
         if let Some(pending) = show(&ledger, &seen, &metrics).await? {
             let head = heads.borrow().latest;
-            pace.set_waiting(pending > 0 || needs_set(&seen, head));
+            pace.set_waiting(
+                pending > 0 || needs_set(&seen, head) || seen.queued > seen.forced.tail,
+            );
         }
         if let Some(tip) = seen.final_tip {
             let before = finalized.replace(tip.index).unwrap_or(tip.index);

@@ -20,6 +20,7 @@ use tracing::{debug, info, warn};
 use crate::{
     BridgeView, Coordinators, L1Block, L1Client, L1Config, L1Error, L1View, Pace,
     final_state::{FinalState, PollError},
+    forced::forced_tail,
     read_config, read_tip,
     validators::read_validators,
 };
@@ -291,6 +292,7 @@ impl Poller {
         }
         let coordinator = self.coordinators.present();
         next.tip = Some(read_tip(client, coordinator, latest.hash).await?);
+        next.queued = forced_tail(client, coordinator, latest).await?;
         next.last_term = Term(client.call(coordinator, &Coordinator::lastTermCall {}, at).await?);
         next.validators = read_validators(client, self.config.consensus, at).await?;
         // Parameters are fixed by the launch.

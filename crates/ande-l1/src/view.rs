@@ -82,6 +82,8 @@ pub struct L1View {
     pub final_tip: Option<BatchTip>,
     /// The forced queue at the final block.
     pub forced: ForcedView,
+    /// Entries ever queued there, at the latest block.
+    pub queued: u64,
     /// Lowest term that the next batch may carry, at the latest block.
     pub last_term: Term,
     /// All registered validators at the latest block, by id. Their nodes take requests from each other.

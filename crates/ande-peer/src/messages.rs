@@ -36,6 +36,9 @@ pub struct Hello {
     /// The forks that it would follow. Programs from before there were any do not say it.
     #[serde(default)]
     pub forks: ForkSchedule,
+    /// Entries of the forced queue that are final there. The first release does not say it.
+    #[serde(default)]
+    pub forced: u64,
 }
 
 impl Hello {

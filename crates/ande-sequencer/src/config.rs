@@ -33,7 +33,7 @@ pub struct SequencerConfig {
     /// How far from the local clock a proposal's timestamp may be before this node abstains.
     pub clock_tolerance: ClockTolerance,
     /// How long this node has known a forced transaction to be final before it puts it into a
-    /// block, so that the others know it too when they are asked for a vote.
+    /// block though some of the others do not say that they know it.
     pub forced_settling: Duration,
     /// Whether each block built here has a second of its own, which nodes with an external
     /// execution client insist on. For block times of at least a second.

@@ -168,9 +168,9 @@ impl Cluster {
         self.node_mut(index)?.start(program, &env, on_orphan)
     }
 
-    /// Nodes that start from now on run the `ande-node` beside this program.
-    pub fn use_own_program(&mut self) {
-        self.config.nodes.program = None;
+    /// Nodes that start from now on run `program`; without one the `ande-node` beside this program.
+    pub fn use_program(&mut self, program: Option<std::path::PathBuf>) {
+        self.config.nodes.program = program;
     }
 
     /// Adds a node with keys of its own, not registered and not started; returns its position.

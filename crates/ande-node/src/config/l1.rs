@@ -28,7 +28,7 @@ pub struct RawL1 {
     pub finality: Finality,
     /// Shortest time between two looks at the settlement chain, milliseconds.
     pub poll_interval_ms: u64,
-    /// Time between two looks while neither a batch nor the next validator set is waited for,
+    /// Time between two looks while no batch, forced transaction or validator set is waited for,
     /// milliseconds.
     pub idle_interval_ms: u64,
     /// Longest wait for one answer, milliseconds.

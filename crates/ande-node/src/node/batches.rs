@@ -9,6 +9,7 @@ use super::{
     Node,
     bridge_watch::{Alarm, BridgeWatch},
     chain::ChainServices,
+    forced_watch::ForcedWatch,
     fork_contract,
     services::Services,
 };
@@ -73,6 +74,9 @@ pub(super) fn start(
     services.spawn("deployment check", async move {
         check.await.unwrap_or(Err(NodeError::Service("deployment check")))
     });
+    if let Some(watch) = ForcedWatch::of(node, chain) {
+        services.spawn_steady("forced queue", watch.run(node.stop.clone()));
+    }
     let alarm = Alarm { metrics: node.metrics.clone(), draining, freeze: node.freeze.clone() };
     let watch = chain.execution.reader().and_then(|evm| BridgeWatch::of(node, evm, alarm.clone()));
     let has_bridge = watch.is_some();

@@ -48,6 +48,16 @@ impl Alarm {
     }
 }
 
+/// The first entries of the forced queue.
+#[derive(Clone, Copy, Default)]
+struct Queue {
+    entries: u64,
+    /// Those of the bridge.
+    deposits: u64,
+    /// The gate's `arrivedHash` after them.
+    hash: B256,
+}
+
 pub(super) struct BridgeWatch {
     bridge: Address,
     evm: EvmReader,
@@ -56,8 +66,8 @@ pub(super) struct BridgeWatch {
     l1: watch::Receiver<L1View>,
     metrics: Metrics,
     alarm: Alarm,
-    /// Entries of the queue that were read, and the gate's `arrivedHash` after them.
-    queue: (u64, B256),
+    /// What the compared blocks consumed.
+    queue: Queue,
     /// Block up to which the deposits were compared.
     checked: u64,
     has_forged_deposit: bool,
@@ -78,7 +88,7 @@ impl BridgeWatch {
             l1: node.l1.clone(),
             metrics: node.metrics.clone(),
             alarm,
-            queue: (0, B256::ZERO),
+            queue: Queue::default(),
             checked: 0,
             has_forged_deposit: false,
             compared: HashSet::new(),
@@ -129,25 +139,51 @@ impl BridgeWatch {
 
     /// Compares what has arrived up to block `head`, once the entries that it consumed are final here.
     async fn compare_deposits(&mut self, head: u64) -> Result<()> {
-        let Some(commit) = self.store.commit_at(Height(head)).await? else { return Ok(()) };
-        let arrived = self.ask(head, AndeGate::arrivedHashCall {}).await?;
-        let consumed = commit.block.header.forced_up_to;
-        let (next, hash) = &mut self.queue;
-        while *next < consumed {
-            let page = self.store.forced(*next, PAGE.min(consumed - *next) as usize).await?;
-            let Some(last) = page.last() else { return Ok(()) };
-            *next = last.index + 1;
-            for entry in page.iter().filter(|entry| entry.sender == self.bridge) {
-                *hash = keccak256([*hash, keccak256(&entry.raw)].concat());
-                self.metrics.bridge_deposits.inc();
+        if head == self.checked {
+            return Ok(());
+        }
+        let Some((queue, is_honest)) = self.compare_at(head, self.queue).await? else {
+            return Ok(());
+        };
+        if !is_honest && !std::mem::replace(&mut self.has_forged_deposit, true) {
+            self.alarm.raise(&self.first_forged(head).await);
+        }
+        self.metrics.bridge_deposits.inc_by(queue.deposits - self.queue.deposits);
+        (self.checked, self.queue) = (head, queue);
+        Ok(())
+    }
+
+    /// Says where the forgery begins. Hashes that differ once differ for ever, so halving finds it.
+    async fn first_forged(&self, mut forged: u64) -> String {
+        let (mut honest, mut below, mut queue) = (self.checked, self.checked, self.queue);
+        while below + 1 < forged {
+            let middle = below.midpoint(forged);
+            match self.compare_at(middle, queue).await {
+                Ok(Some((_, false))) => forged = middle,
+                Ok(Some((read, true))) => (honest, below, queue) = (middle, middle, read),
+                // Pruned.
+                Ok(None) | Err(_) => below = middle,
             }
         }
-        if arrived != *hash && !std::mem::replace(&mut self.has_forged_deposit, true) {
-            let honest = self.checked;
-            self.alarm.raise(&format!("forged deposits after block {honest}, up to {head}"));
+        format!("forged deposits after block {honest}, up to {forged}")
+    }
+
+    /// What a block has consumed, read on from `queue`, and whether just that has arrived.
+    async fn compare_at(&self, height: u64, mut queue: Queue) -> Result<Option<(Queue, bool)>> {
+        let Some(commit) = self.store.commit_at(Height(height)).await? else { return Ok(None) };
+        let arrived = self.ask(height, AndeGate::arrivedHashCall {}).await?;
+        let consumed = commit.block.header.forced_up_to;
+        while queue.entries < consumed {
+            let count = PAGE.min(consumed - queue.entries) as usize;
+            let page = self.store.forced(queue.entries, count).await?;
+            let Some(last) = page.last() else { return Ok(None) };
+            queue.entries = last.index + 1;
+            for entry in page.iter().filter(|entry| entry.sender == self.bridge) {
+                queue.hash = keccak256([queue.hash, keccak256(&entry.raw)].concat());
+                queue.deposits += 1;
+            }
         }
-        self.checked = head;
-        Ok(())
+        Ok(Some((queue, arrived == queue.hash)))
     }
 
     async fn ask<C: SolCall<Return: Send> + Send + 'static>(

@@ -11,7 +11,7 @@ use ande_sequencer::{
 };
 use tokio::sync::watch;
 
-use super::{Node, fork_watch};
+use super::{Node, forced_watch, fork_watch};
 use crate::{
     config::NodeConfig,
     error::NodeError,
@@ -27,6 +27,8 @@ pub(super) struct ChainServices {
     pub(super) forks: watch::Sender<Forks>,
     /// What comes of them among the validators.
     pub(super) outlook: watch::Sender<ForkOutlook>,
+    /// Entries of the forced queue that the other validators know.
+    pub(super) shared_forced: watch::Sender<u64>,
 }
 
 /// Opens executor, pool and chain.
@@ -63,6 +65,7 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
     }
     let forks = watch::Sender::new(execution.forks.clone());
     let outlook = watch::Sender::new(fork_watch::outlook(&execution.forks, u64::MAX, None, &[]));
+    let shared_forced = watch::Sender::new(0);
     let chain = Chain::open(ChainParts {
         config: sequencer,
         signer: keys.signer().unwrap_or_default(),
@@ -74,6 +77,7 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
         forks: outlook.subscribe(),
         pool,
         l1: node.l1.clone(),
+        shared_forced: shared_forced.subscribe(),
         membership: node.members.clone().map(|members| members as Arc<dyn Membership>),
         metrics: metrics.clone(),
     });
@@ -83,6 +87,7 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
         execution,
         forks,
         outlook,
+        shared_forced,
     })
 }
 
@@ -97,8 +102,7 @@ fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
         fee_recipient: config.fee_recipient,
         // Some node of the cluster may have an external execution client.
         own_second: config.chain.block_time >= MIN_CLIENT_BLOCK_TIME,
-        // Every other reader has looked by then.
-        forced_settling: config.l1.idle_interval.max(config.l1.poll_interval).saturating_mul(2),
+        forced_settling: forced_watch::settling(&config.l1),
         ..SequencerConfig::new(config.chain.l2_chain_id)
     }
 }

@@ -5,6 +5,7 @@ mod bridge_watch;
 mod chain;
 mod consensus;
 mod follow;
+mod forced_watch;
 mod fork_contract;
 mod fork_watch;
 mod history;

@@ -7,6 +7,7 @@ use alloy_primitives::Bytes;
 use ande_batcher::CheckpointService;
 use ande_consensus::{Heads, SubmitError, TransactionIngress};
 use ande_forks::ForkOutlook;
+use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, Hello, PeerHandler, PeerRefusal};
 use ande_primitives::{NodeId, Signature};
 use async_trait::async_trait;
@@ -15,8 +16,9 @@ use tracing::debug;
 
 /// Answers peers.
 pub(super) struct PeerService {
-    /// Introduction, with height and forks still to be filled in.
+    /// Introduction, with what changes still to be filled in.
     pub(super) hello: Hello,
+    pub(super) l1: watch::Receiver<L1View>,
     pub(super) heads: watch::Receiver<Heads>,
     pub(super) forks: watch::Receiver<ForkOutlook>,
     pub(super) ingress: Arc<dyn TransactionIngress>,
@@ -28,7 +30,8 @@ pub(super) struct PeerService {
 impl PeerHandler for PeerService {
     async fn hello(&self) -> Hello {
         let forks = self.forks.borrow().schedule.known();
-        Hello { height: self.heads.borrow().latest, forks, ..self.hello.clone() }
+        let forced = self.l1.borrow().forced.tail;
+        Hello { height: self.heads.borrow().latest, forks, forced, ..self.hello.clone() }
     }
 
     async fn transactions(

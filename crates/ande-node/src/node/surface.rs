@@ -55,6 +55,7 @@ pub(super) fn start(
         PeerAuth::new(keys.node.clone(), config.chain.l2_chain_id, node.directory.allowed()),
         Arc::new(PeerService {
             hello: hello(node),
+            l1: node.l1.clone(),
             heads: store.heads(),
             forks: chain.outlook.subscribe(),
             ingress: chain.ingress.clone(),
@@ -117,5 +118,6 @@ fn hello(node: &Node) -> Hello {
         l2_chain_id: config.chain.l2_chain_id,
         height: Height(0),
         forks: ForkSchedule::default(),
+        forced: 0,
     }
 }

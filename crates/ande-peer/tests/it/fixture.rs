@@ -55,6 +55,7 @@ impl PeerHandler for Node {
     async fn hello(&self) -> Hello {
         Hello {
             forks: Default::default(),
+            forced: 0,
             node_id: key(1).id(),
             name: "node-1".into(),
             signer: Some(validator().address()),

@@ -296,6 +296,7 @@ impl PeerHandler for Peer {
 pub(crate) fn hello(id: u8, name: &str, height: u64) -> Hello {
     Hello {
         forks: Default::default(),
+        forced: 0,
         node_id: node_key(id).id(),
         name: name.into(),
         signer: Some(key(id).address()),

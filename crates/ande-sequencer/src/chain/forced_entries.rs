@@ -194,6 +194,12 @@ impl Chain {
         Ok(forced)
     }
 
+    /// Entries that the others can vote for: they say so, or have had the time to read them.
+    fn proposable(&self) -> u64 {
+        let settled = self.parts.l1.borrow().forced.settled(self.parts.config.forced_settling);
+        settled.max(*self.parts.shared_forced.borrow())
+    }
+
     /// What the next block consumes of the forced queue: all that fits.
     pub(crate) async fn next_forced(
         &self,
@@ -201,8 +207,7 @@ impl Chain {
         height: Height,
         fork: Fork,
     ) -> Result<ForcedPlan, AppError> {
-        let settled = self.parts.l1.borrow().forced.settled(self.parts.config.forced_settling);
-        let settled = settled.max(self.parts.store.escaped_up_to(height));
+        let settled = self.proposable().max(self.parts.store.escaped_up_to(height));
         let waiting = settled.saturating_sub(before.up_to).min(MAX_FORCED_PER_BATCH);
         if waiting == 0 || corrupts("build-without-forced") {
             return Ok(ForcedPlan::default());
@@ -246,15 +251,18 @@ impl Chain {
     /// Resolves when a block could consume entries of the forced queue after `consumed`.
     pub(crate) async fn wait_for_forced(&self, consumed: u64) {
         let mut l1 = self.parts.l1.clone();
-        let settling = self.parts.config.forced_settling;
+        let mut shared = self.parts.shared_forced.clone();
         loop {
             if l1.wait_for(|view| view.forced.tail > consumed).await.is_err() {
                 return std::future::pending().await;
             }
-            if l1.borrow().forced.settled(settling) > consumed {
+            if self.proposable() > consumed {
                 return;
             }
-            tokio::time::sleep(settling).await;
+            tokio::select! {
+                () = tokio::time::sleep(self.parts.config.forced_settling) => {}
+                Ok(()) = shared.changed() => {}
+            }
         }
     }
 }

@@ -75,6 +75,8 @@ pub struct ChainParts {
     pub pool: Arc<TransactionPool>,
     /// Settlement chain as last read; wakes waits for the set of an epoch.
     pub l1: watch::Receiver<L1View>,
+    /// Entries of the forced queue that the other validators say they know.
+    pub shared_forced: watch::Receiver<u64>,
     /// The members, where no contract names them. Their eras make nothing void while the node runs.
     pub membership: Option<Arc<dyn Membership>>,
     /// Metrics.

@@ -221,6 +221,7 @@ mod tests {
         async fn hello(&self) -> Hello {
             Hello {
                 forks: Default::default(),
+                forced: 0,
                 node_id: NodeKey::from_seed(&[1; 32]).id(),
                 name: "busy".into(),
                 signer: None,

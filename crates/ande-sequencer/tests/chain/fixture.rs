@@ -280,6 +280,7 @@ impl Node {
             executor: executor.clone(),
             pool: pool.clone(),
             l1: l1_view,
+            shared_forced: watch::channel(0).1,
             membership: None,
             metrics: metrics.clone(),
         })

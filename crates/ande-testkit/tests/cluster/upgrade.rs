@@ -17,29 +17,35 @@ use crate::{
 };
 
 /// The released `ande-node`, which `cargo xtask upgrade` builds. Without it this program runs from the start.
-const RELEASED_NODE: &str = "ANDE_RELEASED_NODE";
+pub(crate) fn released_node() -> Option<PathBuf> {
+    std::env::var_os("ANDE_RELEASED_NODE").map(PathBuf::from)
+}
 
-#[tokio::test]
-async fn a_released_chain_is_upgraded_and_crosses_two_forks_under_load() -> Result<()> {
+/// The chain that the first release stored.
+pub(crate) async fn released_cluster() -> Result<TestCluster> {
     let (stored, dir) = (tempfile::tempdir()?, tempfile::tempdir()?);
     unpack(stored.path())?;
     fs::rename(stored.path().join("contract"), dir.path())?;
-    let program = std::env::var_os(RELEASED_NODE).map(PathBuf::from);
-    let is_released = program.is_some();
     let plan = Plan {
         block_time: Duration::from_millis(500),
         rotation: 5,
         windows_per_epoch: 16,
         load_balancer: true,
-        program,
+        program: released_node(),
         ..Plan::default()
     };
-    TestCluster::start_in(dir, plan)
+    TestCluster::start_in(dir, plan).await
+}
+
+#[tokio::test]
+async fn a_released_chain_is_upgraded_and_crosses_two_forks_under_load() -> Result<()> {
+    let is_released = released_node().is_some();
+    released_cluster()
         .await?
         .observed(async |cluster| {
             let Some(traffic) = Traffic::start(cluster).await? else { return Ok(()) };
             let began = Instant::now();
-            cluster.processes().use_own_program();
+            cluster.processes().use_program(None);
             for node in 0..cluster.size() {
                 // The released program says nothing of forks.
                 ensure!(status(cluster, node).await?["forks"].is_null() == is_released);

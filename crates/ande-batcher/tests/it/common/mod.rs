@@ -166,6 +166,7 @@ impl PeerHandler for Handler {
     async fn hello(&self) -> Hello {
         Hello {
             forks: Default::default(),
+            forced: 0,
             node_id: self.node_id,
             signer: Some(self.signer),
             name: "test".to_owned(),

@@ -1,18 +1,38 @@
 //! Value between the chains: as the documents show it, through faults, and against a quorum that forges.
 
+mod arrival;
 mod documented;
 mod forgery;
 mod history;
+mod invariants;
+mod without_gate;
 
-use alloy::providers::DynProvider;
+use alloy::{
+    primitives::{Address, U256},
+    providers::DynProvider,
+};
 use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeGate::AndeGateInstance};
-use ande_devnet::{Account, BridgeContracts};
+use ande_devnet::{Account, BridgeContracts, wait_until, wei};
 use ande_execution::GATE;
 use ande_testkit::{Plan, TestCluster};
-use eyre::{ContextCompat as _, Result};
+use eyre::{ContextCompat as _, Result, ensure};
+use rand::{SeedableRng as _, rngs::StdRng};
+
+use crate::devnet::BUSY;
+
+/// Who get deposits and withdrawals. They send nothing, so they pay no gas.
+const INSIDE: Address = Address::repeat_byte(0x1a);
+const OUTSIDE: Address = Address::repeat_byte(0x2a);
+
+/// What makes a history: `ANDE_HISTORY_SEED`, or 1.
+fn random() -> Result<StdRng> {
+    let seed = std::env::var("ANDE_HISTORY_SEED").map_or(Ok(1), |seed| seed.parse())?;
+    Ok(StdRng::seed_from_u64(seed))
+}
 
 async fn start() -> Result<TestCluster> {
-    TestCluster::start(Plan { bridge: true, load_balancer: true, ..Plan::default() }).await
+    TestCluster::start(Plan { bridge: true, load_balancer: true, rotation: 5, ..Plan::default() })
+        .await
 }
 
 fn addresses(cluster: &TestCluster) -> Result<BridgeContracts> {
@@ -34,4 +54,21 @@ async fn mismatches(cluster: &TestCluster, node: usize) -> Option<u64> {
     let url = format!("{}/metrics", cluster.node(node).ok()?.ops_url());
     let text = reqwest::get(url).await.ok()?.text().await.ok()?;
     text.lines().find_map(|line| line.strip_prefix("ande_bridge_mismatches_total ")?.parse().ok())
+}
+
+/// Deposits 20 ether and so many wei; returns the settlement block.
+async fn deposit(cluster: &TestCluster, amount: u64) -> Result<u64> {
+    let (bridge, value) = (bridge(cluster)?, wei(20) + U256::from(amount));
+    let receipt = bridge.deposit(INSIDE).value(value).send().await?.get_receipt().await?;
+    ensure!(receipt.status());
+    receipt.block_number.wrap_err("in no block")
+}
+
+async fn arrived(cluster: &TestCluster) -> Result<()> {
+    let (bridge, gate) = (bridge(cluster)?, gate(cluster)?);
+    wait_until("all deposits have arrived", BUSY, async || {
+        let sent = bridge.sent().call().await?;
+        Ok(gate.arrived().call().await.is_ok_and(|arrived| arrived == sent).then_some(()))
+    })
+    .await
 }
