@@ -44,6 +44,6 @@ pub(crate) fn run() -> Result<()> {
         "upgrade a cluster",
         product("test")
             .args(["--", "upgrade::", "without_gate::", "--nocapture", "--test-threads=1"])
-            .env("ANDE_RELEASED_NODE", target.join("debug/ande-node")),
+            .env("RELEASED_NODE", target.join("debug/ande-node")),
     )
 }

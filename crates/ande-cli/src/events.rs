@@ -22,6 +22,16 @@ pub(crate) struct Newest {
 }
 
 impl Newest {
+    /// Whether so many are fewer than were asked for.
+    pub(crate) const fn wants_more(&self, found: usize) -> bool {
+        (found as u64) < self.last
+    }
+
+    /// As far back, however many there are.
+    pub(crate) const fn all(&self) -> Self {
+        Self { last: u32::MAX as u64, from_block: self.from_block }
+    }
+
     /// Whatever `take` makes of the logs of `filter`.
     pub(crate) async fn find<T>(
         &self,

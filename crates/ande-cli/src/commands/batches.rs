@@ -5,7 +5,7 @@ use alloy::{
     rpc::types::{Filter, Log},
     sol_types::SolEvent as _,
 };
-use ande_contracts::AndeSequencerCoordinator::BatchAccepted;
+use ande_contracts::{AndeConsensus::CoordinatorSet, AndeSequencerCoordinator::BatchAccepted};
 use clap::Args;
 use eyre::{Result, ensure};
 use serde::Serialize;
@@ -44,9 +44,22 @@ impl BatchesArgs {
         let provider = deployment.consensus.provider();
         let coordinator = deployment.consensus.coordinator().call().await.map_err(refused)?;
         ensure!(coordinator != Address::ZERO, "no coordinator is set: there are no batches");
-        let filter =
-            Filter::new().address(coordinator).event_signature(BatchAccepted::SIGNATURE_HASH);
-        let batches = self.newest.find(provider, filter, |log| Batch::of(log).map(Some)).await?;
+        let accepted_by = |coordinators: Vec<Address>| {
+            let filter =
+                Filter::new().address(coordinators).event_signature(BatchAccepted::SIGNATURE_HASH);
+            self.newest.find(provider, filter, |log| Batch::of(log).map(Some))
+        };
+        let mut batches = accepted_by(vec![coordinator]).await?;
+        // The first ones may be of a coordinator that was replaced.
+        if self.newest.wants_more(batches.len()) && batches.last().is_none_or(|it| it.index > 1) {
+            let filter = Filter::new()
+                .address(*deployment.consensus.address())
+                .event_signature(CoordinatorSet::SIGNATURE_HASH);
+            let named = |log: &Log| Ok(Some(log.log_decode::<CoordinatorSet>()?.inner.coordinator));
+            let mut all = self.newest.all().find(provider, filter, named).await?;
+            all.push(coordinator);
+            batches = accepted_by(all).await?;
+        }
         output.show(&batches, |batches| {
             let row = |batch: &Batch| {
                 vec![

@@ -12,13 +12,14 @@ use serde_json::json;
 
 use crate::{
     forks::{configure, first_block_of, now, status, wait_fork},
+    rebuild::verify_up_to,
     released::unpack,
     restarts::{Traffic, wait_back},
 };
 
 /// The released `ande-node`, which `cargo xtask upgrade` builds. Without it this program runs from the start.
 pub(crate) fn released_node() -> Option<PathBuf> {
-    std::env::var_os("ANDE_RELEASED_NODE").map(PathBuf::from)
+    std::env::var_os("RELEASED_NODE").map(PathBuf::from)
 }
 
 /// The chain that the first release stored.
@@ -72,7 +73,9 @@ async fn a_released_chain_is_upgraded_and_crosses_two_forks_under_load() -> Resu
                 "Prague from block {first} on, Osaka from {last}: {lost} rounds lost"
             ));
             ensure!(lost == 0, "{lost} rounds were lost at the forks");
-            traffic.finish(cluster).await
+            traffic.finish(cluster).await?;
+            // Out of batches of both formats.
+            verify_up_to(cluster, last).await
         })
         .await
 }

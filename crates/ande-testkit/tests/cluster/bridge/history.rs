@@ -1,4 +1,6 @@
-//! Every fault once, in the order of `ANDE_HISTORY_SEED`, each while a deposit and a withdrawal are under way.
+//! Every fault once, in the order of `HISTORY_SEED`, each while a deposit and a withdrawal are under way.
+
+use std::time::Duration;
 
 use alloy::{
     primitives::{Bytes, U256},
@@ -6,8 +8,8 @@ use alloy::{
     sol_types::SolCall as _,
 };
 use ande_contracts::{AndeGate, AndeSequencerCoordinator};
-use ande_devnet::{wait_until, wei};
-use ande_testkit::TestCluster;
+use ande_devnet::{cli_binary, wait_until, wei};
+use ande_testkit::{Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 use rand::{Rng as _, rngs::StdRng, seq::SliceRandom as _};
 use serde_json::{Value, json};
@@ -15,7 +17,7 @@ use serde_json::{Value, json};
 use super::{
     INSIDE, OUTSIDE, addresses, arrived, bridge, deposit, gate,
     invariants::{check_rewards, check_sums, collect_all, fund_rewards},
-    mismatches, random, start,
+    mismatches, random,
 };
 use crate::{
     devnet::BUSY,
@@ -39,16 +41,23 @@ async fn no_fault_changes_what_users_have_by_a_wei() -> Result<()> {
     let mut faults =
         [Fault::Escape, Fault::Halt, Fault::Pause, Fault::Reorganisation, Fault::Coordinator];
     faults.shuffle(&mut random);
-    start()
+    // Epochs of half a minute, so that the faults fall into paid ones.
+    let heartbeat = Duration::from_millis(700);
+    TestCluster::start(Plan { bridge: true, rotation: 5, heartbeat, ..Plan::default() })
         .await?
         .observed(async |cluster| {
-            fund_rewards(cluster).await?;
+            let first_paid = fund_rewards(cluster).await?;
             queue_as_stranger(cluster).await?;
             for fault in faults {
                 suffer(cluster, fault, &mut random).await?;
                 let sums = check_sums(cluster).await?;
                 cluster.say(&format!("after {fault:?} and kill -9 of all nodes: {sums}"));
             }
+            let words =
+                ["batches", "--config", "node.toml", "--last", "9999", "--json"].map(str::to_owned);
+            let listed = run_program(&cli_binary()?, &words, cluster.node(0)?.dir()).await?;
+            let oldest = serde_json::from_str::<Vec<Value>>(&listed)?.pop().wrap_err("no batch")?;
+            ensure!(oldest["index"] == 1, "the batches of the first coordinator are not listed");
             restore_one(cluster, 3).await?;
             replace_data(cluster).await?;
             cluster.wait_in_sync(BUSY).await?;
@@ -58,7 +67,7 @@ async fn no_fault_changes_what_users_have_by_a_wei() -> Result<()> {
             claim_all(cluster, 3).await?;
             collect_all(cluster).await?;
             cluster.say(&format!("after restore and snapshots: {}", check_sums(cluster).await?));
-            cluster.say(&check_rewards(cluster).await?);
+            cluster.say(&check_rewards(cluster, first_paid).await?);
             forge_deposit(cluster).await
         })
         .await

@@ -88,26 +88,33 @@ pub(super) async fn collect_all(cluster: &TestCluster) -> Result<()> {
     Ok(())
 }
 
-/// Program 1, from epoch 1 on.
-pub(super) async fn fund_rewards(cluster: &TestCluster) -> Result<()> {
+/// Makes program 1, and returns its first epoch.
+pub(super) async fn fund_rewards(cluster: &TestCluster) -> Result<u64> {
     let (token, rewards) =
         (cluster.cluster().contracts().token, addresses(cluster)?.rewards.to_string());
     let bank = Account::bank(&cluster.cluster().l1_url())?;
     fund(&bank, token, bank.address(), 1).await?;
     let (token, pay) = (token.to_string(), PER_EPOCH.to_string());
     send(cluster, &token, &["approve(address,uint256)", &rewards, "1ether"]).await?;
-    send(cluster, &rewards, &["fund(address,uint64,uint32,uint96)", &token, "1", "1000", &pay])
-        .await
+    let length = cluster.heights_of(1).0;
+    let first = (cluster.height().await + length / 2) / length + 1;
+    send(
+        cluster,
+        &rewards,
+        &["fund(address,uint64,uint32,uint96)", &token, &first.to_string(), "1000", &pay],
+    )
+    .await?;
+    Ok(first)
 }
 
 /// I8: every member of every closed epoch claims.
-pub(super) async fn check_rewards(cluster: &TestCluster) -> Result<String> {
-    wait_final(cluster, cluster.heights_of(2).0).await?;
+pub(super) async fn check_rewards(cluster: &TestCluster, first: u64) -> Result<String> {
+    wait_final(cluster, cluster.heights_of(first + 1).0).await?;
     let (consensus, l1) = (cluster.consensus()?, cluster.l1()?);
     let rewards = AndeRewards::new(addresses(cluster)?.rewards, &l1);
     let token = AndeToken::new(cluster.cluster().contracts().token, &l1);
     let mut paid = Vec::new();
-    for epoch in 1..consensus.currentEpoch().call().await? {
+    for epoch in first..consensus.currentEpoch().call().await? {
         let before = token.balanceOf(*rewards.address()).call().await?;
         for (place, member) in (0..).zip(consensus.getValidatorSet(epoch).call().await?) {
             let claim = rewards.claim(U256::ONE, member.id, vec![epoch], vec![place]);

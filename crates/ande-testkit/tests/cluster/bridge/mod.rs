@@ -24,15 +24,14 @@ use crate::devnet::BUSY;
 const INSIDE: Address = Address::repeat_byte(0x1a);
 const OUTSIDE: Address = Address::repeat_byte(0x2a);
 
-/// What makes a history: `ANDE_HISTORY_SEED`, or 1.
+/// What makes a history: `HISTORY_SEED`, or 1.
 fn random() -> Result<StdRng> {
-    let seed = std::env::var("ANDE_HISTORY_SEED").map_or(Ok(1), |seed| seed.parse())?;
+    let seed = std::env::var("HISTORY_SEED").map_or(Ok(1), |seed| seed.parse())?;
     Ok(StdRng::seed_from_u64(seed))
 }
 
 async fn start() -> Result<TestCluster> {
-    TestCluster::start(Plan { bridge: true, load_balancer: true, rotation: 5, ..Plan::default() })
-        .await
+    TestCluster::start(Plan { bridge: true, load_balancer: true, ..Plan::default() }).await
 }
 
 fn addresses(cluster: &TestCluster) -> Result<BridgeContracts> {
