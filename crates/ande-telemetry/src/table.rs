@@ -154,6 +154,12 @@ metrics! {
         "Transactions in blocks committed by this process";
     evm_gas_used: Counter = "ande_evm_gas_used_total", "gas",
         "Gas used by blocks committed by this process";
+    block_build: Histogram = "ande_block_build_duration_seconds", "seconds",
+        "Time to choose, execute and store the transactions of an own proposal";
+    block_validate: Histogram = "ande_block_validate_duration_seconds", "seconds",
+        "Time to check, execute and store the proposal of another validator";
+    block_commit: Histogram = "ande_block_commit_duration_seconds", "seconds",
+        "Time to store a certified block, apply it, and take it out of the pool";
     evm_txpool_pending: Gauge = "ande_evm_txpool_pending", "transactions",
         "Pooled transactions that could be in the next block";
     evm_txpool_queued: Gauge = "ande_evm_txpool_queued", "transactions",

@@ -92,6 +92,24 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 lines(
+                    "Share of the time in the steps of blocks",
+                    "percentunit",
+                    &[
+                        q(
+                            "rate(ande_block_build_duration_seconds_sum{instance=~\"$instance\"}[$__rate_interval])",
+                            "build {{instance}}",
+                        ),
+                        q(
+                            "rate(ande_block_validate_duration_seconds_sum{instance=~\"$instance\"}[$__rate_interval])",
+                            "validate {{instance}}",
+                        ),
+                        q(
+                            "rate(ande_block_commit_duration_seconds_sum{instance=~\"$instance\"}[$__rate_interval])",
+                            "commit {{instance}}",
+                        ),
+                    ],
+                ),
+                lines(
                     "Pool",
                     "none",
                     &[

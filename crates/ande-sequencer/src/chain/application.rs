@@ -6,6 +6,7 @@ use ande_consensus::{
     AppError, Application, Candidate, Evidence, Parent, StartHeight, Turn, Verdict,
 };
 use ande_primitives::{Block, Commit, Height, with_causes};
+use ande_telemetry::Histogram;
 use async_trait::async_trait;
 use tokio::sync::watch;
 use tracing::warn;
@@ -69,11 +70,12 @@ impl Application for Chain {
     }
 
     async fn build(&self, turn: &Turn, deadline: Instant) -> Result<Block, AppError> {
-        self.build_once(turn, deadline).await
+        timed(&self.parts.metrics.block_build, self.build_once(turn, deadline)).await
     }
 
     async fn validate(&self, start: &StartHeight, candidate: &Candidate) -> Verdict {
-        match self.judge(start, candidate, Stage::Candidate).await {
+        let judging = self.judge(start, candidate, Stage::Candidate);
+        match timed(&self.parts.metrics.block_validate, judging).await {
             Ok(()) => Verdict::Valid,
             Err(verdict) => {
                 warn!(
@@ -104,7 +106,7 @@ impl Application for Chain {
     }
 
     async fn commit(&self, commit: Commit) -> Result<(), AppError> {
-        self.append(&commit).await
+        timed(&self.parts.metrics.block_commit, self.append(&commit)).await
     }
 
     async fn commits(
@@ -136,4 +138,11 @@ impl Application for Chain {
             warn!(error = with_causes(&error), "evidence could not be stored");
         }
     }
+}
+
+async fn timed<T>(durations: &Histogram, step: impl Future<Output = T>) -> T {
+    let start = Instant::now();
+    let result = step.await;
+    durations.observe(start.elapsed());
+    result
 }
