@@ -1,13 +1,16 @@
 //! Cutting a batch from stored commits.
 
 use alloy_primitives::{Address, Bytes};
+use alloy_rlp::Encodable as _;
 use ande_primitives::{
     BatchHeader, Block, Commit, DaPointer, EpochSet, MAX_BATCH_BLOCKS, MAX_BATCH_TRANSACTIONS,
     MAX_COMMITTEE, MAX_FORCED_PER_BATCH, MAX_SKIP_RECORDS,
 };
 
 use crate::{
-    BatchError, BatchTip, CodecError, ContentError, MAX_BODY_BYTES, MAX_DATA_BYTES, codec, content,
+    BatchError, BatchTip, CodecError, ContentError, MAX_BODY_BYTES, MAX_DATA_BYTES, Outline, codec,
+    compact::{MAX_BLOCKS_BYTES, Packed},
+    content,
     derive::{check_start, derive, skipped_window},
 };
 
@@ -68,7 +71,7 @@ pub struct Built {
 /// Builds the batch that follows `previous` from a prefix of `commits`: as many as are of the
 /// epoch of `set` and fit into the limits. `header.end_height` tells how far it got.
 ///
-/// The limit on data bytes counts the certificate, of which every node may hold another one. Nodes
+/// In format 1 the limit on data bytes counts the certificate, of which every node may hold another one. Nodes
 /// that must cut equally therefore bound the uncompressed blocks and give this a limit that cannot
 /// decide; all other limits depend on the blocks only.
 ///
@@ -85,7 +88,10 @@ pub fn build(
     let first = commits.first().ok_or(ContentError::Empty)?;
     check_start(previous, &first.block, set)?;
     let prefix = &commits[..structural_cut(previous, commits, set, limits)];
-    let (data, prefix) = largest_that_fits(prefix, limits)?;
+    let (data, prefix) = match Outline::of(&first.block) {
+        Some(_) => compact_that_fits(previous, prefix, set, limits)?,
+        None => largest_that_fits(prefix, limits)?,
+    };
     let certificate = &prefix.last().ok_or(ContentError::Empty)?.certificate;
     let blocks: Vec<Block> = prefix.iter().map(|commit| commit.block.clone()).collect();
     content::check(&blocks, certificate)?;
@@ -122,6 +128,28 @@ fn structural_cut(
     };
     let max_blocks = limits.max_blocks.clamp(1, MAX_BATCH_BLOCKS);
     commits.iter().take(max_blocks).take_while(|commit| fits(commit)).count()
+}
+
+/// Data of format 2 of all commits, or of their first half, quarter... For a first block that columns make too
+/// large it is of format 1, for which the size of blocks is limited.
+fn compact_that_fits<'a>(
+    previous: &BatchTip,
+    commits: &'a [Commit],
+    set: &EpochSet,
+    limits: &BatchLimits,
+) -> Result<(Bytes, &'a [Commit]), BatchError> {
+    let mut prefix = commits;
+    while let Some(last) = prefix.last() {
+        if prefix.iter().map(|commit| commit.block.length()).sum::<usize>() <= MAX_BLOCKS_BYTES {
+            let packed = Packed::new(previous, prefix, set)?;
+            if packed.size(set) <= limits.max_data_bytes.min(MAX_DATA_BYTES) {
+                return Ok((packed.into_data(&last.certificate, set)?, prefix));
+            }
+        }
+        prefix = &prefix[..prefix.len() / 2];
+    }
+    let alone = BatchLimits { max_data_bytes: MAX_DATA_BYTES, ..*limits };
+    largest_that_fits(commits.get(..1).unwrap_or_default(), &alone)
 }
 
 /// Data of the longest prefix found that fits, and the prefix. Compressed size is not exactly

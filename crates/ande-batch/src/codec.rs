@@ -1,4 +1,4 @@
-//! Batch data bytes: `format || codec || zstd(rlp(body))`.
+//! Format 1 of batch data, which blocks before Prague have: `format || codec || zstd(rlp(body))`.
 //!
 //! The body leaves out what the reader computes: heights, parent hashes, execution hashes, and all
 //! of the certificate but round and signatures. What is not there cannot contradict.
@@ -140,8 +140,11 @@ fn decompress(data: &[u8]) -> Result<Vec<u8>, CodecError> {
     if codec != CODEC_ZSTD {
         return Err(CodecError::Codec(codec));
     }
-    // Exactly one frame that states its length: nothing hides behind it, and memory is known
-    // before it is taken.
+    inflate(frame)
+}
+
+/// Exactly one frame that states its length: nothing hides behind it, and memory is known before it is taken.
+pub(crate) fn inflate(frame: &[u8]) -> Result<Vec<u8>, CodecError> {
     let frame_bytes = zstd::zstd_safe::find_frame_compressed_size(frame)
         .map_err(|_| CodecError::Frame("not a Zstandard frame"))?;
     if frame_bytes != frame.len() {

@@ -37,6 +37,9 @@ pub enum CodecError {
     /// Not canonical RLP of the body.
     #[error("malformed batch body: {0}")]
     Rlp(String),
+    /// Data of format 2 that is none.
+    #[error("malformed batch columns: {0}")]
+    Columns(&'static str),
     /// Compression failed, which only lack of memory causes.
     #[error("the batch cannot be compressed")]
     Compression,

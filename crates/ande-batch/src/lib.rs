@@ -1,7 +1,8 @@
 //! Blocks to batch bytes and back.
 //!
 //! A batch is a run of consecutive blocks of one epoch with the certificate of the last one. Its
-//! data bytes carry everything that cannot be computed ([`encode`], [`decode`]); its header is
+//! data bytes carry everything that cannot be computed ([`encode`], [`decode`]), from Prague on
+//! only what executing does not give ([`compact`]); its header is
 //! computed from the blocks and the batch before it ([`derive_header`]). [`build`] cuts a batch
 //! from stored commits; [`verify`] is what a validator does before it signs a checkpoint.
 //! [`to_blobs`] and [`from_blobs`] put data into EIP-4844 blobs and take it out again.
@@ -11,10 +12,12 @@
 mod blob;
 mod build;
 mod codec;
+pub mod compact;
 mod content;
 mod derive;
 mod error;
 mod execution;
+mod outline;
 mod tip;
 mod verify;
 
@@ -28,5 +31,6 @@ pub use content::BatchContent;
 pub use derive::derive_header;
 pub use error::{BatchError, BlobError, CodecError, ContentError};
 pub use execution::{ExecutionRoots, check_transactions};
+pub use outline::Outline;
 pub use tip::BatchTip;
 pub use verify::{Claim, verify};

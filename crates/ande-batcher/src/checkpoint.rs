@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::Bytes;
-use ande_batch::Claim;
+use ande_batch::{Claim, compact::OutlinedBatch};
 use ande_consensus::{ConsensusSigner, DataLayer, DataLayerError, SignError};
 use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, PeerRefusal};
@@ -12,7 +12,7 @@ use ande_store::BatchRow;
 use tokio::{sync::watch, time::Instant};
 use tracing::{debug, warn};
 
-use crate::{BatcherError, Ledger, blobs::check_blobs};
+use crate::{BatcherError, Ledger, blobs::check_blobs, ledger::blocks_of};
 
 /// Attempts that are signed for one batch, over all posters. The guard remembers as many.
 const MAX_ATTEMPTS: u32 = 64;
@@ -217,6 +217,10 @@ impl CheckpointService {
             .await
             .map_err(|error| PeerRefusal::Unavailable(error.to_string()))?
             .ok_or_else(|| PeerRefusal::Unavailable("the batch before is not here".to_owned()))?;
+        let blocks = blocks_of(self.ledger.store(), &request.header)
+            .await
+            .map_err(|error| PeerRefusal::Unavailable(error.to_string()))?
+            .ok_or_else(|| PeerRefusal::Unavailable("its blocks are not here yet".to_owned()))?;
         let (set, domain) = (Arc::clone(set), self.signer.domain().clone());
         let (da, data) = (request.da, request.data.clone());
         let verified = tokio::task::spawn_blocking(move || {
@@ -231,8 +235,12 @@ impl CheckpointService {
                 skips: &request.skips,
                 data: &request.data,
             };
-            let verified = ande_batch::verify(&claim, &previous, &set, &domain);
-            verified.map(|_| ()).map_err(|error| error.to_string())
+            let verified =
+                OutlinedBatch::read(&claim, &previous, &set, &domain).and_then(|read| match read {
+                    Some(outlined) => outlined.check(&claim, blocks),
+                    None => ande_batch::verify(&claim, &previous, &set, &domain).map(drop),
+                });
+            verified.map_err(|error| error.to_string())
         });
         match verified.await {
             Ok(Ok(())) if da.kind == DaKind::Celestia => self.check_layer(&da, &data).await,

@@ -3,7 +3,14 @@
 //! Content that depended on who posts, or when, could not survive a crash: validators sign one
 //! content per batch number, so two posters with different contents would lock the committee.
 
+use std::collections::HashMap;
+
+use alloy_primitives::Address;
 use alloy_rlp::Encodable as _;
+use ande_batch::{
+    BatchError, BatchLimits, BatchTip, Built, MAX_DATA_BYTES, Outline,
+    compact::{self, MAX_BLOCKS_BYTES},
+};
 use ande_primitives::{Commit, EpochSet, Height, MAX_BATCH_BLOCKS, MAX_FORCED_PER_BATCH};
 
 /// Bytes of batch data besides blocks and signatures, generously: body, compression frame.
@@ -18,8 +25,8 @@ pub struct CutRules {
     pub interval_ms: u64,
     /// The same while the blocks are empty and the epoch has a batch already.
     pub idle_interval_ms: u64,
-    /// Most bytes of data. Blocks are counted uncompressed, because the compressed size depends on
-    /// the certificate, of which every node may hold another one.
+    /// Most bytes of data. In format 1 blocks are counted uncompressed, because there the compressed size
+    /// depends on the certificate, of which every node may hold another one.
     pub max_data_bytes: usize,
 }
 
@@ -39,17 +46,20 @@ impl CutRules {
     /// previous batch (`idle_interval_ms` when it has no transaction and is not the first one of its
     /// epoch, with which the contract freezes a validator set), or when the next block does not fit any more: by its bytes, or because the
     /// contract takes in so many forced transactions at a time.
-    #[must_use]
-    pub fn cut(
+    ///
+    /// `posted` gives the bytes of the first so many commits as they are posted, none in format 1. It is asked only
+    /// when the last answer and the blocks since then, uncompressed, are too many.
+    fn cut(
         &self,
         previous_ms: Option<u64>,
         forced: u64,
         commits: &[Commit],
         set: &EpochSet,
+        mut posted: impl FnMut(usize) -> Option<usize>,
     ) -> Option<usize> {
         let since = previous_ms.or_else(|| Some(commits.first()?.block.header.timestamp_ms))?;
         let limit = self.block_bytes(set);
-        let mut bytes = 0usize;
+        let (mut bytes, mut uncompressed) = (0, 0);
         let first = commits.first()?.block.header.height;
         let mut interval_ms = match first.0.checked_sub(1) {
             Some(before) if set.contains(Height(before)) => self.idle_interval_ms,
@@ -57,10 +67,18 @@ impl CutRules {
         };
         for (index, commit) in commits.iter().enumerate() {
             let header = &commit.block.header;
-            bytes = bytes.saturating_add(commit.block.length());
+            let length = commit.block.length();
+            (bytes, uncompressed) = (bytes + length, uncompressed + length);
+            if bytes > limit && uncompressed <= MAX_BLOCKS_BYTES {
+                bytes = posted(index + 1).unwrap_or(bytes);
+            }
             // A block that is too large alone makes a batch of its own.
             let taken = header.forced_up_to.saturating_sub(forced);
-            if index > 0 && (bytes > limit || taken > MAX_FORCED_PER_BATCH) {
+            if index > 0
+                && (bytes > limit
+                    || uncompressed > MAX_BLOCKS_BYTES
+                    || taken > MAX_FORCED_PER_BATCH)
+            {
                 return Some(index);
             }
             if taken > 0 || !commit.block.transactions.is_empty() {
@@ -74,6 +92,63 @@ impl CutRules {
         }
         None
     }
+}
+
+/// The blocks after a batch, until they complete the next one.
+#[derive(Debug)]
+pub struct OpenBatch {
+    pub(crate) previous: BatchTip,
+    previous_ms: Option<u64>,
+    /// Ascending; more are added at the end.
+    pub commits: Vec<Commit>,
+    /// Posted bytes of the first so many.
+    sizes: HashMap<usize, Option<usize>>,
+}
+
+impl OpenBatch {
+    /// After a batch whose last block has this timestamp; none before the first batch.
+    #[must_use]
+    pub fn after(previous: BatchTip, previous_ms: Option<u64>) -> Self {
+        Self { previous, previous_ms, commits: Vec::new(), sizes: HashMap::new() }
+    }
+
+    /// Whether [`close`](Self::close) has anything to compute.
+    pub(crate) fn may_close(&self, rules: &CutRules, set: &EpochSet) -> bool {
+        let known = |count| self.sizes.get(&count).copied().flatten();
+        rules.cut(self.previous_ms, self.previous.forced_up_to, &self.commits, set, known).is_some()
+    }
+
+    /// The next batch, if the blocks complete it.
+    ///
+    /// # Errors
+    /// They do not form one.
+    pub fn close(&mut self, rules: &CutRules, set: &EpochSet) -> Result<Option<Built>, BatchError> {
+        let Self { previous, previous_ms, commits, sizes } = self;
+        let posted = |count| {
+            *sizes
+                .entry(count)
+                .or_insert_with(|| compact::size(previous, &commits[..count], set).ok())
+        };
+        let Some(count) = rules.cut(*previous_ms, previous.forced_up_to, commits, set, posted)
+        else {
+            return Ok(None);
+        };
+        let commits = &commits[..count];
+        // In format 1 the size depends on the certificate, and must never decide.
+        let max_data_bytes =
+            Outline::of(&commits[0].block).map_or(MAX_DATA_BYTES, |_| rules.max_data_bytes);
+        let limits = BatchLimits { max_data_bytes, max_blocks: MAX_BATCH_BLOCKS };
+        ande_batch::build(previous, commits, set, fee_recipient(commits), &limits).map(Some)
+    }
+}
+
+/// Receives the fees of forced transactions: who gets the tips of the last block. Part of the content,
+/// so it must not depend on who posts.
+fn fee_recipient(commits: &[Commit]) -> Address {
+    commits.last().map_or(Address::ZERO, |Commit { block, .. }| {
+        let execution = alloy::rlp::decode_exact::<alloy::consensus::Header>(&block.execution);
+        execution.map_or(block.header.proposer, |execution| execution.beneficiary)
+    })
 }
 
 #[cfg(test)]
@@ -137,21 +212,24 @@ mod tests {
         let at = |height: u64, ms: u64| commit(height, ms, 50);
         // By time after the previous batch.
         let blocks = [at(5, 2_000), at(6, 3_000), at(7, 4_500), at(8, 9_000)];
-        assert_eq!(RULES.cut(Some(1_000), 0, &blocks, &set), Some(3));
-        assert_eq!(RULES.cut(Some(1_000), 0, &blocks[..2], &set), None);
+        assert_eq!(RULES.cut(Some(1_000), 0, &blocks, &set, |_| None), Some(3));
+        assert_eq!(RULES.cut(Some(1_000), 0, &blocks[..2], &set, |_| None), None);
         // The first batch counts from its first block.
-        assert_eq!(RULES.cut(None, 0, &blocks, &set), Some(4));
-        assert_eq!(RULES.cut(None, 0, &[], &set), None);
+        assert_eq!(RULES.cut(None, 0, &blocks, &set, |_| None), Some(4));
+        assert_eq!(RULES.cut(None, 0, &[], &set, |_| None), None);
         // By the end of the epoch, height 19.
-        assert_eq!(RULES.cut(Some(0), 0, &[at(18, 1), at(19, 2), at(20, 3)], &set), Some(2));
+        assert_eq!(
+            RULES.cut(Some(0), 0, &[at(18, 1), at(19, 2), at(20, 3)], &set, |_| None),
+            Some(2)
+        );
         // By size: the block that does not fit is not part of it.
         let large = [commit(5, 1, 4_000), commit(6, 2, 4_000), commit(7, 3, 4_000)];
-        assert_eq!(RULES.cut(Some(0), 0, &large, &set), Some(2));
-        assert_eq!(RULES.cut(Some(0), 0, &large[..2], &set), None);
+        assert_eq!(RULES.cut(Some(0), 0, &large, &set, |_| None), Some(2));
+        assert_eq!(RULES.cut(Some(0), 0, &large[..2], &set, |_| None), None);
         // A block that is too large alone is a batch of its own.
         let huge = [commit(5, 1, 40_000), commit(6, 2, 10)];
-        assert_eq!(RULES.cut(Some(0), 0, &huge, &set), Some(1));
-        assert_eq!(RULES.cut(Some(0), 0, &huge[..1], &set), None);
+        assert_eq!(RULES.cut(Some(0), 0, &huge, &set, |_| None), Some(1));
+        assert_eq!(RULES.cut(Some(0), 0, &huge[..1], &set, |_| None), None);
     }
 
     #[test]
@@ -163,21 +241,21 @@ mod tests {
             commit
         };
         let idle: Vec<_> = (5..13).map(|height| empty(height, height * 10_000)).collect();
-        assert_eq!(rules.cut(Some(40_000), 0, &idle[..5], &set), None);
-        assert_eq!(rules.cut(Some(40_000), 0, &idle, &set), Some(6));
+        assert_eq!(rules.cut(Some(40_000), 0, &idle[..5], &set, |_| None), None);
+        assert_eq!(rules.cut(Some(40_000), 0, &idle, &set, |_| None), Some(6));
         // Until there is something to post.
         let mut busy = idle.clone();
         busy[2] = commit(7, 70_000, 50);
-        assert_eq!(rules.cut(Some(40_000), 0, &busy, &set), Some(3));
+        assert_eq!(rules.cut(Some(40_000), 0, &busy, &set, |_| None), Some(3));
         busy[2] = empty(7, 70_000);
         busy[2].block.header.forced_up_to = 1;
-        assert_eq!(rules.cut(Some(40_000), 0, &busy, &set), Some(3));
+        assert_eq!(rules.cut(Some(40_000), 0, &busy, &set, |_| None), Some(3));
         // The first batch of an epoch freezes a set, and its last one ends with it.
         let next: Vec<_> = (20..23).map(|height| empty(height, height * 10_000)).collect();
         let mut later = set.clone();
         later.epoch = Epoch(1);
-        assert_eq!(rules.cut(Some(190_000), 0, &next, &later), Some(1));
-        assert_eq!(rules.cut(Some(180_000), 0, &[empty(19, 190_000)], &set), Some(1));
+        assert_eq!(rules.cut(Some(190_000), 0, &next, &later, |_| None), Some(1));
+        assert_eq!(rules.cut(Some(180_000), 0, &[empty(19, 190_000)], &set, |_| None), Some(1));
     }
 
     #[test]
@@ -189,11 +267,11 @@ mod tests {
             commit
         };
         let blocks = [at(5, 10), at(6, 42), at(7, 43), at(8, 43)];
-        assert_eq!(RULES.cut(Some(0), 10, &blocks, &set), Some(2));
-        assert_eq!(RULES.cut(Some(0), 11, &blocks, &set), None);
+        assert_eq!(RULES.cut(Some(0), 10, &blocks, &set, |_| None), Some(2));
+        assert_eq!(RULES.cut(Some(0), 11, &blocks, &set, |_| None), None);
         // Each block has at most as many as a batch takes in.
-        assert_eq!(RULES.cut(Some(0), 42, &blocks[2..], &set), None);
-        assert_eq!(RULES.cut(Some(0), 9, &blocks, &set), Some(1));
+        assert_eq!(RULES.cut(Some(0), 42, &blocks[2..], &set, |_| None), None);
+        assert_eq!(RULES.cut(Some(0), 9, &blocks, &set, |_| None), Some(1));
     }
 
     #[test]
@@ -210,7 +288,7 @@ mod tests {
         let blocks: Vec<_> =
             (1..2_000).map(|h| commit(h, h, 1_000 + (h as usize * 37) % 2_000)).collect();
         let (mut rest, mut batches) = (&blocks[..], 0);
-        while let Some(count) = rules.cut(Some(0), 0, rest, &set) {
+        while let Some(count) = rules.cut(Some(0), 0, rest, &set, |_| None) {
             let bytes: usize = rest[..count].iter().map(|commit| commit.block.length()).sum();
             assert!(
                 bytes <= MAX_BLOB_DATA_BYTES && bytes * 100 >= MAX_BLOB_DATA_BYTES * 99,
@@ -223,14 +301,27 @@ mod tests {
     }
 
     #[test]
+    fn posted_bytes_decide_where_they_are_known() {
+        let blocks: Vec<_> = (1..19).map(|height| commit(height, height, 2_000)).collect();
+        for (end, cut) in [(8, None), (9, Some(8)), (18, Some(8))] {
+            assert_eq!(
+                RULES.cut(Some(0), 0, &blocks[..end], &set(), |count| Some(count * 1_000)),
+                cut
+            );
+        }
+        let zeros: Vec<_> = (1..19).map(|height| commit(height, height, 1 << 20)).collect();
+        assert_eq!(RULES.cut(Some(0), 0, &zeros, &set(), |_| Some(1)), Some(7));
+    }
+
+    #[test]
     fn more_blocks_never_change_a_cut() {
         let set = set();
         let blocks: Vec<_> =
             (1..19).map(|h| commit(h, h * 700, (h as usize * 977) % 5_000)).collect();
         for start in 0..blocks.len() {
-            let known = RULES.cut(Some(0), 0, &blocks[start..], &set);
+            let known = RULES.cut(Some(0), 0, &blocks[start..], &set, |_| None);
             for end in start..=blocks.len() {
-                let cut = RULES.cut(Some(0), 0, &blocks[start..end], &set);
+                let cut = RULES.cut(Some(0), 0, &blocks[start..end], &set, |_| None);
                 assert!(cut.is_none() || cut == known, "from {start} to {end}: {cut:?} {known:?}");
             }
         }

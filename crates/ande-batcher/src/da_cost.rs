@@ -29,7 +29,7 @@ const WORD_GAS: u64 = 12;
 
 /// What the cost of posting data depends on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct DaCost {
+pub struct DaCost {
     /// Bytes of data.
     bytes: usize,
     /// Zero bytes among them.
@@ -40,7 +40,8 @@ pub(crate) struct DaCost {
 
 impl DaCost {
     /// That of data with a certificate of so many signatures.
-    pub(crate) fn new(data: &[u8], signatures: usize) -> Self {
+    #[must_use]
+    pub fn new(data: &[u8], signatures: usize) -> Self {
         let zeros = data.iter().filter(|byte| **byte == 0).count();
         Self { bytes: data.len(), zeros, signatures }
     }
@@ -67,6 +68,15 @@ impl DaCost {
         let executed = self.posting_gas() + BLOB_GAS * blobs;
         let paid = prices.gas.saturating_mul(executed.into());
         paid.saturating_add(prices.blob_gas.saturating_mul((GAS_PER_BLOB * blobs).into()))
+    }
+
+    /// Wei for a posting in the cheaper place that takes the data.
+    #[must_use]
+    pub fn wei(&self, prices: &Prices) -> u128 {
+        match self.cheaper(prices) {
+            DaKind::Calldata if self.bytes <= crate::MAX_CALLDATA_BYTES => self.in_calldata(prices),
+            _ => self.in_blobs(prices),
+        }
     }
 
     /// The cheaper place; calldata, which stays for ever, when they cost the same.

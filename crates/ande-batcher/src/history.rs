@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use alloy::eips::BlockId;
 use alloy_primitives::{Address, B256};
-use ande_batch::{BatchTip, Claim, verify};
+use ande_batch::{BatchError, BatchTip, compact::OutlinedBatch, verify};
 use ande_consensus::DataLayer;
 use ande_contracts::AndeConsensus;
 use ande_l1::{BlobSource, L1Block, L1Client, read_set, read_tip};
@@ -15,7 +15,7 @@ use crate::{
     BatcherError,
     accepted::{Acceptance, Accepted, AcceptedBatch},
     follower::store_cursor,
-    ledger::{before_first, is_escape, last_tip},
+    ledger::{before_first, blocks_of, claim_of, is_escape, last_tip},
 };
 
 /// Where a history is read.
@@ -43,8 +43,17 @@ pub struct HistorySource {
 pub struct ProvenBatch {
     /// As the store has it.
     pub row: BatchRow,
-    /// Its blocks, of which only the last has votes; none of an escape batch.
-    pub commits: Vec<Commit>,
+    /// What its data has.
+    pub blocks: PostedBlocks,
+}
+
+/// The blocks in the data of a batch.
+#[derive(Clone, Debug)]
+pub enum PostedBlocks {
+    /// Whole ones, of which only the last has votes; none of an escape batch.
+    Whole(Vec<Commit>),
+    /// Their outlines. [`History::keep`] checks the blocks that are made of them.
+    Outlined(Box<OutlinedBatch>),
 }
 
 /// Reads batch after batch into a store. Needs nothing but the settlement chain, the data layer if
@@ -96,8 +105,14 @@ impl History {
     /// Stores a batch whose blocks are stored.
     ///
     /// # Errors
-    /// When the store fails.
+    /// When the store fails, or has other blocks.
     pub async fn keep(&self, batch: ProvenBatch) -> Result<(), BatcherError> {
+        if let PostedBlocks::Outlined(outlined) = batch.blocks {
+            let blocks = blocks_of(&self.store, &batch.row.header).await?.unwrap_or_default();
+            outlined
+                .check(&claim_of(&batch.row), blocks)
+                .map_err(|source| wrong(&batch.row, source))?;
+        }
         let row = BatchRow { state: BatchState::Finalized, ..batch.row };
         Ok(self.store.put_batch(&row).await?)
     }
@@ -129,7 +144,7 @@ impl History {
         if let Some(reason) = missing {
             return Err(unreadable(&format!("its data cannot be read: {reason}")));
         }
-        let commits = if is_escape(&row.header) {
+        let blocks = if is_escape(&row.header) {
             let header = &row.header;
             let follows = (header.parent_batch_hash, header.end_height)
                 == (self.previous.hash, self.previous.end_height);
@@ -139,37 +154,40 @@ impl History {
             // The next batch extends the last block before it.
             let last_block_hash = self.previous.last_block_hash;
             self.previous = BatchTip { last_block_hash, ..BatchTip::from(header) };
-            Vec::new()
+            PostedBlocks::Whole(Vec::new())
         } else {
-            let commits = self.prove(&row, acceptance.block).await?;
+            let blocks = self.prove(&row, acceptance.block).await?;
             self.previous = BatchTip::from(&row.header);
-            commits
+            blocks
         };
         if index == self.last.index && self.previous.hash != self.last.hash {
             return Err(unreadable("it is not the one that the contract has"));
         }
-        Ok(Some(ProvenBatch { row, commits }))
+        Ok(Some(ProvenBatch { row, blocks }))
     }
 
     /// The blocks of a batch that was accepted in this settlement block.
-    async fn prove(&mut self, row: &BatchRow, accepted: u64) -> Result<Vec<Commit>, BatcherError> {
+    async fn prove(&mut self, row: &BatchRow, accepted: u64) -> Result<PostedBlocks, BatcherError> {
         let index = row.header.batch_index;
         let unreadable = |reason: &str| BatcherError::Unreadable { index, reason: reason.into() };
         let set = self.set_of(&row.header, accepted).await?;
-        let claim = Claim { header: &row.header, da: &row.da, skips: &row.skips, data: &row.data };
-        let domain = &self.source.domain;
-        let content = verify(&claim, &self.previous, &set, domain)
-            .map_err(|source| BatcherError::Wrong { index, source: Box::new(source) })?;
+        let (claim, domain) = (claim_of(row), &self.source.domain);
         let certificate =
             row.qc.as_ref().ok_or_else(|| unreadable("it has no quorum certificate"))?;
         certificate
             .verify(domain.checkpoint_digest(&row.checkpoint()), &set.committee, set.quorum)
             .map_err(|source| BatcherError::Certificate { index, source })?;
+        let outlined = OutlinedBatch::read(&claim, &self.previous, &set, domain);
+        if let Some(outlined) = outlined.map_err(|source| wrong(row, source))? {
+            return Ok(PostedBlocks::Outlined(Box::new(outlined)));
+        }
+        let content =
+            verify(&claim, &self.previous, &set, domain).map_err(|source| wrong(row, source))?;
         let mut commits: Vec<Commit> = content.blocks.into_iter().map(without_votes).collect();
         if let Some(last) = commits.last_mut() {
             last.certificate = content.certificate;
         }
-        Ok(commits)
+        Ok(PostedBlocks::Whole(commits))
     }
 
     /// The set of a batch's epoch in its era. The contract has those of the present era; of an
@@ -226,6 +244,10 @@ pub async fn begin_after(
     }
     store.put_batch(&BatchRow { state: BatchState::Finalized, ..row }).await?;
     store_cursor(store, l1_block).await
+}
+
+fn wrong(row: &BatchRow, source: BatchError) -> BatcherError {
+    BatcherError::Wrong { index: row.header.batch_index, source: Box::new(source) }
 }
 
 fn without_votes(block: Block) -> Commit {

@@ -3,15 +3,18 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address, B256};
-use ande_batch::{BatchLimits, BatchTip, MAX_DATA_BYTES};
+use ande_batch::{BatchTip, Built, Claim};
 use ande_clock::now_ms;
 use ande_failpoint::failpoint;
-use ande_primitives::{BatchHeader, Commit, EpochSet, Era, Header, Height, MAX_BATCH_BLOCKS};
+use ande_primitives::{BatchHeader, Block, EpochSet, Era, Header, Height, MAX_BATCH_BLOCKS};
 use ande_store::{BatchRow, BatchState, Store};
 use tokio::sync::Mutex;
 use tracing::{debug, info};
 
-use crate::{BatcherError, CutRules, background};
+use crate::{BatcherError, CutRules, OpenBatch, background};
+
+/// Bytes of blocks that are read at once.
+const PAGE_BYTES: usize = 1 << 20;
 
 /// The batches of this node's chain. Clones share one lock: rows are written one at a time.
 #[derive(Clone, Debug)]
@@ -27,7 +30,8 @@ struct Inner {
     rules: CutRules,
     /// Key whose place in the committee gives the number of the first attempt.
     signer: Address,
-    writing: Mutex<()>,
+    /// With the blocks that were read for the next batch.
+    writing: Mutex<Option<OpenBatch>>,
 }
 
 impl Ledger {
@@ -42,7 +46,7 @@ impl Ledger {
         signer: Address,
     ) -> Self {
         let inner =
-            Inner { store, l2_chain_id, l2_genesis_hash, rules, signer, writing: Mutex::new(()) };
+            Inner { store, l2_chain_id, l2_genesis_hash, rules, signer, writing: Mutex::default() };
         Self { inner: Arc::new(inner) }
     }
 
@@ -92,45 +96,18 @@ impl Ledger {
     /// When the store fails or stored blocks do not form a batch.
     pub async fn extend(&self) -> Result<u64, BatcherError> {
         let mut count = 0;
-        let _writing = self.inner.writing.lock().await;
-        while self.cut_one().await? {
+        let mut open = self.inner.writing.lock().await;
+        while self.cut_one(&mut open).await? {
             count += 1;
             failpoint("batcher-after-create").await;
         }
         Ok(count)
     }
 
-    async fn cut_one(&self) -> Result<bool, BatcherError> {
-        let store = &self.inner.store;
-        let previous = self.tip().await?;
-        let first = previous.end_height.next();
-        let Some(next) = store.commit_at(first).await? else { return Ok(false) };
-        let Header { era, epoch, .. } = next.block.header;
-        if era < store.era_of(first) || era < self.last_era().await? {
-            debug!(height = %first, "blocks of an ended era are in no batch");
-            return Ok(false);
-        }
-        let set = store.set_in(era, epoch).await?.ok_or(BatcherError::MissingSet(epoch))?;
-        // One block more than fits tells that the batch is full.
-        let bytes = self.inner.rules.block_bytes(&set).saturating_mul(2).max(1 << 16);
-        let until = Height(first.0.saturating_add(MAX_BATCH_BLOCKS as u64));
-        let Some((commits, count)) = self.complete(&previous, &set, first..=until, bytes).await?
-        else {
-            return Ok(false);
-        };
-        let index = previous.index + 1;
-        let attempt = self.first_attempt(&set);
-        let build = move || {
-            let commits = &commits[..count];
-            // The data limit never decides: the cut is by uncompressed size, which is deterministic.
-            let limits =
-                BatchLimits { max_data_bytes: MAX_DATA_BYTES, max_blocks: MAX_BATCH_BLOCKS };
-            ande_batch::build(&previous, commits, &set, fee_recipient(commits), &limits)
-        };
-        let built = background::finish(build)
-            .await
-            .map_err(|source| BatcherError::Thread { index, source })?
-            .map_err(|source| BatcherError::Cut { index, source })?;
+    async fn cut_one(&self, kept: &mut Option<OpenBatch>) -> Result<bool, BatcherError> {
+        let Some((built, set)) = self.next_batch(kept).await? else { return Ok(false) };
+        let (store, index, attempt) =
+            (&self.inner.store, built.header.batch_index, self.first_attempt(&set));
         let now = now_ms();
         let row = BatchRow {
             header: built.header,
@@ -158,42 +135,56 @@ impl Ledger {
         Ok(true)
     }
 
-    /// Stored commits and how many of them form the next batch.
-    async fn complete(
+    /// The batch that the stored blocks complete. Without one, what was read stays in `kept`.
+    async fn next_batch(
         &self,
-        previous: &BatchTip,
-        set: &EpochSet,
-        range: std::ops::RangeInclusive<Height>,
-        bytes: usize,
-    ) -> Result<Option<(Vec<Commit>, usize)>, BatcherError> {
-        let store = &self.inner.store;
-        let previous_ms = match previous.end_height {
-            Height(0) => None,
-            _ => store.commit_at(previous.end_height).await?.map(|c| c.block.header.timestamp_ms),
-        };
-        if previous.end_height > Height(0) && previous_ms.is_none() {
-            // Adopted from the settlement chain before the blocks arrived.
-            debug!(height = %previous.end_height, "blocks of the last batch are not here yet");
-            return Ok(None);
-        }
-        // The store returns at most a page; a batch of small blocks may need several.
-        let mut commits: Vec<Commit> = Vec::new();
+        kept: &mut Option<OpenBatch>,
+    ) -> Result<Option<(Built, Arc<EpochSet>)>, BatcherError> {
+        let (store, rules) = (&self.inner.store, self.inner.rules);
+        let Some(mut open) = self.reopen(kept.take()).await? else { return Ok(None) };
+        let (index, first) = (open.previous.index + 1, open.previous.end_height.next());
+        let until = Height(first.0.saturating_add(MAX_BATCH_BLOCKS as u64)).min(store.latest());
         loop {
-            let from = commits.last().map_or(*range.start(), |last| last.block.height().next());
-            let page = match from <= *range.end() {
-                true => store.commits(from..=*range.end(), bytes).await?,
-                false => Vec::new(),
+            let from = open.commits.last().map_or(first, |last| last.block.height().next());
+            let page = if from <= until {
+                store.commits(from..=until, PAGE_BYTES).await?
+            } else {
+                Vec::new()
             };
-            let last_page = page.is_empty();
-            commits.extend(page);
-            let forced = previous.forced_up_to;
-            if let Some(count) = self.inner.rules.cut(previous_ms, forced, &commits, set) {
-                return Ok(Some((commits, count)));
-            }
-            if last_page {
+            if page.is_empty() {
+                *kept = Some(open);
                 return Ok(None);
             }
+            open.commits.extend(page);
+            let Header { era, epoch, height, .. } = open.commits[0].block.header;
+            if height != first || era < store.era_of(first) || era < self.last_era().await? {
+                debug!(height = %first, "blocks that are gone or of an ended era are in no batch");
+                return Ok(None);
+            }
+            let set = store.set_in(era, epoch).await?.ok_or(BatcherError::MissingSet(epoch))?;
+            if open.may_close(&rules, &set) {
+                let closing = background::finish(move || (open.close(&rules, &set), open, set));
+                let (built, same, set) =
+                    closing.await.map_err(|source| BatcherError::Thread { index, source })?;
+                match built.map_err(|source| BatcherError::Cut { index, source })? {
+                    Some(built) => return Ok(Some((built, set))),
+                    None => open = same,
+                }
+            }
         }
+    }
+
+    /// What follows the last stored batch; none while that was adopted and its blocks have not arrived.
+    async fn reopen(&self, kept: Option<OpenBatch>) -> Result<Option<OpenBatch>, BatcherError> {
+        let previous = self.tip().await?;
+        if let Some(open) = kept.filter(|open| open.previous == previous) {
+            return Ok(Some(open));
+        }
+        if previous.end_height == Height(0) {
+            return Ok(Some(OpenBatch::after(previous, None)));
+        }
+        let last = self.inner.store.commit_at(previous.end_height).await?;
+        Ok(last.map(|last| OpenBatch::after(previous, Some(last.block.header.timestamp_ms))))
     }
 
     /// Era of the last stored batch: an escape batch begins one before that is final.
@@ -303,11 +294,22 @@ pub(crate) fn is_escape(header: &BatchHeader) -> bool {
     header.start_height > header.end_height
 }
 
-/// Receives the fees of forced transactions: who gets the tips of the last block. Part of the content,
-/// so it must not depend on who posts.
-pub(crate) fn fee_recipient(commits: &[Commit]) -> Address {
-    commits.last().map_or(Address::ZERO, |Commit { block, .. }| {
-        let execution = alloy::rlp::decode_exact::<alloy::consensus::Header>(&block.execution);
-        execution.map_or(block.header.proposer, |execution| execution.beneficiary)
-    })
+/// What a stored batch says of itself.
+pub(crate) fn claim_of(row: &BatchRow) -> Claim<'_> {
+    Claim { header: &row.header, da: &row.da, skips: &row.skips, data: &row.data }
+}
+
+/// The stored blocks at the heights of a batch; none while one is missing.
+pub(crate) async fn blocks_of(
+    store: &Store,
+    header: &BatchHeader,
+) -> Result<Option<Vec<Block>>, BatcherError> {
+    let (mut blocks, mut next) = (Vec::new(), header.start_height);
+    while next <= header.end_height {
+        let page = store.commits(next..=header.end_height, PAGE_BYTES).await?;
+        let Some(last) = page.last() else { return Ok(None) };
+        next = last.block.height().next();
+        blocks.extend(page.into_iter().map(|commit| commit.block));
+    }
+    Ok(Some(blocks))
 }

@@ -5,7 +5,7 @@ use std::{process::ExitCode, time::Instant};
 use clap::Parser as _;
 use eyre::Result;
 
-use crate::{compare, data, failover, followers, options::Options, overload, soak, states};
+use crate::{compare, data, failover, followers, options::Options, overload, sets, soak, states};
 
 /// Parses the command line, measures, and gives the exit code.
 pub(crate) fn main() -> ExitCode {
@@ -40,6 +40,8 @@ async fn run(options: &Options) -> Result<()> {
         failover::run(options, times, dir.path(), &say).await
     } else if !options.followers.is_empty() {
         followers::run(options, &options.followers, dir.path(), &say).await
+    } else if !options.sets.is_empty() {
+        sets::run(options, dir.path(), &say).await
     } else if options.data {
         data::run(options, dir.path(), &say).await
     } else if options.overload {

@@ -4,13 +4,13 @@
 //! | Where | What |
 //! |---|---|
 //! | `options`, `command` | the command line, and which measurement it asks for |
-//! | `compare`, `soak`, `overload`, `states`, `followers`, `failover`, `data` | the measurements |
+//! | `compare`, `soak`, `overload`, `states`, `followers`, `failover`, `data`, `sets` | the measurements |
 //! | `target` | what is measured: nodes or anvil |
 //! | `drive` | sends transactions and watches until they are in blocks |
 //! | `signed`, `token` | transactions, signed before the clock starts |
 //! | `large_state` | many accounts and slots |
 //! | `recovery_rate`, `request_rate` | what this machine can do at all |
-//! | `process`, `report` | processor time and memory, tables |
+//! | `process`, `steps`, `report` | processor time and memory, times of blocks, tables |
 
 mod command;
 mod compare;
@@ -26,9 +26,11 @@ mod process;
 mod recovery_rate;
 mod report;
 mod request_rate;
+mod sets;
 mod signed;
 mod soak;
 mod states;
+mod steps;
 mod target;
 mod token;
 

@@ -19,6 +19,7 @@ const BATCH_CONNECTIONS: usize = 64;
                   cargo xtask bench --json > bench.json\n  cargo xtask bench --soak 10 --rate 1000\n  \
                   cargo xtask bench --start\n  cargo xtask bench --start --blocks 100000,1000000\n  \
                   cargo xtask bench --followers 0,5,50 --block-time-ms 1000\n  \
+                  cargo xtask bench --sets 4,8,16,32 --block-time-ms 4000\n  \
                   cargo xtask bench --failover 30 --block-time-ms 200"
 )]
 pub(crate) struct Options {
@@ -76,6 +77,9 @@ pub(crate) struct Options {
     /// Only this: the same blocks as a batch and as a span batch of the OP Stack: bytes, blobs, fee, time.
     #[arg(long, conflicts_with_all = ["start", "soak", "overload", "followers", "failover"])]
     pub(crate) data: bool,
+    /// Only this: what a block costs each validator in sets of so many.
+    #[arg(long, value_name = "NUMBERS", value_delimiter = ',', value_parser = clap::value_parser!(u16).range(4..=256), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data"])]
+    pub(crate) sets: Vec<u16>,
     /// Accounts of the large state; it has twice as many slots.
     #[arg(long, default_value_t = 1_000_000)]
     pub(crate) accounts: usize,
@@ -105,6 +109,7 @@ impl Options {
             batch,
             rate,
             pids: target.pids(),
+            ops_urls: target.ops_urls(),
         })
     }
 

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt, time::Duration};
 use eyre::Result;
 use serde::Serialize;
 
-use crate::{drive::Outcome, process::STAGES};
+use crate::{drive::Outcome, process::STAGES, steps::STEPS};
 
 /// One measurement.
 #[derive(Clone, Debug, Serialize)]
@@ -37,6 +37,8 @@ pub(crate) struct Row {
     pub(crate) cpu_us: f64,
     /// Parts of it by stage; nothing for processes whose threads do not tell.
     pub(crate) stages_us: BTreeMap<&'static str, f64>,
+    /// Time on the clock per transaction of each step of a block, microseconds.
+    pub(crate) steps_us: BTreeMap<&'static str, f64>,
     /// CPU time of the load generator per transaction, microseconds.
     pub(crate) own_cpu_us: f64,
     /// Memory of all processes before, MiB.
@@ -76,6 +78,7 @@ impl Row {
             p99_ms: outcome.latency(0.99).as_millis(),
             cpu_us: outcome.cpu_per_transaction().as_secs_f64() * 1e6,
             stages_us: outcome.stages.iter().map(|(stage, cpu)| (*stage, per(*cpu))).collect(),
+            steps_us: STEPS.into_iter().zip(outcome.steps.map(per)).collect(),
             own_cpu_us: per(outcome.own_cpu),
             memory_before_mib: outcome.memory.0 >> 20,
             memory_after_mib: outcome.memory.1 >> 20,
@@ -163,6 +166,7 @@ impl fmt::Display for Report {
             )?;
         }
         self.write_stages(f)?;
+        self.write_steps(f)?;
         if let Some(ms) = self.settled_after_ms {
             writeln!(f, "\nall blocks of the steady load were posted {ms} ms after the last one")?;
         }
@@ -171,6 +175,21 @@ impl fmt::Display for Report {
 }
 
 impl Report {
+    fn write_steps(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let names = STEPS.map(|step| format!(" {step:>9}")).concat();
+        writeln!(
+            f,
+            "\nSerial steps of a block per transaction, us\n{:>30}{names}  all allow tx/s",
+            "batch"
+        )?;
+        for row in self.rows.iter().filter(|row| !row.stages_us.is_empty()) {
+            let times = STEPS.map(|step| format!(" {:>9.1}", row.steps_us[step])).concat();
+            let rate = 1e6 / row.steps_us.values().sum::<f64>();
+            writeln!(f, "{:<14} {:<9} {:>5}{times} {rate:>15.0}", row.target, row.work, row.batch)?;
+        }
+        Ok(())
+    }
+
     fn write_stages(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "\nCPU time per transaction by stage, us\n{:<14} {:<9} {:>5}", "", "", "batch")?;
         for stage in STAGES {

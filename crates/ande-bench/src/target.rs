@@ -199,6 +199,12 @@ impl Target {
         }
     }
 
+    /// Where our nodes have their metrics.
+    pub(crate) fn ops_urls(&self) -> Vec<String> {
+        let Self::Cluster(cluster) = self else { return Vec::new() };
+        cluster.nodes().iter().map(ande_devnet::Node::ops_url).collect()
+    }
+
     /// What the nodes have on disk.
     ///
     /// # Errors

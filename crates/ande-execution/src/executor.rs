@@ -1,7 +1,7 @@
 //! The trait that every executor implements.
 
 use alloy_primitives::{Address, B256, Bytes};
-use ande_primitives::ForcedOutcome;
+use ande_primitives::{ForcedOutcome, Transactions};
 use async_trait::async_trait;
 
 use crate::{ExecutionError, Payload};
@@ -186,6 +186,19 @@ pub trait Executor: Send + Sync + 'static {
         attributes: &Attributes,
         payload: &Payload,
     ) -> Result<PayloadStatus, ExecutionError>;
+
+    /// The block on the head with just these transactions and outcomes of forced entries, kept as if adopted.
+    ///
+    /// # Errors
+    /// There is no such block, or this is not the embedded EVM.
+    async fn complete(
+        &self,
+        _attributes: Attributes,
+        _outcomes: Bytes,
+        _transactions: Transactions,
+    ) -> Result<Payload, ExecutionError> {
+        Err(ExecutionError::Unavailable("only the embedded EVM makes blocks of outlines".into()))
+    }
 
     /// Makes a validated or adopted block on the head the new head and forgets its rivals.
     ///

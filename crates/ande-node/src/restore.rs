@@ -3,7 +3,7 @@
 use std::{path::Path, sync::Arc};
 
 use alloy_primitives::B256;
-use ande_batcher::{History, HistorySource};
+use ande_batcher::{History, HistorySource, PostedBlocks};
 use ande_l1::{BlobSource, L1Reader, read_beginning};
 use ande_sequencer::{Replay, SenderCache};
 use ande_store::Store;
@@ -153,12 +153,25 @@ async fn fill(
     let mut replay = Replay::of_stored(&store, &*execution.executor).await?;
     let mut rebuilt = Rebuilt { l1_block: until.number, ..Rebuilt::default() };
     while let Some(batch) = history.next().await? {
-        for commit in &batch.commits {
-            // An interruption leaves a part of a batch.
-            if commit.block.height() > replay.height() {
-                replay.append(&store, commit).await?;
+        // An interruption leaves a part of a batch.
+        let stored = replay.height();
+        match &batch.blocks {
+            PostedBlocks::Whole(commits) => {
+                for commit in commits {
+                    if commit.block.height() > stored {
+                        replay.append(&store, commit).await?;
+                    }
+                    rebuilt.transactions += commit.block.transactions.len() as u64;
+                }
             }
-            rebuilt.transactions += commit.block.transactions.len() as u64;
+            PostedBlocks::Outlined(outlined) => {
+                for outline in &outlined.outlines {
+                    if outline.header.height > stored {
+                        replay.append_outline(&store, outline, &outlined.certificate).await?;
+                    }
+                    rebuilt.transactions += outline.transactions.len() as u64;
+                }
+            }
         }
         rebuilt.batches = batch.row.header.batch_index;
         rebuilt.bytes += batch.row.data.len() as u64;

@@ -83,7 +83,7 @@ proptest! {
     }
 }
 
-fn list(payload: &[u8]) -> Vec<u8> {
+pub fn list(payload: &[u8]) -> Vec<u8> {
     let mut out = Vec::new();
     alloy_rlp::Header { list: true, payload_length: payload.len() }.encode(&mut out);
     out.extend_from_slice(payload);

@@ -4,6 +4,7 @@
 
 mod blobs;
 mod chain;
+mod compact;
 mod cutting;
 mod hostile;
 mod round_trip;

@@ -38,7 +38,8 @@ async fn history(
     let mut history = History::open(source, store.clone(), 0, until).await?;
     let mut blocks = Vec::new();
     while let Some(batch) = history.next().await? {
-        blocks.extend(batch.commits.into_iter().map(|commit| commit.block));
+        let ande_batcher::PostedBlocks::Whole(commits) = batch.blocks else { panic!("outlines") };
+        blocks.extend(commits.into_iter().map(|commit| commit.block));
     }
     store.close().await;
     Ok(blocks)

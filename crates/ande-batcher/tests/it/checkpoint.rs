@@ -16,11 +16,18 @@ fn rehash(request: &mut CheckpointRequest) {
 
 #[tokio::test]
 async fn only_the_chains_own_batches_are_signed() {
+    only_own_batches_are_signed_in(1).await;
+    only_own_batches_are_signed_in(2).await;
+}
+
+async fn only_own_batches_are_signed_in(format: u8) {
     log();
     let mut cluster = Cluster::start(4, BatcherConfig { enabled: false, ..config() }).await;
+    cluster.chain.is_prague = format == 2;
     cluster.blocks(5).await;
     let peer = cluster.nodes[0].validator.node.id();
     let row = eventually("the batch is cut", async || cluster.nodes[0].row(1).await).await;
+    assert_eq!(row.data[0], format);
     let running = cluster.nodes[1].that_knows_all().await;
     let service = &running.service;
     let ask = async |request: CheckpointRequest| service.checkpoint(peer, request).await;
@@ -32,7 +39,7 @@ async fn only_the_chains_own_batches_are_signed() {
     assert_eq!(ask(good.clone()).await.unwrap(), signature, "the same bytes again");
 
     type Change = fn(&mut CheckpointRequest);
-    let wrong: [(&str, Change); 9] = [
+    let wrong: [(&str, Change); 10] = [
         ("state root", |r| r.header.state_root = B256::repeat_byte(1)),
         ("last block", |r| r.header.last_block_hash = B256::repeat_byte(1)),
         ("end", |r| r.header.end_height = r.header.end_height.next()),
@@ -45,6 +52,12 @@ async fn only_the_chains_own_batches_are_signed() {
         }),
         ("cut data", |r| {
             r.data = r.data.slice(..r.data.len() - 1);
+            r.da = DaPointer::calldata(&r.data);
+        }),
+        ("another transaction", |r| {
+            let mut data = r.data.to_vec();
+            data[r.data.len() * 2 / 3] ^= 1;
+            r.data = data.into();
             r.da = DaPointer::calldata(&r.data);
         }),
         ("pointer", |r| r.da.commitment = B256::repeat_byte(1)),
@@ -109,5 +122,19 @@ async fn other_settings_are_named() {
             assert!(reason.contains("batcher.interval_ms"), "{reason}");
         }
         other => panic!("{other:?}"),
+    }
+}
+
+#[tokio::test]
+async fn a_batch_that_ends_by_posted_bytes_is_signed_and_posted() {
+    log();
+    let interval = std::time::Duration::from_secs(60);
+    let mut cluster =
+        Cluster::start(4, BatcherConfig { interval, max_data_bytes: 8_000, ..config() }).await;
+    cluster.chain.is_prague = true;
+    cluster.blocks_with(18, 1, 500).await;
+    // With their headers five would fit.
+    for row in cluster.until(1, ande_store::BatchState::Included).await {
+        assert_eq!(row.header.end_height.0, 12);
     }
 }

@@ -4,26 +4,25 @@ use std::{fs, path::Path, sync::Arc};
 
 use alloy::sol_types::SolValue as _;
 use alloy_consensus::TxEip1559;
-use alloy_primitives::{Address, TxKind, U256, hex, keccak256};
-use alloy_rlp::Encodable as _;
-use ande_batch::{BatchContent, MAX_BLOB_DATA_BYTES};
+use alloy_primitives::{Address, B256, TxKind, U256, hex, keccak256};
+use ande_batch::{BatchTip, Built, MAX_BLOB_DATA_BYTES};
+use ande_batcher::{CutRules, OpenBatch};
 use ande_contracts::{AndeForks, AndeRewards, AndeToken};
 use ande_devnet::{FUNDED_ACCOUNTS, L2_CHAIN_ID, account_key, genesis_file, sign, write_genesis};
 use ande_execution::{
     Attributes, EmbeddedExecutor, EvmConfig, EvmGenesis, Executor as _, NoSenders,
 };
 use ande_primitives::{
-    Block, Certificate, CommitSignature, Epoch, Era, Header, Height, Skip, ValidatorKey,
+    Block, Certificate, Commit, CommitSignature, Committee, Domain, Epoch, EpochSet, Era, Header,
+    Height, Member, QuorumFraction, ScheduleMode, ScheduleRules, Skip, ValidatorKey,
 };
-use eyre::{ContextCompat as _, Result, ensure};
+use eyre::{Result, ensure};
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::large_state::account;
 
-/// A minute of them.
-const BLOCKS: u64 = 60;
 const START: u64 = 1_800_000_000;
 /// The first accounts are tokens; the very first is the exchange too.
 const TOKENS: u64 = 20;
@@ -90,60 +89,125 @@ pub(super) fn genesis(dir: &Path) -> Result<EvmGenesis> {
     Ok(EvmGenesis::from_json(&genesis.to_string())?)
 }
 
-/// One batch as nodes cut it: it ends early when the next block would not fit uncompressed.
-pub(super) async fn batch(config: EvmConfig, load: Load, per_block: usize) -> Result<BatchContent> {
-    let mut parent_hash = config.genesis.hash();
-    let executor = EmbeddedExecutor::open(config, Arc::new(NoSenders))?;
-    let (mut random, mut nonces) = (StdRng::seed_from_u64(1), [0; FUNDED_ACCOUNTS]);
-    let (mut blocks, mut bytes) = (Vec::new(), 0);
-    for number in 1..=BLOCKS {
-        let mut raws = Vec::new();
-        for _ in 0..per_block {
-            let sender = random.random_range(0..FUNDED_ACCOUNTS);
-            let key = account_key(sender)?;
-            let tx = load.transaction(&mut random, key.address(), START + number);
-            raws.push(sign(&key, TxEip1559 { nonce: nonces[sender], ..tx })?.raw);
-            nonces[sender] += 1;
-        }
-        let (timestamp_ms, proposer) =
-            ((START + number) * 1_000 + random.random_range(0..20), account(TOKENS));
-        let attributes = Attributes {
-            number,
-            timestamp_ms,
-            fee_recipient: proposer,
-            parent_execution_hash: executor.head().await.hash,
-            parent_consensus_hash: parent_hash,
-        };
-        let payload = executor.propose(attributes, raws).await?;
-        ensure!(payload.transactions.len() == per_block, "a transaction was left out");
-        executor.commit(payload.hash()).await?;
-        let header = Header {
-            l2_chain_id: L2_CHAIN_ID,
+/// What blocks there are, and for how long a batch waits.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(super) struct Case {
+    pub(super) load: Load,
+    pub(super) per_block: usize,
+    pub(super) block_seconds: u64,
+    /// None with a backlog: then bytes end the batch.
+    pub(super) batch_seconds: Option<u64>,
+}
+
+/// The chain of four validators.
+pub(super) struct Chain {
+    pub(super) domain: Domain,
+    pub(super) set: EpochSet,
+    pub(super) genesis: BatchTip,
+    /// Ascending by address.
+    keys: Vec<ValidatorKey>,
+    executor: EmbeddedExecutor,
+    random: StdRng,
+    nonces: Vec<u64>,
+}
+
+impl Chain {
+    pub(super) fn new(config: EvmConfig) -> Result<Self> {
+        let keys = (0..4).map(|seed| ValidatorKey::from_bytes(&keccak256([seed])));
+        let mut keys = keys.collect::<Result<Vec<_>, _>>()?;
+        keys.sort_by_key(ValidatorKey::address);
+        let members =
+            keys.iter().zip(1..).map(|(key, id)| Member { signer: key.address(), weight: 1, id });
+        let set = EpochSet {
             era: Era(0),
             epoch: Epoch(0),
-            height: Height(number),
+            set_id: 1,
+            seed: B256::ZERO,
+            rules: ScheduleRules::new(ScheduleMode::RoundRobin, 100, 100, 10)?,
+            quorum: QuorumFraction::TWO_THIRDS,
+            committee: Committee::new(members.collect())?,
+            l1_block: 0,
+        };
+        Ok(Self {
+            domain: Domain::new(1, Address::ZERO, L2_CHAIN_ID),
+            set,
+            genesis: BatchTip::genesis(L2_CHAIN_ID, config.genesis.hash()),
+            keys,
+            executor: EmbeddedExecutor::open(config, Arc::new(NoSenders))?,
+            random: StdRng::seed_from_u64(1),
+            nonces: vec![0; FUNDED_ACCOUNTS],
+        })
+    }
+
+    /// The blocks of its first batch, as nodes cut it.
+    pub(super) async fn first_batch(&mut self, case: Case) -> Result<Vec<Commit>> {
+        let interval_ms = case.batch_seconds.map_or(u64::MAX, |seconds| seconds * 1_000);
+        let rules = CutRules {
+            interval_ms,
+            idle_interval_ms: interval_ms,
+            max_data_bytes: MAX_BLOB_DATA_BYTES,
+        };
+        let mut open = OpenBatch::after(self.genesis, Some(START * 1_000));
+        loop {
+            let parent =
+                open.commits.last().map_or(self.genesis.last_block_hash, |it| it.block.hash());
+            let block = self.block(case, parent).await?;
+            open.commits.push(self.certify(block)?);
+            if let Some(Built { header, .. }) = open.close(&rules, &self.set)? {
+                open.commits.retain(|commit| commit.block.height() <= header.end_height);
+                return Ok(open.commits);
+            }
+        }
+    }
+
+    async fn block(&mut self, case: Case, parent_hash: B256) -> Result<Block> {
+        let head = self.executor.head().await;
+        let (height, mut raws) = (Height(head.number + 1), Vec::new());
+        let time = START + height.0 * case.block_seconds;
+        for _ in 0..case.per_block {
+            let sender = self.random.random_range(0..FUNDED_ACCOUNTS);
+            let key = account_key(sender)?;
+            let tx = case.load.transaction(&mut self.random, key.address(), time);
+            raws.push(sign(&key, TxEip1559 { nonce: self.nonces[sender], ..tx })?.raw);
+            self.nonces[sender] += 1;
+        }
+        let timestamp_ms = time * 1_000 + self.random.random_range(0..20);
+        let proposer = self.set.proposer_address(height, Skip(0));
+        let attributes = Attributes {
+            number: height.0,
+            timestamp_ms,
+            fee_recipient: proposer,
+            parent_execution_hash: head.hash,
+            parent_consensus_hash: parent_hash,
+        };
+        let payload = self.executor.propose(attributes, raws).await?;
+        ensure!(payload.transactions.len() == case.per_block, "a transaction was left out");
+        self.executor.commit(payload.hash()).await?;
+        let header = Header {
+            l2_chain_id: L2_CHAIN_ID,
+            era: self.set.era,
+            epoch: self.set.epoch,
+            height,
             skip: Skip(0),
             parent_hash,
             proposer,
             timestamp_ms,
             forced_up_to: 0,
-            forced_acc: <_>::default(),
+            forced_acc: B256::ZERO,
             execution_hash: payload.hash(),
         };
-        let block = Block { header, execution: payload.header, transactions: payload.transactions };
-        (parent_hash, bytes) = (block.hash(), bytes + block.length());
-        if bytes > MAX_BLOB_DATA_BYTES {
-            break;
+        Ok(Block { header, execution: payload.header, transactions: payload.transactions })
+    }
+
+    fn certify(&self, block: Block) -> Result<Commit> {
+        let mut certificate = Certificate::without_votes(&block.header);
+        let digest = self.domain.vote_digest(&certificate.vote());
+        for key in &self.keys[..3] {
+            certificate.signatures.push(CommitSignature {
+                signer: key.address(),
+                signature: key.sign_digest(digest)?,
+            });
         }
-        blocks.push(block);
+        Ok(Commit { block, certificate })
     }
-    let mut certificate =
-        Certificate::without_votes(&blocks.last().wrap_err("no block fits")?.header);
-    // As large as that of three validators.
-    for seed in 0..3 {
-        let key = ValidatorKey::from_bytes(&keccak256([seed]))?;
-        let signature = key.sign_digest(certificate.block_hash)?;
-        certificate.signatures.push(CommitSignature { signer: key.address(), signature });
-    }
-    Ok(BatchContent { blocks, certificate })
 }

@@ -5,31 +5,65 @@ mod span_batch;
 
 use std::{fmt, path::Path, time::Instant};
 
-use ande_batch::{BLOB_BYTES, BLOB_DATA_BYTES};
+use alloy_primitives::Address;
+use ande_batch::{
+    BLOB_BYTES, BLOB_DATA_BYTES, BatchContent, BatchLimits, Built, Claim, MAX_BLOB_DATA_BYTES,
+    blobs_for, compact::OutlinedBatch,
+};
+use ande_batcher::DaCost;
 use ande_execution::EvmConfig;
-use eyre::{Result, ensure};
+use ande_l1::Prices;
+use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
-use self::blocks::Load::{self, Creations, Swaps, Tokens, Transfers};
+use self::blocks::{
+    Case, Chain,
+    Load::{self, Creations, Swaps, Tokens, Transfers},
+};
 use crate::options::Options;
 
-/// With transactions a block.
-const LOADS: [(Load, usize); 6] = [
-    (Transfers, 1),
-    (Transfers, 10),
-    (Transfers, 100),
-    (Tokens, 100),
-    (Swaps, 100),
-    (Creations, 1),
+/// 1 gwei for gas, and for blob gas the least that EIP-7918 allows beside it.
+const PRICES: Prices = Prices { gas: 1_000_000_000, blob_gas: 62_500_000, is_amsterdam: false };
+
+/// With the default times of a node.
+const fn minute(load: Load, per_block: usize) -> Case {
+    Case {
+        load,
+        per_block,
+        block_seconds: if per_block == 0 { 10 } else { 2 },
+        batch_seconds: Some(60),
+    }
+}
+
+const fn backlog(load: Load, per_block: usize) -> Case {
+    Case { batch_seconds: None, ..minute(load, per_block) }
+}
+
+const CASES: [Case; 13] = [
+    minute(Transfers, 0),
+    minute(Transfers, 2),
+    minute(Transfers, 20),
+    minute(Transfers, 200),
+    minute(Tokens, 2),
+    minute(Tokens, 200),
+    minute(Swaps, 2),
+    minute(Swaps, 200),
+    minute(Creations, 2),
+    backlog(Transfers, 50),
+    backlog(Tokens, 50),
+    backlog(Swaps, 50),
+    backlog(Transfers, 700),
 ];
 
 #[derive(Debug, Serialize)]
 struct Row {
-    load: Load,
-    per_block: usize,
+    #[serde(flatten)]
+    case: Case,
     blocks: usize,
     format: &'static str,
     bytes: usize,
+    /// Of one posting; none for span batches, which no contract checks.
+    wei: Option<f64>,
     encode_ms: f64,
     /// For span batches only that of brotli.
     decode_ms: f64,
@@ -45,51 +79,79 @@ fn timed<T>(work: impl FnOnce() -> Result<T>) -> Result<(T, f64)> {
 
 pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Result<()> {
     let (genesis, mut rows) = (blocks::genesis(dir)?, Vec::new());
-    for (load, per_block) in LOADS {
-        let name = format!("{load:?}, {per_block} a block");
+    for case in CASES {
+        let name = format!("{:?}, {} a block", case.load, case.per_block);
         say(&name);
         let config =
             EvmConfig { genesis: genesis.clone(), dir: dir.join(name), state: <_>::default() };
-        let content = blocks::batch(config, load, per_block).await?;
-        let blocks = content.blocks.len();
-        let row = |format, bytes, encode_ms, decode_ms| Row {
-            load,
-            per_block,
-            blocks,
-            format,
-            bytes,
-            encode_ms,
-            decode_ms,
-        };
-
-        let (data, encode_ms) = timed(|| Ok(ande_batch::encode(&content)?))?;
-        let (decoded, decode_ms) = timed(|| Ok(ande_batch::decode(&data)?))?;
-        ensure!(decoded == content, "the batch does not give its blocks back");
-        rows.push(row("ANDE", data.len(), encode_ms, decode_ms));
-
-        let (data, encode_ms) = timed(|| span_batch::channel(&content.blocks))?;
-        let ((), decode_ms) =
-            timed(|| Ok(brotli::BrotliDecompress(&mut &data[1..], &mut Vec::new())?))?;
-        rows.push(row("span", data.len(), encode_ms, decode_ms));
+        rows.extend(measure(Chain::new(config)?, case).await?);
     }
     options.print(&Rows(rows))
+}
+
+/// The same blocks in each format.
+async fn measure(mut chain: Chain, case: Case) -> Result<[Row; 3]> {
+    let commits = chain.first_batch(case).await?;
+    let Chain { domain, set, genesis, .. } = &chain;
+    let content = BatchContent {
+        blocks: commits.iter().map(|commit| commit.block.clone()).collect(),
+        certificate: commits.last().wrap_err("no block")?.certificate.clone(),
+    };
+    let row = |format, data: &[u8], encode_ms, decode_ms| Row {
+        case,
+        blocks: commits.len(),
+        format,
+        bytes: data.len(),
+        wei: Some(DaCost::new(data, content.certificate.signatures.len()).wei(&PRICES) as f64),
+        encode_ms,
+        decode_ms,
+    };
+
+    let (data, encode_ms) = timed(|| Ok(ande_batch::encode(&content)?))?;
+    let (decoded, decode_ms) = timed(|| Ok(ande_batch::decode(&data)?))?;
+    ensure!(decoded == content, "the batch does not give its blocks back");
+    let first = row("1", &data, encode_ms, decode_ms);
+
+    let limits = BatchLimits { max_data_bytes: MAX_BLOB_DATA_BYTES, ..BatchLimits::default() };
+    let (Built { header, da, skips, data }, encode_ms) =
+        timed(|| Ok(ande_batch::build(genesis, &commits, set, Address::ZERO, &limits)?))?;
+    let claim = Claim { header: &header, da: &da, skips: &skips, data: &data };
+    let (read, decode_ms) = timed(|| Ok(OutlinedBatch::read(&claim, genesis, set, domain)?))?;
+    read.wrap_err("it is not of format 2")?.check(&claim, content.blocks.clone())?;
+    let second = row("2", &data, encode_ms, decode_ms);
+
+    let (data, encode_ms) = timed(|| span_batch::channel(&content.blocks))?;
+    let ((), decode_ms) =
+        timed(|| Ok(brotli::BrotliDecompress(&mut &data[1..], &mut Vec::new())?))?;
+    Ok([first, second, Row { wei: None, ..row("span", &data, encode_ms, decode_ms) }])
 }
 
 impl fmt::Display for Rows {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "load       tx/block blocks format bytes/tx blobs  full blob gas/tx encode ms decode ms"
+            "load      tx/block blocks format  bytes bytes/tx blobs full % blob gas/tx  gwei/tx ether/day encode ms decode ms"
         )?;
-        for Row { load, per_block, blocks, format, bytes, encode_ms, decode_ms } in &self.0 {
-            let (count, blobs) = (per_block * blocks, bytes.div_ceil(BLOB_DATA_BYTES));
+        for Row { case, blocks, format, bytes, wei, encode_ms, decode_ms } in &self.0 {
+            let (count, blobs) = ((case.per_block * blocks) as f64, blobs_for(*bytes));
+            let each = |total: Option<f64>| {
+                total
+                    .filter(|_| count > 0.0)
+                    .map_or_else(String::new, |total| format!("{:.1}", total / count))
+            };
+            let daily = wei
+                .zip(case.batch_seconds)
+                .map(|(wei, seconds)| format!("{:.4}", wei / 1e18 * 86_400.0 / seconds as f64));
             write!(
                 f,
-                "\n{:<10} {per_block:>8} {blocks:>6} {format:>6} {:>8.1} {blobs:>5} {:>3} % {:>11} {encode_ms:>9.1} {decode_ms:>9.1}",
-                format!("{load:?}"),
-                *bytes as f64 / count as f64,
-                100 * bytes / (blobs * BLOB_DATA_BYTES),
-                blobs * BLOB_BYTES / count,
+                "\n{:<9} {:>8} {blocks:>6} {format:>6} {bytes:>6} {:>8} {blobs:>5} {:>6.1} {:>11} {:>8} {:>9} {encode_ms:>9.1} {decode_ms:>9.1}",
+                format!("{:?}", case.load),
+                case.per_block,
+                each(Some(*bytes as f64)),
+                (100 * bytes) as f64 / (blobs * BLOB_DATA_BYTES) as f64,
+                each(Some((blobs * BLOB_BYTES) as f64)),
+                each(wei.map(|wei| wei / 1e9)),
+                daily.unwrap_or_default(),
             )?;
         }
         Ok(())

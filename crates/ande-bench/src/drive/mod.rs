@@ -25,7 +25,7 @@ pub(crate) use self::{
     outcome::{Outcome, percentile},
     watcher::Watcher,
 };
-use crate::process::Usage;
+use crate::{process::Usage, steps};
 
 /// Pause between two looks at the head.
 pub(crate) const WATCH_EVERY: Duration = Duration::from_millis(5);
@@ -47,6 +47,8 @@ pub(crate) struct Drive {
     pub(crate) rate: Option<u32>,
     /// Processes whose CPU time and memory count.
     pub(crate) pids: Vec<u32>,
+    /// Where they have their metrics.
+    pub(crate) ops_urls: Vec<String>,
 }
 
 /// Sends all transactions and waits until they are in blocks.
@@ -57,6 +59,7 @@ pub(crate) async fn drive(
     plan: &Drive,
     transactions: Arc<Vec<SignedTransaction>>,
 ) -> Result<Outcome> {
+    let steps_before = steps::seconds(&plan.ops_urls).await?;
     let before = Usage::of_all(&plan.pids)?;
     let own_before = Usage::of(std::process::id())?.cpu;
     let sent = Arc::new(Sent::of(transactions.len()));
@@ -113,14 +116,20 @@ pub(crate) async fn drive(
                 }
             }
         }
-        tokio::time::sleep(WATCH_EVERY).await;
+        // No more questions than transactions: they would be most of what is measured.
+        let between = plan.rate.and_then(|rate| Duration::from_secs(1).checked_div(rate));
+        tokio::time::sleep(WATCH_EVERY.max(between.unwrap_or_default())).await;
     }
     let after = Usage::of_all(&plan.pids)?;
     let own_after = Usage::of(std::process::id())?.cpu;
     latencies.sort_unstable();
     let sending = Duration::from_nanos(sent.last_answer.load(Ordering::Acquire));
     let acknowledged = sent.acknowledged.load(Ordering::Acquire);
+    let steps = steps::seconds(&plan.ops_urls).await?;
     Ok(Outcome {
+        steps: std::array::from_fn(|step| {
+            Duration::from_secs_f64(steps[step] - steps_before[step])
+        }),
         nodes: plan.pids.len(),
         included: found.count(),
         refused: sent.refused.load(Ordering::Acquire),

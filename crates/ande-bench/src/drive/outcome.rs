@@ -25,6 +25,8 @@ pub(crate) struct Outcome {
     pub(crate) cpu: Duration,
     /// That of their threads by what they do.
     pub(crate) stages: Stages,
+    /// Time of each of the [`STEPS`](crate::steps::STEPS) of all blocks.
+    pub(crate) steps: [Duration; 3],
     /// CPU time of this program.
     pub(crate) own_cpu: Duration,
     /// Memory of the processes before and after.
@@ -68,6 +70,7 @@ mod tests {
     fn percentiles() {
         let latencies = (1..=100).map(Duration::from_millis).collect();
         let outcome = Outcome {
+            steps: <_>::default(),
             nodes: 1,
             included: 1000,
             refused: 0,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use alloy_consensus::Header;
 use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
 use alloy_primitives::{B256, Bytes};
+use ande_primitives::Transactions;
 use async_trait::async_trait;
 
 use super::{
@@ -106,6 +107,16 @@ impl Executor for EmbeddedExecutor {
     ) -> Result<PayloadStatus, ExecutionError> {
         let (attributes, payload) = (*attributes, payload.clone());
         self.blocking(move |processor| processor.validate(&attributes, None, payload)).await
+    }
+
+    async fn complete(
+        &self,
+        attributes: Attributes,
+        outcomes: Bytes,
+        transactions: Transactions,
+    ) -> Result<Payload, ExecutionError> {
+        self.blocking(move |processor| processor.complete(&attributes, outcomes, transactions))
+            .await
     }
 
     async fn commit(&self, hash: B256) -> Result<(), ExecutionError> {

@@ -89,15 +89,7 @@ impl BlockProcessor {
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,
     ) -> Result<Payload, ExecutionError> {
-        let (Tip { head, header: parent, database }, root, courier) =
-            self.tip().map_err(read_fault)?;
-        if !is_on(&head.into(), attributes) {
-            return Err(not_on_head(&head.into(), attributes));
-        }
-        let spec = self.chain.known_spec(attributes.timestamp_ms / 1000);
-        let spec = spec.map_err(ExecutionError::Unavailable)?;
-        let mut header = next_header(spec, &parent, root, attributes);
-        check_clock(parent.timestamp, &header)?;
+        let (database, spec, courier, mut header) = self.begin(attributes)?;
         let mut seen = B256Set::with_capacity_and_hasher(transactions.len(), <_>::default());
         let given = transactions.len();
         let mut forced = Forced::new(forced, &*self.senders, courier)?;
@@ -109,11 +101,10 @@ impl BlockProcessor {
                 fit.push(candidate);
             }
         }
-        let mut outcome = run(&database, spec, &header, &fit, first, Unfit::LeaveOut)
+        let outcome = run(&database, spec, &header, &fit, first, Unfit::LeaveOut)
             .map_err(|error| ExecutionError::State(error.to_string()))?;
         let transactions: Transactions =
             outcome.included.iter().map(|index| fit[*index].raw.clone()).collect();
-        let changes = std::mem::take(&mut outcome.changes);
         header.extra_data = forced.extra_data(&outcome.forced);
         let included = outcome.included.iter().filter(|index| **index >= first).count();
         if included < given {
@@ -124,6 +115,58 @@ impl BlockProcessor {
                 "left transactions out of the block"
             );
         }
+        self.seal(attributes, header, outcome, transactions)
+    }
+
+    /// As [`Executor::complete`](crate::Executor::complete).
+    pub(super) fn complete(
+        &self,
+        attributes: &Attributes,
+        outcomes: Bytes,
+        transactions: Transactions,
+    ) -> Result<Payload, ExecutionError> {
+        let (database, spec, courier, mut header) = self.begin(attributes)?;
+        let refused = |reason: String| {
+            ExecutionError::State(format!("block {}: {reason}", attributes.number))
+        };
+        let all: Result<Vec<_>, _> =
+            candidates(&transactions, &*self.senders).into_iter().collect();
+        let all = all.map_err(|(hash, reason)| refused(format!("transaction {hash}: {reason}")))?;
+        let outcome = run(&database, spec, &header, &all, 0, Unfit::Refuse)
+            .map_err(|error| refused(error.to_string()))?;
+        if let Some(courier) = courier {
+            courier.check(&all, forced_included(&outcomes), &outcome.changes).map_err(refused)?;
+        }
+        header.extra_data = outcomes;
+        self.seal(attributes, header, outcome, transactions)
+    }
+
+    /// State, rules and header that a new block begins with.
+    fn begin(
+        &self,
+        attributes: &Attributes,
+    ) -> Result<(StateDatabase<StateView>, Spec, Option<Courier>, Header), ExecutionError> {
+        let (Tip { head, header: parent, database }, root, courier) =
+            self.tip().map_err(read_fault)?;
+        if !is_on(&head.into(), attributes) {
+            return Err(not_on_head(&head.into(), attributes));
+        }
+        let spec = self.chain.known_spec(attributes.timestamp_ms / 1000);
+        let spec = spec.map_err(ExecutionError::Unavailable)?;
+        let header = next_header(spec, &parent, root, attributes);
+        check_clock(parent.timestamp, &header)?;
+        Ok((database, spec, courier, header))
+    }
+
+    /// Puts the results into the header of a new block, and keeps it.
+    fn seal(
+        &self,
+        attributes: &Attributes,
+        mut header: Header,
+        mut outcome: Outcome,
+        transactions: Transactions,
+    ) -> Result<Payload, ExecutionError> {
+        let changes = std::mem::take(&mut outcome.changes);
         let ((transactions_root, receipts_root), prepared) = rayon::join(
             || (transactions.root(), outcome.receipts.root()),
             || self.chain.store.prepare(changes),

@@ -1,8 +1,9 @@
 //! Executes certified blocks one after the other.
 
+use ande_batch::Outline;
 use ande_execution::{Executor, Payload, PayloadStatus};
 use ande_failpoint::failpoint;
-use ande_primitives::{Block, Commit, Header, Height};
+use ande_primitives::{Block, Certificate, Commit, Header, Height};
 use ande_store::Store;
 
 use super::tip::Tip;
@@ -41,6 +42,37 @@ impl<'a, E: Executor + ?Sized> Replay<'a, E> {
         self.execute(&commit.block).await?;
         store.commit(commit).await?;
         self.apply(&commit.block.header).await
+    }
+
+    /// As [`append`](Self::append), with the block that an outline gives. `last` certifies that or a later one:
+    /// only there does it show whether the blocks are the right ones.
+    ///
+    /// # Errors
+    /// It cannot be executed, or gives another block than the certified one.
+    pub async fn append_outline(
+        &mut self,
+        store: &Store,
+        outline: &Outline,
+        last: &Certificate,
+    ) -> Result<(), SequencerError> {
+        let attributes = self.tip.attributes(outline.header.timestamp_ms, outline.fee_recipient);
+        let payload = self
+            .executor
+            .complete(attributes, outline.outcomes.clone(), outline.transactions.clone())
+            .await?;
+        let block = outline.complete(self.tip.parent.hash, payload.header);
+        let certificate = if block.height() < last.height {
+            Certificate::without_votes(&block.header)
+        } else if block.hash() == last.block_hash {
+            last.clone()
+        } else {
+            return Err(SequencerError::Inconsistent(format!(
+                "the blocks up to {} do not execute to what was certified: compare the forks of the genesis file \
+                 with those of the validators, and begin again without the unfinished directory",
+                last.height
+            )));
+        };
+        self.append(store, &Commit { block, certificate }).await
     }
 
     /// Executes the next block, which is stored already, and makes it the head.

@@ -44,6 +44,8 @@ pub struct Chain {
     windows: u32,
     /// Validator whose windows are taken over by the next one in the schedule.
     pub absent: Option<usize>,
+    /// Whether blocks have the headers of Prague, and so their batches format 2.
+    pub is_prague: bool,
 }
 
 impl Chain {
@@ -53,6 +55,7 @@ impl Chain {
             validators,
             windows,
             absent: None,
+            is_prague: false,
             forced: (0, B256::ZERO),
             parent: GENESIS,
             execution_parent: GENESIS,
@@ -85,7 +88,14 @@ impl Chain {
                 raw.into()
             })
             .collect();
+        let (hash, number) = (self.is_prague.then_some(B256::ZERO), self.is_prague.then_some(0));
         let execution = alloy_consensus::Header {
+            base_fee_per_gas: number,
+            withdrawals_root: hash,
+            blob_gas_used: number,
+            excess_blob_gas: number,
+            parent_beacon_block_root: hash,
+            requests_hash: hash,
             parent_hash: self.execution_parent,
             number: self.height,
             timestamp: self.timestamp_ms / 1_000,
