@@ -2,7 +2,7 @@
 //!
 //! To find that out takes tens of microseconds, more than all else that a node does with a simple
 //! transaction. Processors with AVX-512 do it for eight signatures at once in a third of the time
-//! each, those with IFMA in a fifth: see [`recover_all`].
+//! each, those with IFMA in a fifth, those with only AVX2 in two thirds: see [`recover_all`].
 
 #[cfg(target_arch = "x86_64")]
 mod lanes;

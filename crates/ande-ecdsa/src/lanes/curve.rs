@@ -4,12 +4,14 @@ use std::ops::Add;
 
 use alloy_primitives::U256;
 use core::arch::x86_64::{__m512i, __mmask8};
+use pulp::cast;
 
 use super::{
     LANES,
     factors::{HALF_BITS, MULTIPLES},
     field::Element,
     simd::Simd,
+    words::{Words as _, splat},
 };
 
 /// Points by their coordinates.
@@ -126,10 +128,10 @@ impl<S: Simd> Sum<S> {
     /// Adds the points chosen for these digits: nothing for zero, the opposite for a negative one.
     #[inline(always)]
     pub(crate) fn add(&mut self, chosen: Affine<S>, digits: __m512i) {
-        let avx = chosen.x.simd().avx512f();
-        let zero = avx._mm512_set1_epi64(0);
-        let some = avx._mm512_cmpneq_epi64_mask(digits, zero);
-        let negative = avx._mm512_cmplt_epi64_mask(digits, zero);
+        let avx = chosen.x.simd().words();
+        let zero = splat(0);
+        let some = !avx.equal(digits, zero);
+        let negative = avx.greater(zero, digits);
         let chosen = Affine { y: chosen.y.negated().or(negative, chosen.y), ..chosen };
         let (sum, _) = self.total.plus(chosen);
         let sum = Jacobian::of(chosen).or(self.empty, sum);
@@ -183,11 +185,11 @@ impl<S: Simd> Multiples<S> {
     /// The multiples for the sizes of these digits, of the point or of its multiple.
     #[inline(always)]
     pub(crate) fn choose(&self, half: usize, digits: __m512i) -> Affine<S> {
-        let avx = self.z.simd().avx512f();
-        let sizes = avx._mm512_abs_epi64(digits);
+        let avx = self.z.simd().words();
+        let sizes = cast(cast::<_, [i64; LANES]>(digits).map(i64::unsigned_abs));
         let mut chosen = Affine { x: self.x[half][0], y: self.y[0] };
         for times in 1..MULTIPLES {
-            let here = avx._mm512_cmpeq_epi64_mask(sizes, avx._mm512_set1_epi64(times as i64 + 1));
+            let here = avx.equal(sizes, splat(times as i64 + 1));
             chosen.x = self.x[half][times].or(here, chosen.x);
             chosen.y = self.y[times].or(here, chosen.y);
         }

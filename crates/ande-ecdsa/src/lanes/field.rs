@@ -10,7 +10,11 @@ use alloy_primitives::{U256, uint};
 use core::arch::x86_64::{__m512i, __mmask8};
 use pulp::NullaryFnOnce;
 
-use super::{LANES, simd::Simd};
+use super::{
+    LANES,
+    simd::Simd,
+    words::{Words as _, splat},
+};
 
 const LIMBS: usize = 5;
 const LIMB_BITS: usize = 52;
@@ -79,19 +83,14 @@ impl<S: Simd> Element<S> {
         self.simd
     }
 
-    #[inline(always)]
-    fn splat_limb(self, limb: i64) -> __m512i {
-        self.simd.avx512f()._mm512_set1_epi64(limb)
-    }
-
     /// Moves what is above 52 bits of each limb into the next.
     #[inline(always)]
     fn carried(mut self) -> Self {
-        let (avx, limb) = (self.simd.avx512f(), self.splat_limb(LIMB));
+        let (avx, limb) = (self.simd.words(), splat(LIMB));
         for place in 1..LIMBS {
-            let carry = avx._mm512_srli_epi64::<{ LIMB_BITS as u32 }>(self.limbs[place - 1]);
-            self.limbs[place] = avx._mm512_add_epi64(self.limbs[place], carry);
-            self.limbs[place - 1] = avx._mm512_and_si512(self.limbs[place - 1], limb);
+            let carry = avx.right::<{ LIMB_BITS as u32 }>(self.limbs[place - 1]);
+            self.limbs[place] = avx.add(self.limbs[place], carry);
+            self.limbs[place - 1] = avx.and(self.limbs[place - 1], limb);
         }
         self
     }
@@ -99,10 +98,10 @@ impl<S: Simd> Element<S> {
     /// Of limbs below 2⁵⁶.
     #[inline(always)]
     fn reduced(mut self) -> Self {
-        let avx = self.simd.avx512f();
-        let above = avx._mm512_srli_epi64::<{ TOP_BITS as u32 }>(self.limbs[4]);
-        self.limbs[4] = avx._mm512_and_si512(self.limbs[4], self.splat_limb(TOP));
-        self.limbs[0] = self.simd.add_small_product(self.limbs[0], above, self.splat_limb(FOLD));
+        let avx = self.simd.words();
+        let above = avx.right::<{ TOP_BITS as u32 }>(self.limbs[4]);
+        self.limbs[4] = avx.and(self.limbs[4], splat(TOP));
+        self.limbs[0] = self.simd.add_small_product(self.limbs[0], above, splat(FOLD));
         self.carried()
     }
 
@@ -111,11 +110,11 @@ impl<S: Simd> Element<S> {
     /// With `(2ˢ + 1) * p` added no limb is negative.
     #[inline(always)]
     pub(crate) fn minus<const SHIFT: u32>(mut self, other: Self) -> Self {
-        let avx = self.simd.avx512f();
+        let avx = self.simd.words();
         for ((limb, other), modulus) in self.limbs.iter_mut().zip(other.limbs).zip(MODULUS) {
-            let enough = avx._mm512_set1_epi64(modulus * ((1 << SHIFT) + 1));
-            let less = avx._mm512_slli_epi64::<SHIFT>(other);
-            *limb = avx._mm512_sub_epi64(avx._mm512_add_epi64(*limb, enough), less);
+            let enough = splat(modulus * ((1 << SHIFT) + 1));
+            let less = avx.left::<SHIFT>(other);
+            *limb = avx.sub(avx.add(*limb, enough), less);
         }
         self.reduced()
     }
@@ -133,7 +132,7 @@ impl<S: Simd> Element<S> {
     #[inline(always)]
     fn add_limbs(&mut self, other: Self) {
         for (limb, other) in self.limbs.iter_mut().zip(other.limbs) {
-            *limb = self.simd.avx512f()._mm512_add_epi64(*limb, other);
+            *limb = self.simd.words().add(*limb, other);
         }
     }
 
@@ -145,12 +144,11 @@ impl<S: Simd> Element<S> {
     /// Of the limbs of a product.
     #[inline(always)]
     fn from_product(simd: S, mut product: [__m512i; 2 * LIMBS]) -> Self {
-        let avx = simd.avx512f();
-        let splat = |limb| avx._mm512_set1_epi64(limb);
+        let avx = simd.words();
         for place in LIMBS..2 * LIMBS - 1 {
-            let carry = avx._mm512_srli_epi64::<{ LIMB_BITS as u32 }>(product[place]);
-            product[place + 1] = avx._mm512_add_epi64(product[place + 1], carry);
-            product[place] = avx._mm512_and_si512(product[place], splat(LIMB));
+            let carry = avx.right::<{ LIMB_BITS as u32 }>(product[place]);
+            product[place + 1] = avx.add(product[place + 1], carry);
+            product[place] = avx.and(product[place], splat(LIMB));
         }
         // 2²⁶⁰ is 16 times FOLD.
         let fold = splat(FOLD << 4);
@@ -162,11 +160,8 @@ impl<S: Simd> Element<S> {
                 simd.add_product(sums, product[LIMBS + place], fold);
         }
         let [mut limbs @ .., rest] = folded;
-        let above = avx._mm512_add_epi64(
-            avx._mm512_srli_epi64::<{ TOP_BITS as u32 }>(limbs[4]),
-            avx._mm512_slli_epi64::<4>(rest),
-        );
-        limbs[4] = avx._mm512_and_si512(limbs[4], splat(TOP));
+        let above = avx.add(avx.right::<{ TOP_BITS as u32 }>(limbs[4]), avx.left::<4>(rest));
+        limbs[4] = avx.and(limbs[4], splat(TOP));
         [limbs[0], limbs[1]] = simd.add_product([limbs[0], limbs[1]], above, splat(FOLD));
         Self { limbs, simd }.carried()
     }
@@ -227,12 +222,12 @@ impl<S: Simd> Element<S> {
     /// Below the modulus.
     #[inline(always)]
     fn canonical(self) -> Self {
-        let avx = self.simd.avx512f();
+        let avx = self.simd.words();
         let mut less = self;
-        less.limbs[0] = avx._mm512_add_epi64(self.limbs[0], self.splat_limb(FOLD));
+        less.limbs[0] = avx.add(self.limbs[0], splat(FOLD));
         let mut less = less.carried();
-        let too_large = avx._mm512_cmpgt_epi64_mask(less.limbs[4], self.splat_limb(TOP));
-        less.limbs[4] = avx._mm512_and_si512(less.limbs[4], self.splat_limb(TOP));
+        let too_large = avx.greater(less.limbs[4], splat(TOP));
+        less.limbs[4] = avx.and(less.limbs[4], splat(TOP));
         less.or(too_large, self)
     }
 
@@ -240,7 +235,7 @@ impl<S: Simd> Element<S> {
     #[inline(always)]
     pub(crate) fn or(mut self, mask: __mmask8, other: Self) -> Self {
         for (limb, other) in self.limbs.iter_mut().zip(other.limbs) {
-            *limb = self.simd.avx512f()._mm512_mask_blend_epi64(mask, other, *limb);
+            *limb = self.simd.words().blend(mask, other, *limb);
         }
         self
     }
@@ -248,18 +243,19 @@ impl<S: Simd> Element<S> {
     /// The lanes of zeros.
     #[inline(always)]
     pub(crate) fn is_zero(self) -> __mmask8 {
-        let avx = self.simd.avx512f();
-        let mut any = self.splat_limb(0);
+        let avx = self.simd.words();
+        let mut any = splat(0);
         for limb in self.canonical().limbs {
-            any = avx._mm512_or_si512(any, limb);
+            any = avx.or(any, limb);
         }
-        avx._mm512_cmpeq_epi64_mask(any, self.splat_limb(0))
+        avx.equal(any, splat(0))
     }
 
     /// The lanes of odd numbers.
     #[inline(always)]
     pub(crate) fn is_odd(self) -> __mmask8 {
-        self.simd.avx512f()._mm512_test_epi64_mask(self.canonical().limbs[0], self.splat_limb(1))
+        let avx = self.simd.words();
+        avx.equal(avx.and(self.canonical().limbs[0], splat(1)), splat(1))
     }
 }
 
@@ -299,7 +295,7 @@ impl<S: Simd> NullaryFnOnce for Product<S> {
     #[inline(always)]
     fn call(self) -> Element<S> {
         let Self(element, other) = self;
-        let mut product = [element.splat_limb(0); 2 * LIMBS];
+        let mut product = [splat(0); 2 * LIMBS];
         for one in 0..LIMBS {
             for two in 0..LIMBS {
                 element.add_product(&mut product, one, other, two);
@@ -317,14 +313,14 @@ impl<S: Simd> NullaryFnOnce for Square<S> {
     #[inline(always)]
     fn call(self) -> Element<S> {
         let Self(element) = self;
-        let mut product = [element.splat_limb(0); 2 * LIMBS];
+        let mut product = [splat(0); 2 * LIMBS];
         for one in 0..LIMBS {
             for other in one + 1..LIMBS {
                 element.add_product(&mut product, one, element, other);
             }
         }
         for limb in &mut product {
-            *limb = element.simd.avx512f()._mm512_add_epi64(*limb, *limb);
+            *limb = element.simd.words().add(*limb, *limb);
         }
         for limb in 0..LIMBS {
             element.add_product(&mut product, limb, element, limb);
@@ -336,15 +332,18 @@ impl<S: Simd> NullaryFnOnce for Square<S> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use pulp::x86::V3;
 
     use super::*;
     use crate::lanes::simd::{Float, Ifma};
 
     const P: U256 = uint!(0xfffffffffffffffffffffffffffffffffffffffffffffffffffffffefffffc2f_U256);
 
-    /// Limbs as they may be inside, the largest and smallest often.
+    /// Limbs as they may be inside, often the largest, the smallest, or such that products are rounded at a tie.
     fn inside() -> impl Strategy<Value = [u64; LIMBS]> {
-        let limb = |most: u64| prop_oneof![Just(0), Just(most), 0..=most];
+        let limb = |most: u64| {
+            prop_oneof![Just(0), Just(most), 0..=most, (0..=most).prop_map(|it| it >> 26 << 26)]
+        };
         let low = || limb(LIMB as u64);
         (low(), low(), low(), low(), limb(TOP as u64 + (1 << 8)))
             .prop_map(|(a, b, c, d, top)| [a, b, c, d, top])
@@ -399,18 +398,20 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(4096))]
+            #![proptest_config(ProptestConfig::with_cases(4096))]
 
-        #[test]
-        fn every_lane_counts_modulo_p(lanes in prop::collection::vec((inside(), inside()), LANES)) {
-            counts_modulo_p(Ifma::try_new(), &lanes);
-            counts_modulo_p(Float::try_new(), &lanes);
-        }
+            #[test]
+            fn every_lane_counts_modulo_p(lanes in prop::collection::vec((inside(), inside()), LANES)) {
+                counts_modulo_p(Ifma::try_new(), &lanes);
+                counts_modulo_p(Float::try_new(), &lanes);
+    counts_modulo_p(V3::try_new(), &lanes);
+            }
 
-        #[test]
-        fn roots_and_inverses(limbs in inside()) {
-            has_roots_and_inverses(Ifma::try_new(), limbs);
-            has_roots_and_inverses(Float::try_new(), limbs);
+            #[test]
+            fn roots_and_inverses(limbs in inside()) {
+                has_roots_and_inverses(Ifma::try_new(), limbs);
+                has_roots_and_inverses(Float::try_new(), limbs);
+    has_roots_and_inverses(V3::try_new(), limbs);
+            }
         }
-    }
 }

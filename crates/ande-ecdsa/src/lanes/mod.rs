@@ -14,6 +14,7 @@ mod factors;
 mod field;
 mod generator;
 mod simd;
+mod words;
 
 use alloy_primitives::{Address, U256};
 use core::arch::x86_64::__mmask8;
@@ -21,6 +22,7 @@ use k256::{
     Scalar,
     elliptic_curve::ops::{BatchInvert as _, Reduce},
 };
+use pulp::x86::V3;
 
 use self::{
     curve::{Affine, Jacobian, Multiples, Sum},
@@ -97,6 +99,8 @@ pub(crate) fn recover_all(signed: &[Signed]) -> Vec<Option<Address>> {
     if let Some(simd) = Ifma::try_new() {
         recover_with(simd, signed)
     } else if let Some(simd) = Float::try_new() {
+        recover_with(simd, signed)
+    } else if let Some(simd) = V3::try_new() {
         recover_with(simd, signed)
     } else {
         vec![None; signed.len()]
@@ -189,6 +193,9 @@ mod tests {
             .collect();
         let signers: Vec<Option<Address>> = list.iter().map(Signed::recover).collect();
         if let Some(simd) = Ifma::try_new() {
+            assert_eq!(recover_with(simd, &list), signers);
+        }
+        if let Some(simd) = V3::try_new() {
             assert_eq!(recover_with(simd, &list), signers);
         }
         if let Some(simd) = Float::try_new() {

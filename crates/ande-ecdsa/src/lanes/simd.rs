@@ -3,14 +3,16 @@
 use std::fmt::Debug;
 
 use core::arch::x86_64::{__m512d, __m512i, _MM_FROUND_NO_EXC, _MM_FROUND_TO_ZERO};
-use pulp::{NullaryFnOnce, core_arch::x86::Avx512f};
+use pulp::{NullaryFnOnce, x86::V3};
+
+use super::words::{Words, splat, twice};
 
 /// The proof that this processor has the instructions, and how they are called here.
 pub(crate) trait Simd: Copy + Debug {
     /// Fewer signatures than this take less time one by one.
     const FEWEST: usize;
 
-    fn avx512f(self) -> Avx512f;
+    fn words(self) -> impl Words;
 
     /// Calls a function which, with all that is inlined into it, may use the instructions.
     fn vectorize<Op: NullaryFnOnce>(self, op: Op) -> Op::Output;
@@ -39,7 +41,7 @@ impl Simd for Ifma {
     const FEWEST: usize = 2;
 
     #[inline(always)]
-    fn avx512f(self) -> Avx512f {
+    fn words(self) -> impl Words {
         self.avx512f
     }
 
@@ -88,7 +90,7 @@ impl Simd for Float {
     const FEWEST: usize = 4;
 
     #[inline(always)]
-    fn avx512f(self) -> Avx512f {
+    fn words(self) -> impl Words {
         self.avx512f
     }
 
@@ -114,5 +116,54 @@ impl Simd for Float {
         let ones = self.avx512f._mm512_set1_pd(ONES);
         let product = self.avx512f._mm512_fmadd_pd(self.float(one), self.float(other), ones);
         self.add_steps(sum, product, ONES)
+    }
+}
+
+/// A floating-point number in all lanes.
+#[inline(always)]
+fn floats(number: f64) -> __m512i {
+    splat(number.to_bits().cast_signed())
+}
+
+/// As [`Float::float`].
+#[inline(always)]
+fn float(simd: V3, integers: __m512i) -> __m512i {
+    twice!(simd.avx, _mm256_sub_pd(simd.or(integers, floats(ONES)), floats(ONES)))
+}
+
+/// Processors with AVX2 do as [`Float`] does, four lanes at a time.
+impl Simd for V3 {
+    const FEWEST: usize = 7;
+
+    #[inline(always)]
+    fn words(self) -> impl Words {
+        self
+    }
+
+    #[inline(always)]
+    fn vectorize<Op: NullaryFnOnce>(self, op: Op) -> Op::Output {
+        self.vectorize(op)
+    }
+
+    /// Their instructions round to the nearest number, so half a step is taken away before. At a tie the lower part
+    /// may be a whole step, which the bits still count.
+    #[inline(always)]
+    fn add_product(self, [low, high]: [__m512i; 2], one: __m512i, other: __m512i) -> [__m512i; 2] {
+        let (one, other) = (float(self, one), float(self, other));
+        let nearest = twice!(self.fma, _mm256_fmadd_pd(one, other, floats(STEPS - ONES / 2.0)));
+        let rounded = twice!(self.avx, _mm256_max_pd(nearest, floats(STEPS)));
+        let less = twice!(self.avx, _mm256_sub_pd(floats(STEPS + ONES), rounded));
+        let rest = twice!(self.fma, _mm256_fmadd_pd(one, other, less));
+        [
+            self.add(low, self.sub(rest, floats(ONES))),
+            self.add(high, self.sub(rounded, floats(STEPS))),
+        ]
+    }
+
+    #[inline(always)]
+    fn add_small_product(self, sum: __m512i, one: __m512i, other: __m512i) -> __m512i {
+        let product =
+            twice!(self.fma, _mm256_fmadd_pd(float(self, one), float(self, other), floats(ONES)));
+        self.add(sum, self.sub(product, floats(ONES)))
     }
 }
