@@ -139,6 +139,9 @@ mod tests {
         let good = vote(VoteType::Prevote, 1);
         assert!(valid(&good, 0));
         assert!(!valid(&good, 1));
+        // That the vote is known to be valid says nothing of another signature.
+        let other = signer.sign_vote(vote(VoteType::Precommit, 1)).await.unwrap();
+        assert!(!verifier.is_vote_by(&good, &other.signature, key(0).address()));
         assert!(!valid(&vote(VoteType::Precommit, 1), 0));
         assert!(!valid(&vote(VoteType::Prevote, 2), 0));
         assert!(!valid(&Vote { round: Round::new(3), ..good.clone() }, 0));

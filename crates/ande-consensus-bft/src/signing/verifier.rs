@@ -1,11 +1,14 @@
 //! Checks what other validators signed.
 
-use alloy_primitives::Address as ChainAddress;
-use ande_primitives::Domain;
+use std::{collections::HashMap, sync::Arc};
+
+use alloy_primitives::{Address as ChainAddress, B256};
+use ande_primitives::{Domain, MAX_COMMITTEE, Signature};
 use async_trait::async_trait;
 use bytes::Bytes;
 use malachitebft_core_types::{SigningScheme as _, ValidatorProof, VoteExtensionScope};
 use malachitebft_signing::{Error, VerificationResult, Verifier};
+use parking_lot::Mutex;
 
 use super::{PEER_TAG, PROPOSAL_TAG, binding_message, chain_proposal, chain_vote};
 use crate::{
@@ -14,17 +17,22 @@ use crate::{
     scheme::{EngineSignature, Secp256k1},
 };
 
+/// Votes whose signatures are remembered: those of some rounds of the largest set.
+const REMEMBERED: usize = 16 * MAX_COMMITTEE;
+
 /// Verifies by recovery: the recovered address must be the claimed one. Everything of a height
 /// that was not started is invalid.
 #[derive(Clone)]
 pub(crate) struct EngineVerifier {
     domain: Domain,
     height_sets: HeightSets,
+    /// By digest and signer. The engine checks each precommit again when it decides, and when it ends the height.
+    valid: Arc<Mutex<HashMap<(B256, ChainAddress), Signature>>>,
 }
 
 impl EngineVerifier {
-    pub(crate) const fn new(domain: Domain, height_sets: HeightSets) -> Self {
-        Self { domain, height_sets }
+    pub(crate) fn new(domain: Domain, height_sets: HeightSets) -> Self {
+        Self { domain, height_sets, valid: Arc::default() }
     }
 
     pub(crate) fn is_vote_by(
@@ -33,10 +41,22 @@ impl EngineVerifier {
         signature: &EngineSignature,
         signer: ChainAddress,
     ) -> bool {
-        signature.binding.is_none()
-            && chain_vote(&self.height_sets, vote).is_some_and(|vote| {
-                signature.main.recover(self.domain.vote_digest(&vote)) == Ok(signer)
-            })
+        let (Some(vote), None) = (chain_vote(&self.height_sets, vote), signature.binding) else {
+            return false;
+        };
+        let digest = self.domain.vote_digest(&vote);
+        if self.valid.lock().get(&(digest, signer)) == Some(&signature.main) {
+            return true;
+        }
+        if signature.main.recover(digest) != Ok(signer) {
+            return false;
+        }
+        let mut valid = self.valid.lock();
+        if valid.len() >= REMEMBERED {
+            valid.clear();
+        }
+        valid.insert((digest, signer), signature.main);
+        true
     }
 
     pub(crate) fn is_proposal_by(

@@ -93,18 +93,27 @@ impl BlockProcessor {
         let mut seen = B256Set::with_capacity_and_hasher(transactions.len(), <_>::default());
         let given = transactions.len();
         let mut forced = Forced::new(forced, &*self.senders, courier)?;
+        let offered = Transactions::from(transactions);
         let mut fit = std::mem::take(&mut forced.candidates);
         let first = fit.len();
-        for candidate in candidates(&transactions.into(), &*self.senders).into_iter().flatten() {
+        fit.reserve(given);
+        for candidate in candidates(&offered, &*self.senders).into_iter().flatten() {
             let is_couriers = courier.is_some() && candidate.tx.signer() == COURIER;
             if !is_couriers && seen.insert(candidate.hash) {
                 fit.push(candidate);
             }
         }
-        let outcome = run(&database, spec, &header, &fit, first, Unfit::LeaveOut)
-            .map_err(|error| ExecutionError::State(error.to_string()))?;
-        let transactions: Transactions =
-            outcome.included.iter().map(|index| fit[*index].raw.clone()).collect();
+        // Mostly the block is what was offered: then hashes and root are ready.
+        let outcome = rayon::in_place_scope(|scope| {
+            scope.spawn(|_| _ = offered.root());
+            run(&database, spec, &header, &fit, first, Unfit::LeaveOut)
+        });
+        let outcome = outcome.map_err(|error| ExecutionError::State(error.to_string()))?;
+        let transactions = if first == 0 && outcome.included.len() == given {
+            offered
+        } else {
+            outcome.included.iter().map(|index| fit[*index].raw.clone()).collect()
+        };
         header.extra_data = forced.extra_data(&outcome.forced);
         let included = outcome.included.iter().filter(|index| **index >= first).count();
         if included < given {

@@ -141,7 +141,11 @@ impl World {
         changes: &BlockChanges,
     ) -> Result<Vec<AccountDelta>, StateError> {
         let mut deltas = Vec::with_capacity(changes.accounts.len());
-        for (address, AccountChange { account, wiped, slots }) in &changes.accounts {
+        // In the order of trie and tables, whose nodes are then in the processor's cache.
+        let mut accounts: Vec<_> =
+            changes.accounts.iter().map(|it| (keccak256(it.0), it)).collect();
+        accounts.sort_unstable_by_key(|(key, _)| *key);
+        for (key, (address, AccountChange { account, wiped, slots })) in accounts {
             if account.is_none() && slots.values().any(|value| !value.is_zero()) {
                 return Err(StateError::BadChange {
                     address: *address,
@@ -150,7 +154,7 @@ impl World {
             }
             let slots =
                 slots.iter().map(|(slot, value)| (keccak256(slot.to_be_bytes::<32>()), *value));
-            deltas.extend(self.replace(keccak256(address), *account, *wiped, slots)?);
+            deltas.extend(self.replace(key, *account, *wiped, slots)?);
         }
         Ok(deltas)
     }

@@ -22,12 +22,14 @@ impl TransactionPool {
     /// (`sets_code`) that is anybody's.
     pub(crate) fn committed(&self, transactions: &[LookedUp], sets_code: bool) {
         let mut impossible = HashSet::new();
-        for chunk in transactions.chunks(CHUNK) {
-            let hashes: Vec<B256> = chunk.iter().map(|(hash, _)| *hash).collect();
-            let mut senders: Vec<Address> = chunk
-                .iter()
-                .filter_map(|(_, found)| found.as_ref().ok().map(|summary| summary.sender))
-                .collect();
+        // By sender, so that each account is read once.
+        let sender = |(hash, found): &LookedUp| (found.as_ref().ok().map(|it| it.sender), *hash);
+        let mut sorted: Vec<_> = transactions.iter().map(sender).collect();
+        sorted.sort_by_key(|(sender, _)| *sender);
+        for chunk in sorted.chunks(CHUNK) {
+            let hashes: Vec<B256> = chunk.iter().map(|(_, hash)| *hash).collect();
+            let mut senders: Vec<Address> =
+                chunk.iter().filter_map(|(sender, _)| *sender).collect();
             senders.dedup();
             impossible.extend(self.held.lock().pool.commit(&hashes, &senders));
         }
