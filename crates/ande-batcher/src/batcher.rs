@@ -1,6 +1,7 @@
 //! The service.
 
 use std::{
+    collections::BTreeSet,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -223,6 +224,7 @@ async fn post(
         view: parts.view,
         metrics: parts.metrics,
         waiting: Waiting::default(),
+        queued: BTreeSet::new(),
         pause: Pause::default(),
     };
     let tick = tick(&config);
@@ -330,7 +332,13 @@ async fn show(
     let next = ledger.store().batch(tip.index + 1).await?;
     let waiting = next.as_ref().map_or(0, |row| now_ms().saturating_sub(row.created_at_ms));
     let next = next.map(|row| row.state);
-    let submitted = u64::from(next == Some(ande_store::BatchState::Submitted));
+    let submitted = match next {
+        Some(state @ ande_store::BatchState::Submitted) => {
+            let last = ledger.store().last_batch_in_state(state).await?;
+            last.map_or(0, |row| row.header.batch_index.saturating_sub(tip.index))
+        }
+        _ => 0,
+    };
     let failed = u64::from(next == Some(ande_store::BatchState::Failed));
     metrics.batches_pending.set(pending);
     metrics.batches_posted.set(tip.index);

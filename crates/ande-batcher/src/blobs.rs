@@ -1,6 +1,6 @@
 //! The data of batches in blobs: computed by the poster, checked by who signs, read back by all.
 
-use std::sync::Arc;
+use std::{collections::VecDeque, sync::Arc};
 
 use alloy_primitives::{B256, Bytes, keccak256};
 use ande_batch::{from_blobs, to_blobs};
@@ -8,7 +8,7 @@ use ande_l1::{BlobBundle, BlobForm, CommitmentAndProof, KzgError};
 use ande_primitives::DaPointer;
 use tokio::sync::oneshot;
 
-use crate::{BatcherError, background};
+use crate::{BatcherError, MAX_IN_FLIGHT, background};
 
 type Computed = Result<BlobBundle, String>;
 
@@ -16,7 +16,7 @@ type Computed = Result<BlobBundle, String>;
 /// computation goes on when nobody waits for it any more.
 #[derive(Debug, Default)]
 pub(crate) struct BlobBundles {
-    last: Option<(B256, Arc<BlobBundle>)>,
+    last: VecDeque<(B256, Arc<BlobBundle>)>,
     running: Option<(B256, oneshot::Receiver<Computed>)>,
 }
 
@@ -29,9 +29,7 @@ impl BlobBundles {
         form: BlobForm,
     ) -> Result<Arc<BlobBundle>, BatcherError> {
         let key = keccak256(data);
-        if let Some((known, bundle)) = &self.last
-            && *known == key
-        {
+        if let Some((_, bundle)) = self.last.iter().find(|(known, _)| *known == key) {
             return Ok(Arc::clone(bundle));
         }
         if self.running.as_ref().is_none_or(|(running, _)| *running != key) {
@@ -55,7 +53,8 @@ impl BlobBundles {
             .unwrap_or_else(|_| Err("interrupted".to_owned()))
             .map_err(|reason| BatcherError::Blobs { index, reason })?;
         let bundle = Arc::new(bundle);
-        self.last = Some((key, Arc::clone(&bundle)));
+        self.last.truncate(MAX_IN_FLIGHT);
+        self.last.push_front((key, Arc::clone(&bundle)));
         Ok(bundle)
     }
 }

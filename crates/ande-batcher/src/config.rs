@@ -9,6 +9,9 @@ use ande_primitives::DaKind;
 /// Most bytes of data that go into calldata: pools take no transaction above 128 KiB.
 pub const MAX_CALLDATA_BYTES: usize = 120_000;
 
+/// Most batches under way: half of what pools keep of one account.
+pub const MAX_IN_FLIGHT: usize = 8;
+
 /// How the place of data is chosen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum DataChoice {
@@ -34,8 +37,7 @@ pub enum DataChoice {
 pub struct BatcherConfig {
     /// Whether this node posts. It signs and follows batches in any case.
     pub enabled: bool,
-    /// Span of block timestamps in one batch. Not below two settlement blocks: batches are posted
-    /// one after the other.
+    /// Span of block timestamps in one batch.
     pub interval: Duration,
     /// The same for blocks without transactions, if it differs.
     pub idle_interval: Option<Duration>,
@@ -45,6 +47,8 @@ pub struct BatcherConfig {
     pub data: DataChoice,
     /// Most blobs of one batch; 0 posts everything as calldata.
     pub max_blobs: usize,
+    /// Most batches of this node that wait for a settlement block at once.
+    pub max_in_flight: usize,
     /// How the settlement chain wants blobs proved.
     pub blob_form: BlobForm,
     /// Time after which the next validator in schedule order posts a batch that the one before did
@@ -61,6 +65,7 @@ impl Default for BatcherConfig {
             max_data_bytes: MAX_BLOB_DATA_BYTES,
             data: DataChoice::Auto,
             max_blobs: MAX_BLOBS,
+            max_in_flight: 4,
             blob_form: BlobForm::default(),
             takeover: Duration::from_secs(5),
         }

@@ -112,6 +112,15 @@ impl OpenBatch {
         Self { previous, previous_ms, commits: Vec::new(), sizes: HashMap::new() }
     }
 
+    /// Uncompressed bytes of blocks that fill a batch, by the most of these that were compressed.
+    pub(crate) fn capacity(&self, rules: &CutRules, set: &EpochSet) -> Option<usize> {
+        let (count, posted) = self.sizes.iter().max()?;
+        let bytes: usize = self.commits[..*count].iter().map(|commit| commit.block.length()).sum();
+        let capacity =
+            bytes.saturating_mul(rules.block_bytes(set)).checked_div(posted.unwrap_or(bytes))?;
+        Some(capacity.min(MAX_BLOCKS_BYTES))
+    }
+
     /// Whether [`close`](Self::close) has anything to compute.
     pub(crate) fn may_close(&self, rules: &CutRules, set: &EpochSet) -> bool {
         let known = |count| self.sizes.get(&count).copied().flatten();

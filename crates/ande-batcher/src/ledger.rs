@@ -5,10 +5,11 @@ use std::sync::Arc;
 use alloy_primitives::{Address, B256};
 use ande_batch::{BatchTip, Built, Claim};
 use ande_clock::now_ms;
+use ande_consensus::BatchRoom;
 use ande_failpoint::failpoint;
 use ande_primitives::{BatchHeader, Block, EpochSet, Era, Header, Height, MAX_BATCH_BLOCKS};
 use ande_store::{BatchRow, BatchState, Store};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, watch};
 use tracing::{debug, info};
 
 use crate::{BatcherError, CutRules, OpenBatch, background};
@@ -32,11 +33,12 @@ struct Inner {
     signer: Address,
     /// With the blocks that were read for the next batch.
     writing: Mutex<Option<OpenBatch>>,
+    room: watch::Sender<Option<BatchRoom>>,
 }
 
 impl Ledger {
     /// The ledger of a store. `signer` is this node's validator key, known to the store's chain or
-    /// not.
+    /// not. `room` is told what the next batch holds, while batches get full.
     #[must_use]
     pub fn new(
         store: Store,
@@ -44,9 +46,17 @@ impl Ledger {
         l2_genesis_hash: B256,
         rules: CutRules,
         signer: Address,
+        room: watch::Sender<Option<BatchRoom>>,
     ) -> Self {
-        let inner =
-            Inner { store, l2_chain_id, l2_genesis_hash, rules, signer, writing: Mutex::default() };
+        let inner = Inner {
+            store,
+            l2_chain_id,
+            l2_genesis_hash,
+            rules,
+            signer,
+            room,
+            writing: Mutex::default(),
+        };
         Self { inner: Arc::new(inner) }
     }
 
@@ -166,7 +176,13 @@ impl Ledger {
                 let closing = background::finish(move || (open.close(&rules, &set), open, set));
                 let (built, same, set) =
                     closing.await.map_err(|source| BatcherError::Thread { index, source })?;
-                match built.map_err(|source| BatcherError::Cut { index, source })? {
+                let built = built.map_err(|source| BatcherError::Cut { index, source })?;
+                let after =
+                    built.as_ref().map_or(same.previous.end_height, |it| it.header.end_height);
+                self.inner.room.send_replace(
+                    same.capacity(&rules, &set).map(|bytes| BatchRoom { after, bytes }),
+                );
+                match built {
                     Some(built) => return Ok(Some((built, set))),
                     None => open = same,
                 }

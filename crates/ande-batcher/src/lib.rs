@@ -33,7 +33,7 @@ mod turn;
 
 pub use batcher::{Batcher, BatcherParts};
 pub use checkpoint::CheckpointService;
-pub use config::{BatcherConfig, DataChoice, MAX_CALLDATA_BYTES};
+pub use config::{BatcherConfig, DataChoice, MAX_CALLDATA_BYTES, MAX_IN_FLIGHT};
 pub use cut::{CutRules, OpenBatch};
 pub use da_cost::DaCost;
 pub use error::BatcherError;

@@ -1,19 +1,23 @@
-//! Posts batches, one after the other.
+//! Posts batches in order: it watches the next one, and queues its own that follow behind it.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use alloy_primitives::Address;
-use ande_l1::L1View;
+use ande_l1::{BlobBundle, L1View, TxTurn};
+use ande_store::BatchRow;
 use ande_telemetry::Metrics;
 use tokio::sync::watch;
-use tracing::info;
+use tracing::{debug, info};
 
 use crate::{
     BatcherError, Ledger,
     prepare::Preparer,
-    submit::Submitter,
+    submit::{Submitter, purpose},
     turn::{Pause, Waiting, posting_rank, step},
 };
+
+/// Pause before a batch is tried again whose turn has not come.
+const AFTER_FAILURE: Duration = Duration::from_secs(5);
 
 /// Posts batches when it is this node's turn.
 pub(crate) struct Poster {
@@ -27,6 +31,8 @@ pub(crate) struct Poster {
     pub(crate) metrics: Metrics,
     pub(crate) waiting: Waiting,
     pub(crate) pause: Pause,
+    /// Batches that were sent behind others.
+    pub(crate) queued: BTreeSet<u64>,
 }
 
 impl Poster {
@@ -43,6 +49,7 @@ impl Poster {
             && !error.is_fatal()
         {
             self.metrics.post_failures.inc();
+            self.queued.clear();
             // Those whose turn it is come first when the layer is back.
             if matches!(error, BatcherError::Layer { .. }) {
                 self.waiting.again();
@@ -56,6 +63,8 @@ impl Poster {
         let view = self.view.borrow().clone();
         let Some(tip) = view.tip.filter(|_| view.is_up()) else { return Ok(false) };
         let index = tip.index + 1;
+        let accepted = self.queued.extract_if(..index, |_| true).count();
+        self.metrics.settlement_included.inc_by(accepted as u64);
         let Some(row) = self.ledger.store().batch(index).await? else { return Ok(false) };
         // Until the follower replaced what extends another batch there is nothing to post.
         if row.header.parent_batch_hash != tip.hash {
@@ -74,12 +83,7 @@ impl Poster {
         let Some((row, bundle)) = self.preparer.placed(row).await? else { return Ok(false) };
         let row = self.preparer.certified(row, &set, &view, bundle.as_deref()).await?;
         let Some(row) = row else { return Ok(true) };
-        self.metrics.contract_submits.inc();
-        if self.pause.failures() > 0 {
-            self.metrics.contract_submit_retries.inc();
-        }
-        let next = self.preparer.ahead(index + 1);
-        let posted = self.submitter.post(&row, bundle, next).await.inspect_err(|_| {
+        let posted = self.post(&row, bundle).await.inspect_err(|_| {
             self.metrics.contract_submit_failed.inc();
         })?;
         if posted {
@@ -90,4 +94,59 @@ impl Poster {
         }
         Ok(posted)
     }
+
+    async fn post(
+        &mut self,
+        row: &BatchRow,
+        bundle: Option<Arc<BlobBundle>>,
+    ) -> Result<bool, BatcherError> {
+        let Self { preparer, submitter, queued, metrics, pause, .. } = self;
+        if !queued.remove(&row.header.batch_index) {
+            metrics.contract_submits.inc();
+            if pause.failures() > 0 {
+                metrics.contract_submit_retries.inc();
+            }
+            submitter.check(row).await?;
+        }
+        let turn = submitter.transactions.turn().await;
+        let meanwhile = async {
+            while let Err(error) = queue_behind(row, preparer, submitter, &turn, queued).await {
+                if error.is_fatal() {
+                    return error;
+                }
+                debug!(%error, "a batch cannot be sent behind the one before, trying again");
+                tokio::time::sleep(AFTER_FAILURE).await;
+            }
+            std::future::pending().await
+        };
+        submitter.submit(&turn, row, bundle, meanwhile).await
+    }
+}
+
+/// Sends the batches after `first` as they are cut, and gets the one ready that has to wait.
+async fn queue_behind(
+    first: &BatchRow,
+    preparer: &Preparer,
+    submitter: &Submitter,
+    turn: &TxTurn<'_>,
+    queued: &mut BTreeSet<u64>,
+) -> Result<(), BatcherError> {
+    let (mut before, mut last) = (vec![purpose(first)], first.header);
+    while let Some((row, bundle)) = preparer.ahead(last.batch_index + 1).await? {
+        // To open an epoch or to judge skipped proposers takes gas that has to be estimated.
+        let is_plain = row.header.epoch == last.epoch && row.skips.is_empty();
+        if !is_plain
+            || row.header.parent_batch_hash != last.content_hash()
+            || before.len() >= preparer.config.max_in_flight
+            || !submitter.queue(turn, &before, &row, bundle).await?
+        {
+            break;
+        }
+        if queued.insert(row.header.batch_index) {
+            submitter.metrics.contract_submits.inc();
+        }
+        before.push(purpose(&row));
+        last = row.header;
+    }
+    Ok(())
 }

@@ -141,18 +141,11 @@ impl Preparer {
         }
     }
 
-    /// Gets place and certificate of the next batch ready while the one before is on its way.
-    /// Returns only with a fatal error; what else fails is tried again when its turn comes.
-    pub(crate) async fn ahead(&self, index: u64) -> BatcherError {
-        match self.certified_ahead(index).await {
-            Err(error) if error.is_fatal() => return error,
-            Err(error) => debug!(batch = index, %error, "batch cannot be prepared yet"),
-            Ok(()) => {}
-        }
-        std::future::pending().await
-    }
-
-    async fn certified_ahead(&self, index: u64) -> Result<(), BatcherError> {
+    /// Waits until a batch is cut, and gets place and certificate ready. None when another node is the first to post it.
+    pub(crate) async fn ahead(
+        &self,
+        index: u64,
+    ) -> Result<Option<(BatchRow, Option<Arc<BlobBundle>>)>, BatcherError> {
         let mut heads = self.ledger.store().heads();
         let row = loop {
             heads.mark_unchanged();
@@ -161,15 +154,15 @@ impl Preparer {
             }
             // Cut a moment after the block that completes it.
             if matches!(tokio::time::timeout(LOOK_AGAIN, heads.changed()).await, Ok(Err(_))) {
-                return Ok(());
+                return Ok(None);
             }
         };
         let set = self.set(&row.header).await?;
         if posting_rank(&set, &row.header, self.signer.address()) != Some(0) {
-            return Ok(());
+            return Ok(None);
         }
-        let Some((row, bundle)) = self.placed(row).await? else { return Ok(()) };
+        let Some((row, bundle)) = self.placed(row).await? else { return Ok(None) };
         let view = self.view.borrow().clone();
-        self.certified(row, &set, &view, bundle.as_deref()).await.map(|_| ())
+        Ok(self.certified(row, &set, &view, bundle.as_deref()).await?.map(|row| (row, bundle)))
     }
 }

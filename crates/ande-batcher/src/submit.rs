@@ -8,7 +8,9 @@ use ande_contracts::{
     da_pointer_to_sol, quorum_certificate_to_sol,
 };
 use ande_failpoint::failpoint;
-use ande_l1::{BlobBundle, L1Error, L1View, TxError, TxManager, TxRequest, TxStatus};
+use ande_l1::{
+    BlobBundle, L1Error, L1View, Queued, TxError, TxManager, TxRequest, TxStatus, TxTurn,
+};
 use ande_primitives::{DaKind, QuorumCertificate};
 use ande_store::{BatchRow, BatchState};
 use ande_telemetry::{DaLabels, Metrics};
@@ -21,6 +23,12 @@ use crate::{BatcherError, Ledger};
 const OWN_RECEIPT: Duration = Duration::from_secs(1);
 /// Longest time that the reader is given to see the own posting.
 const MAX_UNSEEN: Duration = Duration::from_secs(20);
+/// Time between two looks whether a pool has taken the batch before.
+const QUEUE_AGAIN: Duration = Duration::from_secs(1);
+/// Gas limit of a batch whose parent the contract does not know yet, so that nobody can estimate it. It is above that
+/// of 256 validators in `contracts/GAS.md`, with the dearest calldata. Gas that is not used costs nothing.
+const QUEUED_GAS: u64 = 1_000_000;
+const QUEUED_GAS_PER_BYTE: u64 = 64;
 
 /// Submits batches.
 pub(crate) struct Submitter {
@@ -31,24 +39,12 @@ pub(crate) struct Submitter {
 }
 
 impl Submitter {
-    /// Posts a certified batch; returns whether it is accepted now. `meanwhile` runs while the
-    /// transaction is on its way, and ends only with a fatal error.
-    pub(crate) async fn post(
-        &self,
-        row: &BatchRow,
-        bundle: Option<Arc<BlobBundle>>,
-        meanwhile: impl Future<Output = BatcherError> + Send,
-    ) -> Result<bool, BatcherError> {
-        self.check(row).await?;
-        self.submit(row, bundle, meanwhile).await
-    }
-
     fn coordinator(&self) -> Address {
         self.view.borrow().coordinators.present()
     }
 
     /// Asks the contract whether it would accept the batch, before anything is paid.
-    async fn check(&self, row: &BatchRow) -> Result<(), BatcherError> {
+    pub(crate) async fn check(&self, row: &BatchRow) -> Result<(), BatcherError> {
         let Some(certificate) = &row.qc else { return Ok(()) };
         let call = Coordinator::checkBatchCall {
             header: batch_header_to_sol(&row.header),
@@ -110,16 +106,8 @@ impl Submitter {
         Err(BatcherError::Refused { index, reason })
     }
 
-    /// Sends the batch and waits for its block, or until somebody else's posting is accepted.
-    async fn submit(
-        &self,
-        row: &BatchRow,
-        bundle: Option<Arc<BlobBundle>>,
-        meanwhile: impl Future<Output = BatcherError> + Send,
-    ) -> Result<bool, BatcherError> {
-        let index = row.header.batch_index;
-        let content = row.header.content_hash();
-        let Some(request) = self.request(row, bundle) else { return Ok(false) };
+    async fn note_submitted(&self, row: &BatchRow) -> Result<(), BatcherError> {
+        let (index, content) = (row.header.batch_index, row.header.content_hash());
         self.ledger
             .update(index, content, |row| {
                 if matches!(row.state, BatchState::Created | BatchState::Failed) {
@@ -138,6 +126,41 @@ impl Submitter {
             self.metrics.da_submissions.inc(&DaLabels::new(place));
             self.metrics.da_bytes.inc_by(row.data.len() as u64);
         }
+        Ok(())
+    }
+
+    /// Sends a batch behind those of these purposes; returns whether that could be done.
+    pub(crate) async fn queue(
+        &self,
+        turn: &TxTurn<'_>,
+        before: &[String],
+        row: &BatchRow,
+        bundle: Option<Arc<BlobBundle>>,
+    ) -> Result<bool, BatcherError> {
+        let Some(mut request) = self.request(row, bundle) else { return Ok(false) };
+        request.gas_limit = Some(QUEUED_GAS + QUEUED_GAS_PER_BYTE * request.input.len() as u64);
+        loop {
+            match turn.queue(before, &purpose(row), &request).await? {
+                Queued::Yes => return self.note_submitted(row).await.map(|()| true),
+                Queued::NotYet => tokio::time::sleep(QUEUE_AGAIN).await,
+                Queued::No => return Ok(false),
+            }
+        }
+    }
+
+    /// Sends the batch and waits for its block, or until somebody else's posting is accepted; returns whether it is
+    /// accepted now. `meanwhile` runs while the transaction is on its way, and ends only with a fatal error.
+    pub(crate) async fn submit(
+        &self,
+        turn: &TxTurn<'_>,
+        row: &BatchRow,
+        bundle: Option<Arc<BlobBundle>>,
+        meanwhile: impl Future<Output = BatcherError> + Send,
+    ) -> Result<bool, BatcherError> {
+        let index = row.header.batch_index;
+        let content = row.header.content_hash();
+        let Some(request) = self.request(row, bundle) else { return Ok(false) };
+        self.note_submitted(row).await?;
         let purpose = purpose(row);
         let mut view = self.view.clone();
         // Gives no guard back: one that lives across the match would pin this task to its thread.
@@ -147,7 +170,7 @@ impl Submitter {
             tokio::time::sleep(OWN_RECEIPT).await;
         };
         let outcome = tokio::select! {
-            outcome = self.transactions.send(&purpose, &request) => match outcome {
+            outcome = turn.send(&purpose, &request) => match outcome {
                 Ok(outcome) => outcome,
                 Err(TxError::WouldRevert(reverted)) => {
                     self.refused(row, &reverted).await?;
@@ -232,6 +255,6 @@ fn is_taken(reverted: &Reverted) -> bool {
 }
 
 /// Purpose in the journal: the same content of the same batch is never posted twice.
-fn purpose(row: &BatchRow) -> String {
+pub(crate) fn purpose(row: &BatchRow) -> String {
     format!("batch:{}:{}:{}", row.header.batch_index, row.header.content_hash(), row.attempt)
 }

@@ -27,7 +27,9 @@ pub use data_layer::{DataLayer, DataLayerError};
 pub use engine::{EngineError, OrderingEngine};
 pub use evidence::{CheckpointEvidence, Evidence, SignedCheckpoint, SignedVote};
 pub use height_rules::{BuiltIn, HeaderError, StartError};
-pub use ports::{Heads, PeerAddress, PoolStatus, PooledEntry, SubmitError, TransactionIngress};
+pub use ports::{
+    BatchRoom, Heads, PeerAddress, PoolStatus, PooledEntry, SubmitError, TransactionIngress,
+};
 pub use signer::{ConsensusSigner, NoSigner, SignError};
 pub use transfer::{Successor, Transfer};
 pub use view::{EnginePhase, View};

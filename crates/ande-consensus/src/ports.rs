@@ -104,3 +104,12 @@ pub trait TransactionIngress: Send + Sync + 'static {
         None
     }
 }
+
+/// What the batch that is not cut yet can hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BatchRoom {
+    /// Last height of the batch before.
+    pub after: Height,
+    /// Bytes of all its blocks, if they compress as the last ones did.
+    pub bytes: usize,
+}

@@ -62,7 +62,8 @@ pub use sets::read_set;
 pub use timing::{Timing, TimingError, check_timing};
 pub use tip::{BatchTip, read_tip};
 pub use tx::{
-    FeePolicy, Fees, MIN_TIP, Prices, TxConfig, TxError, TxManager, TxOutcome, TxRequest, TxStatus,
+    FeePolicy, Fees, MIN_TIP, Prices, Queued, TxConfig, TxError, TxManager, TxOutcome, TxRequest,
+    TxStatus, TxTurn,
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};
 pub use view::{ForcedView, L1View};

@@ -28,6 +28,8 @@ pub struct SequencerConfig {
     pub max_block_bytes: usize,
     /// Bytes of blocks that are not in an accepted batch from which on blocks built here get smaller.
     pub max_unposted_bytes: usize,
+    /// The same from which on they end where a batch is full.
+    pub fill_from_bytes: usize,
     /// Order inside blocks; must be equal on all validators.
     pub ordering: Ordering,
     /// How far from the local clock a proposal's timestamp may be before this node abstains.
@@ -52,6 +54,7 @@ impl SequencerConfig {
             heartbeat: Duration::from_secs(10),
             max_block_transactions: MAX_BLOCK_TRANSACTIONS,
             max_block_bytes: MAX_BLOCK_BYTES / 2,
+            fill_from_bytes: 0,
             max_unposted_bytes: 64 << 20,
             ordering: Ordering::Arrival,
             clock_tolerance: ClockTolerance {

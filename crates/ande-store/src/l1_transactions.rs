@@ -147,10 +147,21 @@ impl Store {
     /// # Errors
     /// The database cannot be read or a row is damaged.
     pub async fn open_l1_txs(&self, sender: Address) -> Result<Vec<L1TxRow>, StoreError> {
-        self.l1_txs("WHERE sender = ? AND state <= 2 ORDER BY nonce, id LIMIT 1024", |query| {
-            query.bind(sender.to_vec())
-        })
-        .await
+        self.open_l1_txs_from(sender, 0).await
+    }
+
+    /// Those of them from a nonce on.
+    ///
+    /// # Errors
+    /// The database cannot be read or a row is damaged.
+    pub async fn open_l1_txs_from(
+        &self,
+        sender: Address,
+        nonce: u64,
+    ) -> Result<Vec<L1TxRow>, StoreError> {
+        let nonce = to_sql("nonce", nonce)?;
+        let clause = "WHERE sender = ? AND nonce >= ? AND state <= 2 ORDER BY nonce, id LIMIT 1024";
+        self.l1_txs(clause, |query| query.bind(sender.to_vec()).bind(nonce)).await
     }
 
     /// The newest 1024 transactions for a purpose, newest first.

@@ -8,5 +8,6 @@ mod checkpoint;
 mod common;
 mod crashes;
 mod hard_times;
+mod in_flight;
 mod keeper;
 mod posting;

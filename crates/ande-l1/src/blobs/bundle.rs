@@ -1,5 +1,7 @@
 //! Blobs with everything that a transaction carries beside them.
 
+use std::{panic::resume_unwind, thread};
+
 use alloy::{
     eips::{
         eip4844::{Blob, BlobTransactionSidecar},
@@ -78,21 +80,30 @@ impl core::fmt::Debug for BlobBundle {
 
 impl BlobBundle {
     /// Computes commitments and proofs: 0.1 s of a core a blob, and 0.3 s more for
-    /// [`BlobForm::Eip7594`]. Blocks.
+    /// [`BlobForm::Eip7594`]. It uses all cores, with the caller's priority. Blocks.
     ///
     /// # Errors
     /// [`KzgError::Malformed`] when an element of a blob is none.
     pub fn compute(blobs: Vec<Blob>, form: BlobForm) -> Result<Self, KzgError> {
-        let mut proofs = Vec::with_capacity(blobs.len());
-        let mut cells = Vec::new();
-        for blob in &blobs {
+        let prove = |blob| {
             let (commitment, proof) = kzg::commit_and_prove(blob)?;
-            proofs.push(CommitmentAndProof { commitment, proof });
-            if form == BlobForm::Eip7594 {
-                cells.extend(kzg::cell_proofs(blob)?);
-            }
-        }
-        Ok(Self { blobs, proofs, cells })
+            let cells =
+                if form == BlobForm::Eip7594 { kzg::cell_proofs(blob)? } else { Vec::new() };
+            Ok((CommitmentAndProof { commitment, proof }, cells))
+        };
+        let cores = thread::available_parallelism().map_or(1, usize::from);
+        let proved: Result<(Vec<_>, Vec<_>), KzgError> = thread::scope(|scope| {
+            let shares = blobs.chunks(blobs.len().div_ceil(cores).max(1));
+            let threads: Vec<_> = shares
+                .map(|share| scope.spawn(move || share.iter().map(prove).collect::<Vec<_>>()))
+                .collect();
+            threads
+                .into_iter()
+                .flat_map(|it| it.join().unwrap_or_else(|panic| resume_unwind(panic)))
+                .collect()
+        });
+        let (proofs, cells) = proved?;
+        Ok(Self { blobs, proofs, cells: cells.concat() })
     }
 
     /// Checks claimed commitments: 2 ms a blob. Blocks.

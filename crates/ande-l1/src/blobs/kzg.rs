@@ -11,10 +11,12 @@ use alloy::{
     primitives::{B256, FixedBytes},
 };
 use eip4844::{Context, VerifierError};
-use rust_eth_kzg::DASContext;
+use rust_eth_kzg::{DASContext, TrustedSetup, UsePrecomp};
 
 static BLOBS: LazyLock<Context> = LazyLock::new(Context::default);
-static CELLS: LazyLock<DASContext> = LazyLock::new(DASContext::default);
+/// Tables of this width take 12 MiB and save a quarter of the time; those of width 8 would take 96 and save half.
+static CELLS: LazyLock<DASContext> =
+    LazyLock::new(|| DASContext::new(&TrustedSetup::default(), UsePrecomp::Yes { width: 5 }));
 
 /// Why blobs have no commitment, or another than claimed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

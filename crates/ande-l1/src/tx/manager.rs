@@ -15,7 +15,7 @@ use tokio::sync::Mutex;
 use tracing::{debug, warn};
 
 use super::{
-    FeePolicy, Prices, TxError, TxOutcome, TxRequest,
+    FeePolicy, Prices, TxError, TxOutcome, TxRequest, TxTurn,
     draft::{is_of_the_other_pool, same_call},
 };
 use crate::{L1Client, L1Error};
@@ -50,7 +50,7 @@ impl Default for TxConfig {
     }
 }
 
-/// Sends transactions of one key, one after the other. Every transaction is in the journal before
+/// Sends transactions of one key, in order. Every transaction is in the journal before
 /// it leaves, with its nonce, so that after a crash the same one goes on instead of a second one.
 #[derive(Clone, Debug)]
 pub struct TxManager {
@@ -63,7 +63,7 @@ pub(super) struct Inner {
     pub(super) store: Store,
     pub(super) signer: PrivateKeySigner,
     pub(super) config: TxConfig,
-    /// Held while a nonce is open: nonces are used strictly one after the other.
+    /// Held by who may use the next nonces.
     turn: Mutex<()>,
 }
 
@@ -122,7 +122,19 @@ impl TxManager {
     /// See [`TxError`]; with [`TxError::Timeout`] and [`TxError::L1`] the transaction may still get
     /// into a block and is resumed by the next call.
     pub async fn send(&self, purpose: &str, request: &TxRequest) -> Result<TxOutcome, TxError> {
-        let _turn = self.inner.turn.lock().await;
+        self.turn().await.send(purpose, request).await
+    }
+
+    /// Waits until nobody else sends with the key.
+    pub async fn turn(&self) -> TxTurn<'_> {
+        TxTurn { manager: self, _held: self.inner.turn.lock().await }
+    }
+
+    pub(super) async fn send_in_turn(
+        &self,
+        purpose: &str,
+        request: &TxRequest,
+    ) -> Result<TxOutcome, TxError> {
         let deadline = Instant::now() + self.inner.config.send_timeout;
         let mut foreign = 0u32;
         loop {
@@ -131,8 +143,21 @@ impl TxManager {
                 return Ok(done);
             }
             let open = match pending.pop_first() {
-                // After a reorganisation several may wait again: the lowest first, as it was.
-                Some((_, slot)) if !pending.is_empty() => {
+                // One that others were queued behind was refused later. Pools hold these back until its nonce is used.
+                Some((nonce, slot))
+                    if nonce > self.inner.client.mined_nonce(self.address()).await? =>
+                {
+                    if is_of_the_other_pool(&slot, request)? {
+                        self.fill_gap(&slot).await?
+                    } else {
+                        vec![self.first(purpose, request).await?]
+                    }
+                }
+                // Several wait, queued or after a reorganisation: the lowest first, as it was.
+                Some((_, slot))
+                    if !pending.is_empty()
+                        && slot.last().is_some_and(|row| row.purpose != purpose) =>
+                {
                     self.settle(slot, None, deadline).await?;
                     continue;
                 }

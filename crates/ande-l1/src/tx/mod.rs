@@ -7,6 +7,7 @@ mod manager;
 mod offer;
 mod request;
 mod send;
+mod turn;
 mod watch;
 
 #[cfg(feature = "test-support")]
@@ -15,3 +16,4 @@ pub use error::TxError;
 pub use fees::{FeePolicy, Fees, MIN_TIP, Prices};
 pub use manager::{TxConfig, TxManager};
 pub use request::{TxOutcome, TxRequest, TxStatus};
+pub use turn::{Queued, TxTurn};

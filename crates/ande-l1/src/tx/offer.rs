@@ -25,12 +25,29 @@ impl TxManager {
         purpose: &str,
         request: &TxRequest,
     ) -> Result<L1TxRow, TxError> {
+        let nonce = self.inner.client.mined_nonce(self.address()).await?;
+        self.first_of(nonce, purpose, request).await
+    }
+
+    /// The same for a nonce that need not be the next one.
+    pub(super) async fn first_of(
+        &self,
+        nonce: u64,
+        purpose: &str,
+        request: &TxRequest,
+    ) -> Result<L1TxRow, TxError> {
         let gas = self.gas(request).await?;
         let fees = self.suggested(request.blobs.is_some()).await?;
         let fees = fees.check(&self.inner.config.fees)?;
+        self.journal_and_offer(purpose, &Draft::new(request, nonce, gas, fees)).await
+    }
+
+    /// Uses the next nonce for nothing, in the pool of transactions that wait for it.
+    pub(super) async fn fill_gap(&self, waiting: &[L1TxRow]) -> Result<Slot, TxError> {
+        let Some(last) = waiting.last() else { return Ok(Slot::new()) };
         let nonce = self.inner.client.mined_nonce(self.address()).await?;
-        let draft = Draft::new(request, nonce, gas, fees);
-        self.journal_and_offer(purpose, &draft).await
+        let draft = Draft { nonce, ..Draft::of(last)?.emptied(self.address()) };
+        Ok(vec![self.journal_and_offer(CANCEL, &draft).await?])
     }
 
     /// Uses an open nonce for `request`: goes on with the same call, replaces another one.

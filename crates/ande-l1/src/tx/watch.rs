@@ -1,8 +1,9 @@
 //! Watches an open nonce until one of its transactions is in a block, and replaces them meanwhile.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use alloy::{eips::BlockId, rpc::types::TransactionReceipt};
+use ande_clock::now_ms;
 use ande_failpoint::failpoint;
 use ande_store::{L1TxRow, L1TxState};
 use tracing::debug;
@@ -60,7 +61,12 @@ impl TxManager {
         wanted: Option<(&str, &TxRequest)>,
         deadline: Instant,
     ) -> Result<Option<TxOutcome>, TxError> {
-        self.watch(slot, wanted, Watch::new(Remedy::Bump), deadline).await
+        // Time behind others counts, and that of callers who stopped waiting.
+        let age = slot.last().map_or(0, |row| now_ms().saturating_sub(row.created_at_ms));
+        let mut watch = Watch::new(Remedy::Bump);
+        watch.replaced =
+            watch.started.checked_sub(Duration::from_millis(age)).unwrap_or(watch.started);
+        self.watch(slot, wanted, watch, deadline).await
     }
 
     /// Gets an open nonce out of the way of a transaction for the other pool: waits for its block,

@@ -11,8 +11,8 @@ use alloy::{
 };
 use ande_contracts::{AndeToken, ContractError};
 use ande_l1::{
-    Blob, BlobBundle, BlobForm, BlobSource, FeePolicy, L1Client, TxConfig, TxError, TxManager,
-    TxRequest, TxStatus,
+    Blob, BlobBundle, BlobForm, BlobSource, FeePolicy, L1Client, Queued, TxConfig, TxError,
+    TxManager, TxRequest, TxStatus,
     test_support::{Liar, Lie, Plan, TestL1, TestValidator, eventually},
 };
 use ande_store::{L1TxRow, L1TxState, Store};
@@ -518,4 +518,64 @@ async fn a_blob_fee_a_hundred_times_higher_is_paid() {
         .map(|envelope| envelope.max_fee_per_blob_gas().unwrap())
         .collect();
     assert!(caps.iter().any(|cap| *cap >= 200 * u128::from(USUAL)), "{caps:?}");
+}
+
+/// Two calls that wait for a block, `first` and `second`.
+async fn two_queued(config: TxConfig) -> (Setup, TxManager) {
+    let setup = Setup::new().await;
+    setup.l1.automine(false).await;
+    let manager = setup.manager(config);
+    let (turn, first) = (manager.turn().await, ["first".to_owned()]);
+    let queue =
+        async |before, purpose, request| turn.queue(before, purpose, &request).await.unwrap();
+    assert_eq!(queue(&first[..], "second", setup.approve(2)).await, Queued::NotYet);
+    assert_eq!(queue(&[], "first", setup.approve(1)).await, Queued::Yes);
+    let blobs = nothing(Some(bundle(1, 1, BlobForm::Eip4844)));
+    assert_eq!(queue(&first, "of the other pool", blobs).await, Queued::No);
+    for _ in 0..2 {
+        assert_eq!(queue(&first, "second", setup.approve(2)).await, Queued::Yes);
+    }
+    assert_eq!(queue(&first, "rival", setup.approve(3)).await, Queued::No);
+    drop(turn);
+    (setup, manager)
+}
+
+#[tokio::test]
+async fn queued_transactions_get_into_one_block_in_order() {
+    let (setup, manager) = two_queued(quick()).await;
+    setup.l1.mine(1).await;
+    assert_eq!(manager.send("second", &setup.approve(2)).await.unwrap().nonce, 1);
+    assert_eq!((setup.used_nonces().await, setup.allowance().await), (2, 2));
+}
+
+#[tokio::test]
+async fn a_refused_transaction_does_not_block_those_behind_it() {
+    for (blobs, nonce) in [(None, 0), (Some(bundle(1, 1, BlobForm::Eip4844)), 2)] {
+        let (setup, manager) = two_queued(quick()).await;
+        setup
+            .store
+            .set_l1_tx_state(setup.broadcast("first").await.id, L1TxState::Dropped)
+            .await
+            .unwrap();
+        setup.l1.rpc("anvil_dropAllTransactions", ()).await;
+        setup.l1.automine(true).await;
+        assert_eq!(manager.send("next", &nothing(blobs)).await.unwrap().nonce, nonce);
+        assert_eq!(manager.send("second", &setup.approve(2)).await.unwrap().nonce, 1);
+    }
+}
+
+#[tokio::test]
+async fn fees_rise_although_no_caller_waits_long_enough() {
+    let resubmit_after = Duration::from_secs(2);
+    let (setup, manager) = two_queued(TxConfig { resubmit_after, ..quick() }).await;
+    eventually("the first is replaced", async || {
+        let request = setup.approve(2);
+        assert!(
+            tokio::time::timeout(resubmit_after / 2, manager.send("second", &request))
+                .await
+                .is_err()
+        );
+        (setup.store.l1_txs_for("first").await.unwrap().len() > 1).then_some(())
+    })
+    .await;
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ande_batch::{BLOB_DATA_BYTES, BatchLimits, MAX_BLOBS};
-use ande_batcher::{BatcherConfig, DataChoice, MAX_CALLDATA_BYTES};
+use ande_batcher::{BatcherConfig, DataChoice, MAX_CALLDATA_BYTES, MAX_IN_FLIGHT};
 use ande_l1::BlobForm;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -47,6 +47,8 @@ pub struct RawBatcher {
     pub max_data_bytes: Option<usize>,
     /// Most EIP-4844 blobs of one batch, 0 to 6; 0 posts everything as calldata.
     pub max_blobs: usize,
+    /// Most batches of this node that wait for a settlement block at once, 1 to 8.
+    pub max_in_flight: usize,
     /// Where batches go: `"auto"` (what is cheaper), `"calldata"` (what fits into it), `"blobs"` or
     /// `"celestia"`, for which all validators need `[celestia]`.
     pub data: RawData,
@@ -57,6 +59,9 @@ pub struct RawBatcher {
     /// `"eip4844"`.
     #[schemars(with = "String")]
     pub blob_form: BlobForm,
+    /// Bytes of unposted blocks from which on this proposer ends a block where the batch is full. That fills the
+    /// blobs, and lets some transactions wait one block longer. With 0 it always does.
+    pub fill_from_bytes: usize,
     /// Bytes of blocks that are not accepted by the settlement chain from which on blocks of this
     /// proposer get smaller; at twice as many they are empty.
     pub max_unposted_bytes: usize,
@@ -76,9 +81,11 @@ impl Default for RawBatcher {
             idle_interval_ms: None,
             max_data_bytes: None,
             max_blobs: 6,
+            max_in_flight: BatcherConfig::default().max_in_flight,
             data: RawData::Auto,
             max_calldata_bytes: None,
             blob_form: BlobForm::default(),
+            fill_from_bytes: 8 << 20,
             max_unposted_bytes: 64 << 20,
             max_unposted_ms: 43_200_000,
             takeover_ms: 30_000,
@@ -123,6 +130,7 @@ impl Checker {
             ),
             data: self.data_choice(raw, has_celestia),
             max_blobs,
+            max_in_flight: self.count("batcher.max_in_flight", raw.max_in_flight, 1, MAX_IN_FLIGHT),
             blob_form: raw.blob_form,
             takeover: self.millis("batcher.takeover_ms", raw.takeover_ms, 100, 86_400_000),
         }

@@ -150,6 +150,8 @@ pub struct NodeConfig {
     pub pool: PoolLimits,
     /// How batches are made and posted.
     pub batcher: BatcherConfig,
+    /// Unposted bytes from which on blocks end where a batch is full.
+    pub fill_from_bytes: usize,
     /// Unposted bytes from which on blocks get smaller.
     pub max_unposted_bytes: usize,
     /// Time without an accepted batch from which on no transaction is acknowledged.
@@ -218,6 +220,7 @@ impl NodeConfig {
             ops_listen: c.listen("ops.listen", &raw.ops.listen),
             pool: c.pool(&raw.pool),
             batcher,
+            fill_from_bytes: raw.batcher.fill_from_bytes,
             max_unposted_bytes: c.max_unposted_bytes(&raw.batcher),
             max_unposted_time: c.max_unposted_time(&raw.batcher),
             celestia: raw.celestia.and_then(|raw| data_layer::check(&mut c, raw, &domain)),

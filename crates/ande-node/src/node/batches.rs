@@ -34,6 +34,7 @@ pub(super) fn start(
         node.block_zero.hash(),
         config.batcher.cut_rules(),
         keys.signer().unwrap_or_default(),
+        chain.batch_room.clone(),
     );
     let layer = data_layer::open(config, keys.celestia.clone())?;
     let checkpoints =

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use ande_consensus::BatchRoom;
 use ande_execution::MIN_CLIENT_BLOCK_TIME;
 use ande_forks::{Fork, ForkOutlook};
 use ande_pool::{Pool, PoolLimits};
@@ -29,6 +30,8 @@ pub(super) struct ChainServices {
     pub(super) outlook: watch::Sender<ForkOutlook>,
     /// Entries of the forced queue that the other validators know.
     pub(super) shared_forced: watch::Sender<u64>,
+    /// What the next batch holds.
+    pub(super) batch_room: watch::Sender<Option<BatchRoom>>,
 }
 
 /// Opens executor, pool and chain.
@@ -66,6 +69,7 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
     let forks = watch::Sender::new(execution.forks.clone());
     let outlook = watch::Sender::new(fork_watch::outlook(&execution.forks, u64::MAX, None, &[]));
     let shared_forced = watch::Sender::new(0);
+    let batch_room = watch::Sender::default();
     let chain = Chain::open(ChainParts {
         config: sequencer,
         signer: keys.signer().unwrap_or_default(),
@@ -78,6 +82,7 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
         pool,
         l1: node.l1.clone(),
         shared_forced: shared_forced.subscribe(),
+        batch_room: batch_room.subscribe(),
         membership: node.members.clone().map(|members| members as Arc<dyn Membership>),
         metrics: metrics.clone(),
     });
@@ -88,6 +93,7 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
         forks,
         outlook,
         shared_forced,
+        batch_room,
     })
 }
 
@@ -95,6 +101,7 @@ fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
     SequencerConfig {
         heartbeat: config.chain.heartbeat,
         max_block_bytes: config.batcher.max_block_transaction_bytes(MAX_COMMITTEE),
+        fill_from_bytes: config.fill_from_bytes,
         max_unposted_bytes: config.max_unposted_bytes,
         ordering: genesis.ordering(),
         takes_unprotected: genesis.takes_unprotected(),

@@ -107,10 +107,30 @@ impl Chain {
         room
     }
 
+    /// Fewer bytes than `wanted`, when batches wait for the settlement chain and one would end with unused room.
+    fn room_to_fill_batch(&self, wanted: usize) -> Option<usize> {
+        let batch = (*self.parts.batch_room.borrow())?;
+        let accepted = self.parts.store.heads().borrow().safe;
+        let parent = self.tip.lock().parent.height;
+        let mut unposted = self.unposted.lock();
+        let config = &self.parts.config;
+        // Blocks that are full could not make up for a short one.
+        let is_full = wanted > config.max_block_bytes / 10 * 9;
+        if is_full || unposted.bytes(accepted) < config.fill_from_bytes {
+            return None;
+        }
+        unposted.fill(batch, parent, wanted)
+    }
+
     /// What the pool has for a block after the forced transactions, in the order of the chain.
     fn next_transactions(&self, forced: &ForcedPlan) -> Vec<Bytes> {
         let pool = &self.parts.pool;
-        let chosen = pool.best_for(forced.rest_of(pool.room_within(self.room())));
+        let best = |room| pool.best_for(forced.rest_of(pool.room_within(room)));
+        let mut chosen = best(self.room());
+        let wanted = forced.bytes + chosen.iter().map(|it| it.raw().length()).sum::<usize>();
+        if let Some(room) = self.room_to_fill_batch(wanted) {
+            chosen = best(room);
+        }
         let raws: Vec<Bytes> = chosen.iter().map(|transaction| transaction.raw().clone()).collect();
         match self.parts.config.ordering {
             Ordering::Arrival => raws,

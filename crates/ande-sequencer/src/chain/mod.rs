@@ -21,7 +21,7 @@ mod validate;
 use std::sync::Arc;
 
 use alloy_primitives::Address;
-use ande_consensus::AppError;
+use ande_consensus::{AppError, BatchRoom};
 use ande_execution::Executor;
 use ande_forks::{Fork, ForkOutlook};
 use ande_l1::L1View;
@@ -77,6 +77,8 @@ pub struct ChainParts {
     pub l1: watch::Receiver<L1View>,
     /// Entries of the forced queue that the other validators say they know.
     pub shared_forced: watch::Receiver<u64>,
+    /// What the next batch holds, if that is known.
+    pub batch_room: watch::Receiver<Option<BatchRoom>>,
     /// The members, where no contract names them. Their eras make nothing void while the node runs.
     pub membership: Option<Arc<dyn Membership>>,
     /// Metrics.

@@ -3,17 +3,22 @@
 use std::collections::VecDeque;
 
 use alloy_rlp::Encodable as _;
+use ande_consensus::BatchRoom;
 use ande_primitives::Height;
 use ande_store::{Store, StoreError};
 
 /// Bytes of blocks read at once.
 const PAGE_BYTES: usize = 4 << 20;
+/// A block aims below the end of its batch by this part of the batch: what is beyond goes into the next one, whole.
+const MARGIN: usize = 256;
 
 /// Sizes of the blocks after the last accepted batch.
 #[derive(Debug, Default)]
 pub(crate) struct Unposted {
     blocks: VecDeque<(Height, usize)>,
     bytes: usize,
+    /// Parent of the last block that was to fill a batch.
+    filled_on: Option<Height>,
 }
 
 impl Unposted {
@@ -51,6 +56,33 @@ impl Unposted {
         self.bytes
     }
 
+    /// Bytes of transactions with which the block on `parent` fills the batch, if that is less than `wanted`. Only one
+    /// block of a batch is shortened, so that no transaction waits for more.
+    pub(crate) fn fill(
+        &mut self,
+        batch: BatchRoom,
+        parent: Height,
+        wanted: usize,
+    ) -> Option<usize> {
+        // On a busy machine batches are cut some blocks late.
+        let (mut after, mut used) = (batch.after, 0);
+        for (height, bytes) in self.blocks.iter().filter(|(height, _)| *height > batch.after) {
+            if used + bytes > batch.bytes {
+                (after, used) = (Height(height.0 - 1), 0);
+            }
+            used += bytes;
+        }
+        if self.filled_on.is_some_and(|on| after <= on && on != parent) {
+            return None;
+        }
+        let margin = batch.bytes / MARGIN;
+        let left = batch.bytes.checked_sub(used + margin)?;
+        (margin..wanted).contains(&left).then(|| {
+            self.filled_on = Some(parent);
+            left
+        })
+    }
+
     /// Takes accepted blocks out.
     pub(crate) fn forget(&mut self, accepted: Height) {
         while let Some((height, bytes)) = self.blocks.front()
@@ -74,6 +106,15 @@ pub(crate) fn room(full: usize, unposted: usize, limit: usize) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_batch_is_filled_before_the_one_before_it_is_cut() {
+        let mut unposted = Unposted::default();
+        (1..=4).for_each(|height| unposted.push(Height(height), 10_000));
+        let batch = BatchRoom { after: Height(0), bytes: 25_600 };
+        assert_eq!(unposted.fill(batch, Height(4), 5_000), None);
+        assert_eq!(unposted.fill(batch, Height(4), 10_000), Some(5_500));
+    }
 
     #[test]
     fn room_falls_between_the_limit_and_twice_the_limit() {

@@ -12,7 +12,7 @@ use alloy::{
     signers::{SignerSync as _, local::PrivateKeySigner},
 };
 use alloy_primitives::{Address, B256, Bytes, Signature, TxKind, U256, keccak256};
-use ande_consensus::{Application as _, Candidate, StartHeight, SubmitError, Turn};
+use ande_consensus::{Application as _, BatchRoom, Candidate, StartHeight, SubmitError, Turn};
 use ande_contracts::AndeGate;
 use ande_execution::{
     BridgeLink, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, Executor, NoneExecutor,
@@ -176,6 +176,7 @@ pub struct Node {
     pub senders: Arc<SenderCache>,
     pub l1: watch::Sender<L1View>,
     pub forks: watch::Sender<ForkOutlook>,
+    pub batch_room: watch::Sender<Option<BatchRoom>>,
     pub evm: Option<EvmReader>,
     pub metrics: Metrics,
 }
@@ -269,6 +270,7 @@ impl Node {
         let pool = Arc::new(pool.await.unwrap());
         let (l1, l1_view) = watch::channel(L1View::default());
         let forks = watch::Sender::default();
+        let batch_room = watch::Sender::default();
         let chain = Chain::open(ChainParts {
             until: None,
             forks: forks.subscribe(),
@@ -281,12 +283,13 @@ impl Node {
             pool: pool.clone(),
             l1: l1_view,
             shared_forced: watch::channel(0).1,
+            batch_room: batch_room.subscribe(),
             membership: None,
             metrics: metrics.clone(),
         })
         .await
         .unwrap();
-        Self { store, pool, chain, executor, senders, l1, forks, evm, metrics }
+        Self { store, pool, chain, executor, senders, l1, forks, batch_room, evm, metrics }
     }
 
     /// Gives all blocks but the genesis these rules.

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use alloy_primitives::{Bytes, keccak256};
-use ande_consensus::{AppError, Application as _, Verdict};
+use alloy_rlp::Encodable as _;
+use ande_consensus::{AppError, Application as _, BatchRoom, Verdict};
 use ande_primitives::{Epoch, Height, Round};
 
 use crate::fixture::{Admit as _, DEADLINE, L2_CHAIN, Node, candidate, certify, set, wallet};
@@ -144,4 +145,31 @@ async fn a_retry_is_not_acknowledged_before_the_first_copy_is_durable() {
         assert_eq!(first, 1);
         node.close().await;
     }
+}
+
+#[tokio::test]
+async fn one_block_of_a_batch_ends_where_the_batch_is_full() {
+    const BYTES: usize = 300_000;
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::with_sets(dir.path()).await;
+    let block_of = async |sender: u8, count: u64, bytes: usize| {
+        for nonce in 0..count {
+            let raw = wallet(sender).raw(|tx| {
+                (tx.nonce, tx.chain_id, tx.gas_limit) = (nonce, L2_CHAIN, 2_000_000);
+                tx.input = vec![0; bytes].into();
+            });
+            node.pool.admit(raw).await.unwrap();
+        }
+        node.decide().await.block
+    };
+    node.batch_room.send_replace(Some(BatchRoom { after: Height(0), bytes: BYTES }));
+    let (first, second) = (block_of(1, 5, 56_000).await, block_of(2, 40, 900).await);
+    assert_eq!(first.transactions.len(), 5);
+    assert!((BYTES * 99 / 100..=BYTES).contains(&(first.length() + second.length())));
+    assert_eq!(second.transactions.len() + node.decide().await.block.transactions.len(), 40);
+
+    // What is larger than the room that is left waits for one block, not for the end of the batch.
+    node.batch_room.send_replace(Some(BatchRoom { after: Height(3), bytes: BYTES }));
+    assert_eq!(block_of(3, 6, 56_000).await.transactions.len(), 5);
+    assert_eq!(node.decide().await.block.transactions.len(), 1);
 }

@@ -8,7 +8,7 @@ use ande_batcher::{
     Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, DataChoice, Ledger,
 };
 use ande_celestia::{BlobNamespace, CelestiaLayer, CelestiaOptions, test_support::LocalNode};
-use ande_consensus::{ConsensusSigner, DataLayer};
+use ande_consensus::{BatchRoom, ConsensusSigner, DataLayer};
 use ande_l1::{
     BlobForm, BlobSource, FeePolicy, Finality, L1Reader, L1View, TxConfig, TxManager,
     test_support::{GENESIS, L1_CHAIN_ID, L2_CHAIN_ID, Plan, TestL1, TestValidator, eventually},
@@ -206,6 +206,7 @@ pub struct Running {
     pub service: CheckpointService,
     pub view: watch::Receiver<L1View>,
     pub metrics: Metrics,
+    pub room: watch::Sender<Option<BatchRoom>>,
     pub batcher: JoinHandle<Result<(), BatcherError>>,
     server: JoinHandle<()>,
     reader: JoinHandle<Result<(), ande_l1::ReaderError>>,
@@ -244,12 +245,14 @@ impl Node {
         let reader = L1Reader::connect(config).unwrap();
         let (client, pace) = (reader.client().clone(), reader.pace());
         let (view, reader) = reader.spawn(store.clone(), shutdown.clone());
+        let room = watch::Sender::default();
         let ledger = Ledger::new(
             store.clone(),
             L2_CHAIN_ID,
             GENESIS,
             self.config.cut_rules(),
             self.validator.key.address(),
+            room.clone(),
         );
         let layer = self.layer.clone();
         let service = CheckpointService::new(
@@ -317,8 +320,17 @@ impl Node {
             },
         );
         let batcher = tokio::spawn(batcher.run(shutdown.clone()));
-        self.running =
-            Some(Running { store, service, view, metrics, batcher, server, reader, shutdown });
+        self.running = Some(Running {
+            store,
+            service,
+            view,
+            metrics,
+            room,
+            batcher,
+            server,
+            reader,
+            shutdown,
+        });
     }
 
     /// Ends everything at once, wherever it is, as kill -9 does; only what is stored is left.
@@ -526,6 +538,7 @@ pub fn config() -> BatcherConfig {
         max_data_bytes: 100_000,
         data: DataChoice::Calldata,
         max_blobs: 6,
+        max_in_flight: 4,
         blob_form: BlobForm::Eip4844,
         takeover: Duration::from_secs(600),
     }
