@@ -5,7 +5,10 @@ use std::{process::ExitCode, time::Instant};
 use clap::Parser as _;
 use eyre::Result;
 
-use crate::{compare, data, failover, followers, options::Options, overload, sets, soak, states};
+use crate::{
+    blob_space, compare, data, failover, followers, options::Options, overload, sets, soak, states,
+    virtual_time,
+};
 
 /// Parses the command line, measures, and gives the exit code.
 pub(crate) fn main() -> ExitCode {
@@ -40,8 +43,12 @@ async fn run(options: &Options) -> Result<()> {
         failover::run(options, times, dir.path(), &say).await
     } else if !options.followers.is_empty() {
         followers::run(options, &options.followers, dir.path(), &say).await
+    } else if options.virtual_time {
+        virtual_time::run(options, dir.path(), &say).await
     } else if !options.sets.is_empty() {
         sets::run(options, dir.path(), &say).await
+    } else if let Some(minutes) = options.blobs {
+        blob_space::run(options, minutes, dir.path(), &say).await
     } else if options.data {
         data::run(options, dir.path(), &say).await
     } else if options.overload {

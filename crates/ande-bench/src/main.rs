@@ -4,14 +4,16 @@
 //! | Where | What |
 //! |---|---|
 //! | `options`, `command` | the command line, and which measurement it asks for |
-//! | `compare`, `soak`, `overload`, `states`, `followers`, `failover`, `data`, `sets` | the measurements |
+//! | `compare`, `soak`, `overload`, `states`, `followers`, `failover`, `data`, `blob_space`, `sets`, `virtual_time` | the measurements |
 //! | `target` | what is measured: nodes or anvil |
 //! | `drive` | sends transactions and watches until they are in blocks |
 //! | `signed`, `token` | transactions, signed before the clock starts |
+//! | `validators` | keys and set of a chain without contracts |
 //! | `large_state` | many accounts and slots |
 //! | `recovery_rate`, `request_rate` | what this machine can do at all |
 //! | `process`, `steps`, `report` | processor time and memory, times of blocks, tables |
 
+mod blob_space;
 mod command;
 mod compare;
 mod data;
@@ -33,6 +35,8 @@ mod states;
 mod steps;
 mod target;
 mod token;
+mod validators;
+mod virtual_time;
 
 fn main() -> std::process::ExitCode {
     command::main()

@@ -19,7 +19,9 @@ const BATCH_CONNECTIONS: usize = 64;
                   cargo xtask bench --json > bench.json\n  cargo xtask bench --soak 10 --rate 1000\n  \
                   cargo xtask bench --start\n  cargo xtask bench --start --blocks 100000,1000000\n  \
                   cargo xtask bench --followers 0,5,50 --block-time-ms 1000\n  \
+                  cargo xtask bench --blobs 10 --validators 1 --rate 1820 --block-time-ms 1000\n  \
                   cargo xtask bench --sets 4,8,16,32 --block-time-ms 4000\n  \
+                  cargo xtask bench --sets 4,8,16,32,64,100 --virtual-time\n  \
                   cargo xtask bench --failover 30 --block-time-ms 200"
 )]
 pub(crate) struct Options {
@@ -80,6 +82,12 @@ pub(crate) struct Options {
     /// Only this: what a block costs each validator in sets of so many.
     #[arg(long, value_name = "NUMBERS", value_delimiter = ',', value_parser = clap::value_parser!(u16).range(4..=256), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data"])]
     pub(crate) sets: Vec<u16>,
+    /// With --sets: no processes, but their consensus code over modelled links.
+    #[arg(long, requires = "sets")]
+    pub(crate) virtual_time: bool,
+    /// Only this: so many minutes of steady load, posted to a settlement chain with as many blobs as Ethereum.
+    #[arg(long, value_name = "MINUTES", value_parser = clap::value_parser!(u16).range(1..=60), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets"])]
+    pub(crate) blobs: Option<u16>,
     /// Accounts of the large state; it has twice as many slots.
     #[arg(long, default_value_t = 1_000_000)]
     pub(crate) accounts: usize,

@@ -99,6 +99,7 @@ pub(crate) async fn start(
         windows_per_epoch: 100,
         l1_block_time_secs: 1,
         l1_behind: Duration::ZERO,
+        keeps_l1: false,
         nodes: NodeSettings {
             program: None,
             heartbeat: Duration::from_secs(10),

@@ -28,9 +28,11 @@ mod signing;
 #[cfg(test)]
 mod test_support;
 mod timeouts;
+mod voter;
 mod wire;
 
 pub use address::AddressError;
 pub use config::BftConfig;
 pub use engine::BftEngine;
 pub use metrics::export_metrics;
+pub use voter::Voter;

@@ -37,6 +37,8 @@ pub struct Anvil {
     block_time_secs: u64,
     /// How far the clock of a new chain is behind this machine's.
     behind: Duration,
+    /// Whether its state goes into a file, from which it can be continued.
+    is_kept: bool,
     on_orphan: OnOrphan,
     process: Option<Process>,
 }
@@ -50,6 +52,7 @@ impl Anvil {
             port,
             block_time_secs,
             behind: Duration::ZERO,
+            is_kept: true,
             on_orphan,
             process: None,
         }
@@ -60,6 +63,13 @@ impl Anvil {
     #[must_use]
     pub const fn behind(mut self, behind: Duration) -> Self {
         self.behind = behind;
+        self
+    }
+
+    /// Whether it writes all that it has every five seconds. With many blobs that takes a core.
+    #[must_use]
+    pub const fn kept(mut self, is_kept: bool) -> Self {
+        self.is_kept = is_kept;
         self
     }
 
@@ -112,16 +122,15 @@ impl Anvil {
             "1".into(),
             "--order".into(),
             "fifo".into(),
-            "--state".into(),
-            STATE_FILE.into(),
-            "--state-interval".into(),
-            "5".into(),
             "--cache-path".into(),
             "anvil-cache".into(),
             "--quiet".into(),
         ]
         .map(|arg: String| OsString::from(arg))
         .to_vec();
+        if self.is_kept {
+            args.extend(["--state", STATE_FILE, "--state-interval", "5"].map(OsString::from));
+        }
         if !continues && !self.behind.is_zero() {
             let seconds = (now_ms() / 1_000).saturating_sub(self.behind.as_secs());
             args.extend(["--timestamp".into(), seconds.to_string().into()]);

@@ -108,6 +108,7 @@ impl Plan {
             windows_per_epoch: self.windows_per_epoch,
             l1_block_time_secs: 1,
             l1_behind: self.l1_behind,
+            keeps_l1: true,
             nodes: NodeSettings {
                 heartbeat: self.heartbeat,
                 batch_interval: self.batch_interval,

@@ -4,7 +4,7 @@ use std::{fs, path::Path, sync::Arc};
 
 use alloy::sol_types::SolValue as _;
 use alloy_consensus::TxEip1559;
-use alloy_primitives::{Address, B256, TxKind, U256, hex, keccak256};
+use alloy_primitives::{Address, B256, TxKind, U256, hex};
 use ande_batch::{BatchTip, Built, MAX_BLOB_DATA_BYTES};
 use ande_batcher::{CutRules, OpenBatch};
 use ande_contracts::{AndeForks, AndeRewards, AndeToken};
@@ -13,8 +13,8 @@ use ande_execution::{
     Attributes, EmbeddedExecutor, EvmConfig, EvmGenesis, Executor as _, NoSenders,
 };
 use ande_primitives::{
-    Block, Certificate, Commit, CommitSignature, Committee, Domain, Epoch, EpochSet, Era, Header,
-    Height, Member, QuorumFraction, ScheduleMode, ScheduleRules, Skip, ValidatorKey,
+    Block, Certificate, Commit, CommitSignature, Domain, EpochSet, Header, Height, Skip,
+    ValidatorKey,
 };
 use eyre::{Result, ensure};
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
@@ -113,21 +113,7 @@ pub(super) struct Chain {
 
 impl Chain {
     pub(super) fn new(config: EvmConfig) -> Result<Self> {
-        let keys = (0..4).map(|seed| ValidatorKey::from_bytes(&keccak256([seed])));
-        let mut keys = keys.collect::<Result<Vec<_>, _>>()?;
-        keys.sort_by_key(ValidatorKey::address);
-        let members =
-            keys.iter().zip(1..).map(|(key, id)| Member { signer: key.address(), weight: 1, id });
-        let set = EpochSet {
-            era: Era(0),
-            epoch: Epoch(0),
-            set_id: 1,
-            seed: B256::ZERO,
-            rules: ScheduleRules::new(ScheduleMode::RoundRobin, 100, 100, 10)?,
-            quorum: QuorumFraction::TWO_THIRDS,
-            committee: Committee::new(members.collect())?,
-            l1_block: 0,
-        };
+        let (keys, set) = crate::validators::equal(4)?;
         Ok(Self {
             domain: Domain::new(1, Address::ZERO, L2_CHAIN_ID),
             set,

@@ -38,6 +38,8 @@ pub struct ClusterConfig {
     pub l1_block_time_secs: u64,
     /// How far the clock of the settlement chain is behind this machine's.
     pub l1_behind: Duration,
+    /// Whether the settlement chain can be continued after a stop.
+    pub keeps_l1: bool,
     /// Settings of the nodes that may differ between runs.
     pub nodes: NodeSettings,
     /// Whether to start HAProxy when it is installed.

@@ -46,7 +46,8 @@ impl Cluster {
             config.l1_block_time_secs,
             config.on_orphan,
         )
-        .behind(config.l1_behind);
+        .behind(config.l1_behind)
+        .kept(config.keeps_l1);
         let mut nodes = (0..)
             .zip(&config.ports.nodes)
             .map(|(index, ports)| Node::new(&config.dir, index, *ports))

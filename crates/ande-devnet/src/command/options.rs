@@ -138,6 +138,7 @@ impl Options {
             windows_per_epoch,
             l1_block_time_secs: 1,
             l1_behind: Duration::ZERO,
+            keeps_l1: true,
             nodes,
             load_balancer: true,
             on_orphan: OnOrphan::Terminate,
