@@ -66,7 +66,7 @@ impl Anvil {
         self
     }
 
-    /// Whether it writes all that it has every five seconds. With many blobs that takes a core.
+    /// Whether it writes all that it has every five seconds.
     #[must_use]
     pub const fn kept(mut self, is_kept: bool) -> Self {
         self.is_kept = is_kept;

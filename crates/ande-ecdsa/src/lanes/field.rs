@@ -398,20 +398,20 @@ mod tests {
     }
 
     proptest! {
-            #![proptest_config(ProptestConfig::with_cases(4096))]
+        #![proptest_config(ProptestConfig::with_cases(4096))]
 
-            #[test]
-            fn every_lane_counts_modulo_p(lanes in prop::collection::vec((inside(), inside()), LANES)) {
-                counts_modulo_p(Ifma::try_new(), &lanes);
-                counts_modulo_p(Float::try_new(), &lanes);
-    counts_modulo_p(V3::try_new(), &lanes);
-            }
-
-            #[test]
-            fn roots_and_inverses(limbs in inside()) {
-                has_roots_and_inverses(Ifma::try_new(), limbs);
-                has_roots_and_inverses(Float::try_new(), limbs);
-    has_roots_and_inverses(V3::try_new(), limbs);
-            }
+        #[test]
+        fn every_lane_counts_modulo_p(lanes in prop::collection::vec((inside(), inside()), LANES)) {
+            counts_modulo_p(Ifma::try_new(), &lanes);
+            counts_modulo_p(Float::try_new(), &lanes);
+            counts_modulo_p(V3::try_new(), &lanes);
         }
+
+        #[test]
+        fn roots_and_inverses(limbs in inside()) {
+            has_roots_and_inverses(Ifma::try_new(), limbs);
+            has_roots_and_inverses(Float::try_new(), limbs);
+            has_roots_and_inverses(V3::try_new(), limbs);
+        }
+    }
 }
