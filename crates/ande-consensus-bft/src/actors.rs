@@ -30,6 +30,7 @@ use crate::{
     codec::Codec,
     config::BftConfig,
     context::{Address, Ctx, Height, Proposal, Vote},
+    greetings::PeerEvent,
     signing::{EngineSigner, EngineVerifier},
     wire::ProposalPart,
 };
@@ -42,8 +43,7 @@ const LOCK_POLL: Duration = Duration::from_millis(10);
 /// Something seen on the network, before the engine judges it.
 #[derive(Clone, Debug)]
 pub(crate) enum Observed {
-    Connected(PeerId),
-    Disconnected(PeerId),
+    Peer(PeerId, PeerEvent),
     Vote(SignedMessage<Ctx, Vote>),
     Proposal(SignedMessage<Ctx, Proposal>),
     Part(PeerId, ProposalPart),
@@ -101,8 +101,11 @@ impl Actor for Watcher {
         inbox: &mut Self::State,
     ) -> Result<(), ActorProcessingErr> {
         let observed = match event {
-            NetworkEvent::PeerConnected(peer) => Observed::Connected(peer),
-            NetworkEvent::PeerDisconnected(peer) => Observed::Disconnected(peer),
+            NetworkEvent::PeerConnected(peer) => Observed::Peer(peer, PeerEvent::Connected),
+            NetworkEvent::ValidatorProofReceived { peer_id, .. } => {
+                Observed::Peer(peer_id, PeerEvent::Greeted)
+            }
+            NetworkEvent::PeerDisconnected(peer) => Observed::Peer(peer, PeerEvent::Disconnected),
             NetworkEvent::Vote(_, vote) => Observed::Vote(vote),
             NetworkEvent::Proposal(_, proposal) => Observed::Proposal(proposal),
             NetworkEvent::ProposalPart(from, publisher, part) => match part.content {

@@ -19,6 +19,7 @@ mod config;
 mod context;
 mod engine;
 mod evidence;
+mod greetings;
 mod height_sets;
 mod metrics;
 mod peers;

@@ -5,16 +5,26 @@
 //! `UpdatePersistentPeers` changes, so an added peer is dialled and accepted at once and a removed
 //! one is disconnected.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use ande_consensus::PeerAddress;
 use ande_primitives::NodeId;
 use malachitebft_engine::network::{NetworkMsg, NetworkRef, PersistentPeersOp};
 use multiaddr::Multiaddr;
-use tokio::sync::{oneshot, watch};
+use tokio::{
+    sync::{mpsc, oneshot, watch},
+    time::MissedTickBehavior,
+};
 use tracing::{debug, warn};
 
-use crate::{address::multiaddr, context::Ctx};
+use crate::{
+    address::multiaddr,
+    context::Ctx,
+    greetings::{Greetings, PeerEvent},
+};
+
+/// Time between two ticks of [`Greetings`].
+const TICK: Duration = Duration::from_secs(1);
 
 /// Dial addresses by node.
 pub(crate) type Addresses = BTreeMap<NodeId, Multiaddr>;
@@ -34,15 +44,39 @@ pub(crate) fn addresses(me: NodeId, peers: &[PeerAddress]) -> Addresses {
         .collect()
 }
 
-/// Follows the peer list until it is dropped or the network ends.
+/// Follows the peer list until it is dropped or the network ends. A peer that has not greeted is off the
+/// list for a tick, in which both sides see its connections close.
 pub(crate) async fn follow(
     me: NodeId,
     network: NetworkRef<Ctx>,
     mut peers: watch::Receiver<Vec<PeerAddress>>,
+    mut events: mpsc::UnboundedReceiver<(NodeId, PeerEvent)>,
     mut current: Addresses,
 ) {
-    while peers.changed().await.is_ok() {
-        let wanted = addresses(me, &peers.borrow_and_update());
+    let (mut listed, mut greetings, mut silent) =
+        (current.clone(), Greetings::default(), Vec::new());
+    let mut ticks = tokio::time::interval(TICK);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        tokio::select! {
+            biased;
+            Some((peer, event)) = events.recv() => {
+                greetings.note(peer, event);
+                continue;
+            }
+            changed = peers.changed() => match changed {
+                Ok(()) => listed = addresses(me, &peers.borrow_and_update()),
+                Err(_) => return,
+            },
+            _ = ticks.tick() => {
+                silent = greetings.tick();
+                for peer in &silent {
+                    warn!(%peer, "connecting again: the peer still holds a dead connection to this node");
+                }
+            }
+        }
+        let mut wanted = listed.clone();
+        wanted.retain(|peer, _| !silent.contains(peer));
         // A changed address is removed first: removal forgets the identity.
         let gone = current.iter().filter(|(id, old)| wanted.get(id) != Some(old));
         let new = wanted.iter().filter(|(id, new)| current.get(id) != Some(new));

@@ -21,7 +21,7 @@ use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::Address;
 use ande_consensus::{Application, EngineError, PeerAddress, View};
-use ande_primitives::Domain;
+use ande_primitives::{Domain, NodeId};
 use malachitebft_core_types::{Round, ValueOrigin};
 use malachitebft_engine::{
     consensus::{ConsensusMsg, ConsensusRef},
@@ -40,6 +40,7 @@ use crate::{
     BftConfig,
     actors::{Actors, Inboxes, Observed},
     context::Ctx,
+    greetings::PeerEvent,
     height_sets::HeightSets,
     peers::{self, Addresses},
     signing::{EngineSigner, EngineVerifier},
@@ -114,6 +115,8 @@ pub(crate) struct Service {
     /// Commits, which are waited for.
     commits: JoinSet<()>,
     peers: watch::Receiver<Vec<PeerAddress>>,
+    /// To the task that keeps the connections.
+    peer_events: mpsc::UnboundedSender<(NodeId, PeerEvent)>,
     /// Whether this node is paused.
     paused: watch::Receiver<bool>,
     /// Whether the engine has asked for its first height.
@@ -123,11 +126,13 @@ pub(crate) struct Service {
 impl Service {
     pub(crate) fn new(setup: Setup) -> Self {
         let (report, reports) = mpsc::unbounded_channel();
+        let (peer_events, events) = mpsc::unbounded_channel();
         let mut tasks = JoinSet::new();
         tasks.spawn(peers::follow(
             setup.config.node_key.id(),
             setup.network.clone(),
             setup.peers.clone(),
+            events,
             setup.dial,
         ));
         let paused = setup.app.paused();
@@ -153,6 +158,7 @@ impl Service {
             tasks,
             commits: JoinSet::new(),
             peers: setup.peers,
+            peer_events,
             paused,
             asked: false,
         }
@@ -321,8 +327,7 @@ impl Service {
 
     fn on_observed(&mut self, event: Observed) {
         match event {
-            Observed::Connected(peer) => self.on_connection(&peer, true),
-            Observed::Disconnected(peer) => self.on_connection(&peer, false),
+            Observed::Peer(peer, event) => self.on_peer(&peer, event),
             Observed::Vote(vote) => self.on_observed_vote(vote),
             Observed::Proposal(proposal) => self.on_observed_proposal(proposal),
             Observed::Part(publisher, part) => self.on_observed_part(&publisher, part),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alloy_primitives::Address;
-use ande_primitives::{EpochSet, Height};
+use ande_primitives::{EpochSet, Height, NodeId};
 use malachitebft_core_types::SignedMessage;
 use malachitebft_sync::PeerId;
 use tracing::{debug, info};
@@ -13,6 +13,7 @@ use crate::{
     actors::Observed,
     address::node_id,
     context::{Ctx, Proposal, Vote},
+    greetings::PeerEvent,
     wire::ProposalPart,
 };
 
@@ -20,13 +21,21 @@ use crate::{
 const MAX_UNCHECKED: usize = 64;
 
 impl Service {
-    pub(super) fn on_connection(&mut self, peer: &PeerId, connected: bool) {
-        if !connected {
+    pub(super) fn on_peer(&mut self, peer: &PeerId, event: PeerEvent) {
+        if event == PeerEvent::Disconnected {
             self.state.tips.remove(peer);
         }
         let Some(node) = node_id(peer) else {
             return;
         };
+        // The task ends only with the network or the node.
+        let _ = self.peer_events.send((node, event));
+        if event != PeerEvent::Greeted {
+            self.on_connection(node, event == PeerEvent::Connected);
+        }
+    }
+
+    fn on_connection(&mut self, node: NodeId, connected: bool) {
         let height = self.state.lowest();
         self.state.proposers.on_connection(node, connected, height);
         if !connected {

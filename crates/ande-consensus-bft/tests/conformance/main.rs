@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod leaders;
+mod links;
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,0 +1,83 @@
+//! Links between validators that fail without a word.
+
+use std::{net::SocketAddr, sync::Arc};
+
+use ande_consensus::{
+    OrderingEngine,
+    conformance::{Cluster, EngineFactory, Member, Options},
+};
+use parking_lot::Mutex;
+use tokio::{
+    io::{copy, sink},
+    net::TcpStream,
+    sync::watch,
+};
+
+use super::{Bft, factory};
+
+/// The node whose machine loses power.
+const VICTIM: usize = 3;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn hears_a_node_that_returns_beside_its_dead_connections() {
+    let mut cluster = Cluster::started(Arc::new(NoGoodbye::default()), Options::four());
+    cluster.wait_height(&[0, 1, 2, VICTIM], 3).await;
+    cluster.stop(VICTIM).await.unwrap();
+    cluster.stop(0).await.unwrap();
+    assert!(cluster.view(1).peers.contains(&cluster.node_id(VICTIM)), "node 1 has noticed");
+    // Without its votes there is no quorum.
+    let tip = cluster.chain(1).tip().0;
+    cluster.start(VICTIM);
+    cluster.wait_height(&[1, 2, VICTIM], tip + 5).await;
+    cluster.stop_all().await;
+    cluster.check();
+}
+
+/// Engines of which the victim's first one leaves its connections open at the others. They cannot dial it.
+#[derive(Default)]
+struct NoGoodbye {
+    /// What the first engines take for their peers.
+    lists: Mutex<Vec<watch::Sender<Vec<ande_consensus::PeerAddress>>>>,
+}
+
+impl EngineFactory for NoGoodbye {
+    fn engine(&self, member: &Member) -> Box<dyn OrderingEngine> {
+        let (mut lists, mut peers) = (self.lists.lock(), member.peers.borrow().clone());
+        if lists.len() > VICTIM {
+            return factory().engine(member);
+        }
+        if member.index == VICTIM {
+            for peer in &mut peers {
+                peer.address = without_goodbye(peer.address.parse().unwrap()).to_string();
+            }
+        } else {
+            peers[VICTIM].address = format!("127.0.0.1:{}", ande_ports::reserve().unwrap());
+        }
+        let (list, peers) = watch::channel(peers);
+        lists.push(list);
+        Bft.engine(&Member { peers, ..member.clone() })
+    }
+}
+
+/// An address that leads to `target`, which is not told when the client has gone.
+fn without_goodbye(target: SocketAddr) -> SocketAddr {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.set_nonblocking(true).unwrap();
+    let listener = tokio::net::TcpListener::from_std(listener).unwrap();
+    let address = listener.local_addr().unwrap();
+    tokio::spawn(async move {
+        while let Ok((mut client, _)) = listener.accept().await {
+            let Ok(mut server) = TcpStream::connect(target).await else { continue };
+            tokio::spawn(async move {
+                let (mut from_client, mut to_client) = client.split();
+                let (mut from_server, mut to_server) = server.split();
+                tokio::select! {
+                    _ = copy(&mut from_client, &mut to_server) => {}
+                    _ = copy(&mut from_server, &mut to_client) => {}
+                }
+                let _ = copy(&mut from_server, &mut sink()).await;
+            });
+        }
+    });
+    address
+}
