@@ -23,7 +23,6 @@ use crate::{
 
 /// Accounts that make a load.
 pub const LOAD_SENDERS: usize = 32;
-const IN_FLIGHT: usize = 128;
 const TICK: Duration = Duration::from_millis(20);
 const PAUSE_BETWEEN_TRIES: Duration = Duration::from_millis(100);
 
@@ -40,6 +39,15 @@ pub struct LoadPlan {
     pub answer_limit: Duration,
     /// How long one transaction is tried; zero for once.
     pub give_up: Duration,
+}
+
+impl LoadPlan {
+    /// Requests that may be open: those of a quarter of a second. A machine that cannot keep up gets fewer
+    /// requests, and not ever longer queues.
+    #[must_use]
+    pub fn in_flight(&self) -> u32 {
+        (self.per_second / 4).clamp(32, 128)
+    }
 }
 
 /// A transaction that a node took.
@@ -137,9 +145,10 @@ async fn run(plan: LoadPlan, shared: Arc<Shared>) -> Result<()> {
         .map(|url| Rpc::new(url, plan.answer_limit))
         .collect::<Result<Vec<_>>>()?
         .into();
+    let in_flight = plan.in_flight();
     let mut wallets = plan.wallets;
     let senders = wallets.len();
-    let slots = Arc::new(Semaphore::new(IN_FLIGHT));
+    let slots = Arc::new(Semaphore::new(in_flight as usize));
     let start = Instant::now();
     let mut sent = 0u64;
     let mut ticker = tokio::time::interval(TICK);
@@ -163,7 +172,7 @@ async fn run(plan: LoadPlan, shared: Arc<Shared>) -> Result<()> {
         }
     }
     // Every slot is free again when every answer came.
-    let _ = slots.acquire_many(IN_FLIGHT as u32).await?;
+    let _ = slots.acquire_many(in_flight).await?;
     Ok(())
 }
 

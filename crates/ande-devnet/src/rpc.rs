@@ -61,8 +61,12 @@ impl Rpc {
     /// When the HTTP client cannot be made.
     pub fn new(url: impl Into<String>, timeout: Duration) -> Result<Self> {
         ande_tls::install();
-        let http = reqwest::Client::builder().timeout(timeout).no_proxy().build()?;
-        Ok(Self::with_client(url, http))
+        let (url, mut http) = (url.into(), reqwest::Client::builder().timeout(timeout).no_proxy());
+        if url.starts_with("http://") {
+            // Reading the system's certificates costs far more than a request.
+            http = http.tls_certs_only([]);
+        }
+        Ok(Self::with_client(url, http.build()?))
     }
 
     /// A client of `url` that asks with `http`.

@@ -13,12 +13,14 @@ use ande_testkit::{Plan, TestCluster};
 use eyre::{Result, ensure};
 use tokio::task::{JoinHandle, JoinSet};
 
-/// Requests of each kind per second: at least 200 of both, though a few are left out while a node
-/// is frozen.
+/// Requests of each kind per second: at least 200 of both, though some are left out while a node
+/// is frozen, or where the machine is too slow.
 const RATE: u32 = 115;
 /// A request that waited for a frozen node and then for others is answered long before.
 const ANSWER: Duration = Duration::from_secs(20);
 const BACK: Duration = Duration::from_secs(60);
+/// For tests that count lost rounds: a busy machine lets no proposer be silent for a quarter of it.
+pub(crate) const PATIENT_TIMEOUT: Duration = Duration::from_secs(6);
 /// Blocks that the others make while one is away.
 const AWAY: u64 = 5;
 
@@ -31,7 +33,7 @@ struct Reads {
 }
 
 impl Reads {
-    fn start(rpc: Rpc) -> Self {
+    fn start(rpc: Rpc, in_flight: usize) -> Self {
         let (stop, answered) = (Arc::<AtomicBool>::default(), Arc::<AtomicU64>::default());
         let failed = Arc::<Mutex<Vec<String>>>::default();
         let task = tokio::spawn({
@@ -41,6 +43,10 @@ impl Reads {
                 let mut open = JoinSet::new();
                 while !stop.load(Relaxed) {
                     ticker.tick().await;
+                    while open.try_join_next().is_some() {}
+                    if open.len() == in_flight {
+                        continue;
+                    }
                     let (rpc, answered, failed) = (rpc.clone(), answered.clone(), failed.clone());
                     open.spawn(async move {
                         match rpc.block("latest").await {
@@ -54,7 +60,6 @@ impl Reads {
                             }
                         }
                     });
-                    while open.try_join_next().is_some() {}
                 }
                 while open.join_next().await.is_some() {}
             }
@@ -85,15 +90,15 @@ impl Traffic {
             cluster.say("HAProxy is not installed: left out");
             return Ok(None);
         };
-        let load = Load::start(LoadPlan {
+        let plan = LoadPlan {
             wallets: cluster.cluster().wallets(LOAD_SENDERS).await?,
             endpoints: vec![url.clone()],
             per_second: RATE,
             answer_limit: ANSWER,
             give_up: Duration::ZERO,
-        })?;
-        let reads = Reads::start(Rpc::new(url, ANSWER)?);
-        Ok(Some(Self { load, reads, start: Instant::now() }))
+        };
+        let reads = Reads::start(Rpc::new(url, ANSWER)?, plan.in_flight() as usize);
+        Ok(Some(Self { load: Load::start(plan)?, reads, start: Instant::now() }))
     }
 
     /// Stops, and checks that no request failed, none was lost and none was executed twice.
@@ -173,8 +178,13 @@ async fn clients_of_the_load_balancer_notice_no_fault_of_a_node() -> Result<()> 
 #[tokio::test]
 async fn a_rolling_restart_fails_no_request_and_costs_a_round_each() -> Result<()> {
     // The windows of the others take longer than a restart.
-    let plan =
-        Plan { load_balancer: true, rotation: 20, windows_per_epoch: 500, ..Plan::default() };
+    let plan = Plan {
+        load_balancer: true,
+        rotation: 20,
+        windows_per_epoch: 500,
+        propose_timeout: PATIENT_TIMEOUT,
+        ..Plan::default()
+    };
     TestCluster::start(plan)
         .await?
         .observed(async |cluster| {

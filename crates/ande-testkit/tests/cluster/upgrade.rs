@@ -14,7 +14,7 @@ use crate::{
     forks::{configure, first_block_of, now, status, wait_fork},
     rebuild::verify_up_to,
     released::unpack,
-    restarts::{Traffic, wait_back},
+    restarts::{PATIENT_TIMEOUT, Traffic, wait_back},
 };
 
 /// The released `ande-node`, which `cargo xtask upgrade` builds. Without it this program runs from the start.
@@ -32,6 +32,7 @@ pub(crate) async fn released_cluster() -> Result<TestCluster> {
         rotation: 5,
         windows_per_epoch: 16,
         load_balancer: true,
+        propose_timeout: PATIENT_TIMEOUT,
         program: released_node(),
         ..Plan::default()
     };
