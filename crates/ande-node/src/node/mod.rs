@@ -147,7 +147,8 @@ async fn assemble(
             .spawn_steady("peer directory", directory.list(node.l1.clone(), greets, stop.clone()));
     } else {
         services.spawn_steady("peer directory", directory.run(node.l1.clone(), stop.clone()));
-        services.spawn_steady("gossip", chain.ingress.clone().regossip(stop.clone()));
+        let gossip = chain.ingress.clone().regossip(node.config.chain.block_time, stop.clone());
+        services.spawn_steady("gossip", gossip);
     }
     surface::start(&node, &chain, view, checkpoints, draining, listeners, &mut services)?;
     if let Some(until) = node.config.until() {

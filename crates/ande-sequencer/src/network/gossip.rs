@@ -8,7 +8,10 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 use alloy_primitives::Bytes;
 use ande_peer::{PeerClient, PeerTarget};
 use ande_primitives::NodeId;
-use tokio::sync::{Semaphore, mpsc, watch};
+use tokio::{
+    sync::{Semaphore, mpsc, watch},
+    time::Instant,
+};
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
@@ -20,8 +23,8 @@ const BATCH: usize = 512;
 const BATCH_BYTES: usize = 64 << 10;
 /// Requests to one peer at the same time, so that its disk does not set the pace.
 const IN_FLIGHT: usize = 4;
-/// Time that a batch collects while another one is on its way: a request costs as much as dozens of
-/// transactions, so a busy node sends few. One that is not busy sends at once.
+/// Time between two requests that are not full: a request costs as much as dozens of transactions, so a
+/// busy node sends few. One that is not busy sends at once.
 const GATHER: Duration = Duration::from_millis(50);
 /// Transactions waiting for a peer from which on the next ones of their senders overtake.
 const BUSY: usize = 64;
@@ -142,12 +145,12 @@ async fn send_all(
     mut incoming: mpsc::Receiver<Bytes>,
     stop: CancellationToken,
 ) {
-    let slots = Arc::new(Semaphore::new(IN_FLIGHT));
+    let (slots, mut due) = (Arc::new(Semaphore::new(IN_FLIGHT)), Instant::now());
     loop {
         // First a free slot: while there is none, the next batch grows.
         let next = async {
             let slot = slots.clone().acquire_owned().await;
-            (slot, gather(&mut incoming, &slots).await)
+            (slot, gather(&mut incoming, due).await)
         };
         let (slot, batch) = tokio::select! {
             () = stop.cancelled() => return,
@@ -156,6 +159,7 @@ async fn send_all(
         if batch.is_empty() {
             return;
         }
+        due = Instant::now() + GATHER;
         let (client, target, stop) = (client.clone(), target.clone(), stop.clone());
         tokio::spawn(async move {
             tokio::select! {
@@ -177,16 +181,13 @@ async fn send(client: &PeerClient, target: &PeerTarget, batch: &[Bytes]) {
     }
 }
 
-/// The next batch; empty when the queue is closed. `slots` are those of the requests, of which this
-/// batch has one.
-async fn gather(incoming: &mut mpsc::Receiver<Bytes>, slots: &Semaphore) -> Vec<Bytes> {
+/// The next batch, when it is full or `due`; empty when the queue is closed.
+async fn gather(incoming: &mut mpsc::Receiver<Bytes>, due: Instant) -> Vec<Bytes> {
     let Some(first) = incoming.recv().await else { return Vec::new() };
     let mut bytes = first.len();
     let mut batch = vec![first];
-    let idle = slots.available_permits() + 1 == IN_FLIGHT;
-    let deadline = tokio::time::Instant::now() + if idle { Duration::ZERO } else { GATHER };
     while batch.len() < BATCH && bytes < BATCH_BYTES {
-        match tokio::time::timeout_at(deadline, incoming.recv()).await {
+        match tokio::time::timeout_at(due, incoming.recv()).await {
             Ok(Some(raw)) => {
                 bytes += raw.len();
                 batch.push(raw);
@@ -247,6 +248,19 @@ mod tests {
         ) -> Result<Signature, PeerRefusal> {
             Err(PeerRefusal::Invalid("none".into()))
         }
+    }
+
+    #[tokio::test]
+    async fn a_batch_gathers_until_it_is_due_or_full() {
+        let (queue, mut incoming) = mpsc::channel(QUEUE);
+        queue.try_send(NEXT).unwrap();
+        assert_eq!(gather(&mut incoming, Instant::now()).await, [NEXT]);
+
+        queue.try_send(NEXT).unwrap();
+        let mut gathering = std::pin::pin!(gather(&mut incoming, Instant::now() + 2 * DEADLINE));
+        assert!(futures::poll!(&mut gathering).is_pending());
+        (0..BATCH).for_each(|_| queue.try_send(NEXT).unwrap());
+        assert_eq!(tokio::time::timeout(DEADLINE, gathering).await.unwrap().len(), BATCH);
     }
 
     #[tokio::test]

@@ -24,8 +24,7 @@ use super::{
 };
 use crate::network::{Gossip, PeerQuotas, Worth};
 
-/// Age at which a pending transaction is sent to the other validators again, in case they
-/// restarted or were unreachable when it came in.
+/// Time between two looks for what the other validators lack.
 const REGOSSIP_INTERVAL: Duration = Duration::from_secs(1);
 /// Transactions sent again at once: those that the next blocks should take, within these bounds. Who
 /// is not one of them has time.
@@ -62,10 +61,10 @@ impl Ingress {
         self
     }
 
-    /// Sends transactions whose turn has come near, and again those that are still pending, until
-    /// `shutdown`.
-    pub async fn regossip(self: Arc<Self>, shutdown: CancellationToken) {
-        let mut before = Vec::new();
+    /// Sends transactions whose turn has come near, until `shutdown`. Those that a block should have
+    /// taken by now are sent again: the others may have restarted or been unreachable.
+    pub async fn regossip(self: Arc<Self>, block_time: Duration, shutdown: CancellationToken) {
+        let (mut before, mut since) = (Vec::new(), Instant::now());
         loop {
             tokio::select! {
                 () = shutdown.cancelled() => return,
@@ -73,6 +72,9 @@ impl Ingress {
             }
             for raw in self.pool.due_for_gossip() {
                 self.gossip.push(raw, false);
+            }
+            if since.elapsed() < block_time * 3 / 2 {
+                continue;
             }
             let count = self.pool.next_blocks().clamp(*REGOSSIP.start(), *REGOSSIP.end());
             let pending = self.pool.best(count, REGOSSIP_BYTES);
@@ -82,7 +84,7 @@ impl Ingress {
                     self.gossip.push(raw.clone(), false);
                 }
             }
-            before = pending;
+            (before, since) = (pending, Instant::now());
         }
     }
 }
