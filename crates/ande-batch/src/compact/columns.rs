@@ -7,9 +7,9 @@
 //! Counts and lengths are LEB128. Columns have no names in the data: they stand in the order of their first
 //! use, which the reader repeats.
 
-use std::{collections::HashMap, io::Write as _};
+use std::io::Write as _;
 
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, U256, map::HashMap};
 
 use crate::{CodecError, MAX_BODY_BYTES, codec::inflate};
 
@@ -185,7 +185,7 @@ pub(super) fn unpack<T>(
     let columns =
         lengths.into_iter().map(|length| take(&mut rest, length)).collect::<Result<_, _>>()?;
     let mut reader =
-        Reader { places: HashMap::new(), columns, addresses: Vec::new(), random: packed };
+        Reader { places: HashMap::default(), columns, addresses: Vec::new(), random: packed };
     let content = read(&mut reader)?;
     let is_read = reader.columns.iter().chain([&rest, &reader.random]).all(|left| left.is_empty());
     is_read.then_some(content).ok_or(CodecError::Columns("bytes are left over"))

@@ -74,7 +74,7 @@ pub(crate) fn halves(factor: Scalar) -> [[i64; HALF_DIGITS]; 2] {
     let number = Number::from(factor);
     let [one, other] = std::array::from_fn(|vector| {
         let (_, high) = number.mul_wide(&SHARES[vector]);
-        let share = (high >> 127).wrapping_add(&Number::ONE) >> 1;
+        let share = high.shr_vartime(127).wrapping_add(&Number::ONE).shr_vartime(1);
         reduce(share) * reduce(MINUS_B[vector])
     });
     let b = one + other;

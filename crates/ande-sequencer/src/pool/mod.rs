@@ -194,6 +194,8 @@ impl TransactionPool {
             })
             .count();
         chosen.truncate(fitting);
+        // What has waited behind a flood is forgotten there, and the executor would recover it again.
+        self.senders.put_all(chosen.iter().map(|chosen| (chosen.hash(), chosen.summary())));
         chosen
     }
 

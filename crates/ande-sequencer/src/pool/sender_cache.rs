@@ -21,7 +21,13 @@ impl SenderCache {
     /// An empty cache.
     #[must_use]
     pub fn new() -> Self {
-        Self(Mutex::new(LruCache::new(CAPACITY)))
+        Self::with_capacity(CAPACITY)
+    }
+
+    /// An empty cache for so many transactions.
+    #[must_use]
+    pub fn with_capacity(capacity: NonZeroUsize) -> Self {
+        Self(Mutex::new(LruCache::new(capacity)))
     }
 
     /// What is known of each transaction, in order.

@@ -1,12 +1,15 @@
 //! Lists of transactions that another validator passes on, and those made of what many clients send.
 
-use std::time::Duration;
+use std::{num::NonZeroUsize, sync::Arc, time::Duration};
 
 use alloy_primitives::{B256, Bytes, keccak256};
 use ande_consensus::{SubmitError, TransactionIngress as _};
+use ande_execution::SenderSource as _;
+use ande_pool::{Pool, PoolLimits, UnknownAccounts};
 use ande_primitives::{NodeId, NodeKey};
+use ande_sequencer::{SenderCache, SequencerConfig, TransactionPool};
 
-use crate::fixture::{Admit as _, Node, ingress_of, wallet};
+use crate::fixture::{Admit as _, L2_CHAIN, Node, ingress_of, wallet};
 
 fn peer(number: u8) -> NodeId {
     NodeKey::from_seed(&[number; 32]).id()
@@ -124,4 +127,29 @@ async fn a_transaction_is_taken_also_when_its_client_leaves() {
     let arrived = tokio::time::timeout(Duration::from_secs(10), arrivals.recv()).await;
     assert_eq!(arrived.unwrap().unwrap(), keccak256(&raw));
     assert_eq!(node.pool.get(keccak256(&raw)), Some(raw));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_executor_knows_who_signed_what_is_chosen_however_much_came_since() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::open(dir.path()).await;
+    let senders = Arc::new(SenderCache::with_capacity(NonZeroUsize::MIN));
+    let (pool, config) = (
+        Pool::new(PoolLimits::default(), Arc::new(UnknownAccounts)),
+        SequencerConfig::new(L2_CHAIN),
+    );
+    let pool = TransactionPool::open(
+        pool,
+        node.store.clone(),
+        &config,
+        senders.clone(),
+        node.metrics.clone(),
+    );
+    let (pool, first) = (pool.await.unwrap(), wallet(0).tip(0, 2));
+    pool.admit(first.clone()).await.unwrap();
+    pool.admit(wallet(1).tip(0, 1)).await.unwrap();
+    let hashes = [keccak256(&first)];
+    assert_eq!(senders.senders(&hashes), [None]);
+    assert_eq!(pool.best(1, usize::MAX), [first]);
+    assert_eq!(senders.senders(&hashes), [Some(wallet(0).address())]);
 }
