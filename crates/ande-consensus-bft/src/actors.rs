@@ -5,14 +5,13 @@ use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use ande_consensus::EngineError;
 use async_trait::async_trait;
-use malachitebft_app::spawn::{
-    spawn_network_actor, spawn_node_actor, spawn_sync_actor, spawn_wal_actor,
-};
+use malachitebft_app::spawn::{spawn_node_actor, spawn_sync_actor, spawn_wal_actor};
+use malachitebft_config::ConsensusConfig;
 use malachitebft_core_types::{SignedMessage, ThresholdParams, ValuePayload};
 use malachitebft_engine::{
     consensus::{Consensus, ConsensusParams, ConsensusRef},
     host::{HostMsg, HostRef},
-    network::{NetworkEvent, NetworkIdentity, NetworkMsg, NetworkRef},
+    network::{Network, NetworkEvent, NetworkIdentity, NetworkMsg, NetworkRef},
     node::NodeRef,
     util::{
         events::TxEvent,
@@ -214,7 +213,11 @@ async fn spawn(
     cells: &mut Vec<ActorCell>,
 ) -> Result<(ConsensusRef<Ctx>, NetworkRef<Ctx>, Inboxes), EngineError> {
     let Parts { config, peers, identity, address, verifier, signer } = parts;
-    let consensus_config = config.consensus(peers)?;
+    let network_config = crate::network::config(&config, peers)?;
+    let consensus_config = ConsensusConfig {
+        value_payload: malachitebft_config::ValuePayload::ProposalAndParts,
+        ..ConsensusConfig::default()
+    };
     let sync_config = config.value_sync();
     let mut keep = |cell: ActorCell| {
         cell.link(node.get_cell());
@@ -229,7 +232,7 @@ async fn spawn(
     keep(wal.get_cell());
 
     let network: NetworkRef<Ctx> =
-        spawn_network_actor(&consensus_config, &sync_config, identity, registry, Codec)
+        Network::spawn(identity, network_config, registry.clone(), Codec, tracing::Span::current())
             .await
             .map_err(|error| {
                 let listen = config.listen;

@@ -8,19 +8,11 @@ use std::{
 
 use ande_consensus::{EngineError, Transfer};
 use ande_primitives::NodeKey;
-use malachitebft_config::{
-    ChannelNames, ConsensusConfig, DiscoveryConfig, P2pConfig, ProtocolNames,
-    PubSubMaxSizePerTopic, ValuePayload, ValueSyncConfig,
-};
+use malachitebft_config::ValueSyncConfig;
 use malachitebft_core_types::LinearTimeouts;
-use multiaddr::Multiaddr;
 
 /// Name of the engine's log in the data directory.
 const LOG_FILE: &str = "engine.wal";
-/// Nodes behind one address: several nodes of one machine or one translated network.
-const CONNECTIONS_PER_IP: usize = 1024;
-/// Connection slots in each direction; the committee limit with room for registered others.
-const CONNECTIONS: usize = 512;
 /// Upper bound of all round timeouts, or four times the first one if that is longer.
 const MAX_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a node waits for the blocks it asked a peer for.
@@ -122,57 +114,6 @@ impl BftConfig {
         }
     }
 
-    pub(crate) fn consensus(&self, peers: Vec<Multiaddr>) -> Result<ConsensusConfig, EngineError> {
-        let ip = match self.listen {
-            SocketAddr::V4(address) => format!("/ip4/{}", address.ip()),
-            SocketAddr::V6(address) => format!("/ip6/{}", address.ip()),
-        };
-        let listen_addr = format!("{ip}/tcp/{}", self.listen.port())
-            .parse()
-            .map_err(|_| EngineError::Start(format!("cannot listen on {}", self.listen)))?;
-        let chain = self.l2_chain_id;
-        let p2p = P2pConfig {
-            listen_addr,
-            persistent_peers: peers,
-            persistent_peers_only: true,
-            discovery: DiscoveryConfig {
-                enabled: false,
-                num_outbound_peers: CONNECTIONS,
-                num_inbound_peers: CONNECTIONS,
-                max_connections_per_ip: CONNECTIONS_PER_IP,
-                // Only peers with literal addresses would be exempt from the throttle; peers with
-                // host names would wait half a minute after a restart. Peers are pinned anyway.
-                ip_throttle_duration: Duration::ZERO,
-                ..DiscoveryConfig::default()
-            },
-            // What the codec would refuse is not even buffered.
-            pubsub_max_size_per_topic: PubSubMaxSizePerTopic {
-                consensus: "4 KiB".parse().ok(),
-                proposal_parts: "160 KiB".parse().ok(),
-                liveness: "192 KiB".parse().ok(),
-            },
-            protocol_names: ProtocolNames {
-                consensus: format!("/ande/{chain}/consensus/1"),
-                discovery_kad: format!("/ande/{chain}/kad/1"),
-                discovery_regres: format!("/ande/{chain}/discovery/1"),
-                sync: format!("/ande/{chain}/sync/1"),
-                validator_proof: format!("/ande/{chain}/validator-proof/1"),
-            },
-            channel_names: ChannelNames {
-                consensus: format!("/ande/{chain}/votes"),
-                proposal_parts: format!("/ande/{chain}/parts"),
-                sync: format!("/ande/{chain}/status"),
-                liveness: format!("/ande/{chain}/liveness"),
-            },
-            ..P2pConfig::default()
-        };
-        Ok(ConsensusConfig {
-            p2p,
-            value_payload: ValuePayload::ProposalAndParts,
-            ..ConsensusConfig::default()
-        })
-    }
-
     pub(crate) fn value_sync(&self) -> ValueSyncConfig {
         ValueSyncConfig {
             status_update_interval: self
@@ -186,10 +127,10 @@ impl BftConfig {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
 
-    fn config() -> BftConfig {
+    pub(crate) fn config() -> BftConfig {
         BftConfig::new(
             "data".into(),
             "127.0.0.1:30303".parse().unwrap(),
@@ -206,27 +147,6 @@ mod tests {
         assert_eq!(config.propose_timeout, Duration::from_secs(4));
         assert_eq!(config.vote_timeout, Duration::from_secs(1));
         assert!(config.check().is_ok());
-    }
-
-    #[test]
-    fn networks_of_two_chains_do_not_meet() {
-        let other = BftConfig { l2_chain_id: 6175, ..config() };
-        let (ours, theirs) =
-            (config().consensus(Vec::new()).unwrap(), other.consensus(Vec::new()).unwrap());
-        assert_ne!(ours.p2p.protocol_names.consensus, theirs.p2p.protocol_names.consensus);
-        assert_ne!(ours.p2p.channel_names.consensus, theirs.p2p.channel_names.consensus);
-        ours.p2p.channel_names.validate().unwrap();
-    }
-
-    #[test]
-    fn only_configured_peers_are_spoken_to() {
-        let p2p = config().consensus(Vec::new()).unwrap().p2p;
-        assert!(p2p.persistent_peers_only);
-        assert!(!p2p.discovery.enabled);
-        assert!(p2p.discovery.ip_throttle_duration.is_zero());
-        let sizes = p2p.pubsub_max_size_per_topic;
-        assert!(sizes.consensus.is_some() && sizes.liveness.is_some());
-        assert!(sizes.proposal_parts.is_some());
     }
 
     #[test]

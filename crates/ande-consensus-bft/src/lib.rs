@@ -22,6 +22,7 @@ mod evidence;
 mod greetings;
 mod height_sets;
 mod metrics;
+mod network;
 mod peers;
 mod scheme;
 mod service;

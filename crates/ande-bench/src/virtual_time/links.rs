@@ -1,12 +1,10 @@
-//! A model of the validators' network: who publishes sends to all, and each passes on to its mesh what is new.
+//! A model of the validators' network with slow blocks: who publishes sends to all, one after the other.
 
 use std::{cmp::Reverse, collections::BinaryHeap, time::Duration};
 
 /// From one validator to another, and for a byte to leave one: 1 Gbit/s.
 pub(super) const DELAY: Duration = Duration::from_millis(50);
 pub(super) const PER_BYTE: Duration = Duration::from_nanos(8);
-/// Neighbours on each side: gossipsub aims at six.
-const MESH: usize = 3;
 /// Bytes around a message: publisher, signature, topic, framing and TCP.
 const ENVELOPE: usize = 230;
 
@@ -15,7 +13,6 @@ const ENVELOPE: usize = 230;
 pub(super) struct Arrival {
     pub(super) at: Duration,
     pub(super) to: usize,
-    pub(super) from: usize,
     pub(super) message: usize,
 }
 
@@ -41,23 +38,15 @@ impl Links {
         self.under_way.pop().map(|it| it.0)
     }
 
-    /// Sends on a message that has first come to a validator, from itself if it is the publisher.
-    pub(super) fn spread(&mut self, first: Arrival, publisher: usize, bytes: usize) {
-        let (Arrival { at, to: me, from, message }, count) = (first, self.uplinks.len());
-        let uplink = &mut self.uplinks[me];
-        for step in 1..count {
-            let to = (me + step) % count;
-            if me == publisher || step.min(count - step) <= MESH && to != from && to != publisher {
-                uplink.free_at = uplink.free_at.max(at) + PER_BYTE * (bytes + ENVELOPE) as u32;
-                uplink.bytes += bytes + ENVELOPE;
-                uplink.messages += 1;
-                self.under_way.push(Reverse(Arrival {
-                    at: uplink.free_at + DELAY,
-                    to,
-                    from: me,
-                    message,
-                }));
-            }
+    /// Sends a message of so many bytes to all others.
+    pub(super) fn publish(&mut self, from: usize, at: Duration, message: usize, bytes: usize) {
+        let count = self.uplinks.len();
+        let uplink = &mut self.uplinks[from];
+        for to in (1..count).map(|step| (from + step) % count) {
+            uplink.free_at = uplink.free_at.max(at) + PER_BYTE * (bytes + ENVELOPE) as u32;
+            uplink.bytes += bytes + ENVELOPE;
+            uplink.messages += 1;
+            self.under_way.push(Reverse(Arrival { at: uplink.free_at + DELAY, to, message }));
         }
     }
 }

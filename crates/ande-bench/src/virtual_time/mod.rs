@@ -4,7 +4,6 @@
 mod links;
 
 use std::{
-    collections::HashSet,
     fmt,
     path::Path,
     sync::Arc,
@@ -47,16 +46,14 @@ struct Row {
 #[derive(Debug, Serialize)]
 struct Rows(Vec<Row>);
 
-/// The network signs each message, and checks each copy. The first message is the block.
+/// The network signs and checks each message. The first message is the block.
 struct Message {
-    publisher: usize,
     bytes: Vec<u8>,
     signature: NodeSignature,
 }
 
 struct Validator {
     voter: Voter,
-    seen: HashSet<usize>,
     clock: Duration,
     decided_at: Option<Duration>,
 }
@@ -89,12 +86,7 @@ async fn start(count: usize, dir: &Path) -> Result<(Vec<Validator>, usize)> {
         let guard = dir.join(key.address().to_string());
         let signer = GuardedSigner::open(key, Domain::new(1, Address::ZERO, L2_CHAIN_ID), &guard)?;
         let voter = Voter::start(Arc::new(signer), start.clone()).await?;
-        all.push(Validator {
-            voter,
-            seen: HashSet::new(),
-            clock: Duration::ZERO,
-            decided_at: None,
-        });
+        all.push(Validator { voter, clock: Duration::ZERO, decided_at: None });
     }
     Ok((all, proposer.wrap_err("no proposer")?))
 }
@@ -103,31 +95,25 @@ async fn decide(count: usize, block_bytes: usize, dir: &Path) -> Result<Row> {
     let (mut all, proposer) = start(count, dir).await?;
     let (key, mut links, mut busy) =
         (NodeKey::from_seed(&[1; 32]), Links::of(count), Duration::ZERO);
-    let signed =
-        |publisher, bytes: Vec<u8>| Message { publisher, signature: key.sign(&bytes), bytes };
-    let mut messages = vec![signed(proposer, vec![1; block_bytes])];
-    let mut built = Some(Arrival { at: Duration::ZERO, to: proposer, from: proposer, message: 0 });
-    while let Some(arrival) = built.take().or_else(|| links.next()) {
-        let (me, Message { publisher, bytes, signature }) =
-            (&mut all[arrival.to], &messages[arrival.message]);
-        let (begun, timer) = (me.clock.max(arrival.at), Instant::now());
+    let signed = |bytes: Vec<u8>| Message { signature: key.sign(&bytes), bytes };
+    let mut messages = vec![signed(vec![1; block_bytes])];
+    let mut built = Some(Arrival { at: Duration::ZERO, to: proposer, message: 0 });
+    while let Some(Arrival { at, to, message }) = built.take().or_else(|| links.next()) {
+        let (me, Message { bytes, signature }) = (&mut all[to], &messages[message]);
+        let (begun, timer) = (me.clock.max(at), Instant::now());
         key.id().verify(bytes, signature)?;
-        if me.seen.insert(arrival.message) {
-            let (publisher, length, checked) = (*publisher, bytes.len(), begun + timer.elapsed());
-            let answers = match arrival.message {
-                0 => me.voter.take_block(B256::repeat_byte(1)).await?,
-                _ => me.voter.take_message(bytes).await?,
-            };
-            for answer in answers {
-                let (message, length) = (messages.len(), answer.len());
-                messages.push(signed(arrival.to, answer));
-                links.spread(
-                    Arrival { at: begun + timer.elapsed(), message, ..arrival },
-                    arrival.to,
-                    length,
-                );
-            }
-            links.spread(Arrival { at: checked, ..arrival }, publisher, length);
+        let checked = begun + timer.elapsed();
+        let answers = match message {
+            0 => me.voter.take_block(B256::repeat_byte(1)).await?,
+            _ => me.voter.take_message(bytes).await?,
+        };
+        for answer in answers {
+            let (message, length) = (messages.len(), answer.len());
+            messages.push(signed(answer));
+            links.publish(to, begun + timer.elapsed(), message, length);
+        }
+        if (to, message) == (proposer, 0) {
+            links.publish(to, checked, message, block_bytes);
         }
         me.clock = begun + timer.elapsed();
         busy += me.clock - begun;
@@ -178,7 +164,7 @@ mod tests {
     async fn four_validators_decide_with_ten_messages_and_no_sooner_than_the_links_allow() {
         let row = decide(4, 1_000, tempfile::tempdir().unwrap().path()).await.unwrap();
         assert!(row.latency_ms > row.links_ms);
-        // Block, proposal and eight votes; each goes to three, who pass it on to two.
-        assert_eq!(row.messages, 10 * 9 / 4);
+        // Block, proposal and eight votes; each goes to three.
+        assert_eq!(row.messages, 10 * 3 / 4);
     }
 }

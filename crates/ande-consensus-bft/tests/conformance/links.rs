@@ -1,9 +1,9 @@
-//! Links between validators that fail without a word.
+//! Links between validators that fail.
 
-use std::{net::SocketAddr, sync::Arc};
+use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use ande_consensus::{
-    OrderingEngine,
+    OrderingEngine, PeerAddress,
     conformance::{Cluster, EngineFactory, Member, Options},
 };
 use parking_lot::Mutex;
@@ -33,11 +33,28 @@ async fn hears_a_node_that_returns_beside_its_dead_connections() {
     cluster.check();
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn goes_on_when_a_quorum_needs_two_that_cannot_reach_each_other() {
+    // With a mesh, and without.
+    for block_time in [Duration::from_millis(150), Duration::from_secs(2)] {
+        let mut cluster = Cluster::new(factory(), Options { block_time, ..Options::four() });
+        cluster.set_peers(0, &[1]);
+        cluster.set_peers(2, &[1]);
+        for index in [0, 1, 2] {
+            cluster.start(index);
+        }
+        cluster.wait_height(&[0, 1, 2], 2).await;
+        assert_eq!(cluster.view(0).peers, [cluster.node_id(1)]);
+        cluster.stop_all().await;
+        cluster.check();
+    }
+}
+
 /// Engines of which the victim's first one leaves its connections open at the others. They cannot dial it.
 #[derive(Default)]
 struct NoGoodbye {
     /// What the first engines take for their peers.
-    lists: Mutex<Vec<watch::Sender<Vec<ande_consensus::PeerAddress>>>>,
+    lists: Mutex<Vec<watch::Sender<Vec<PeerAddress>>>>,
 }
 
 impl EngineFactory for NoGoodbye {
