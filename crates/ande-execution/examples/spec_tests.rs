@@ -51,8 +51,8 @@ async fn main() -> Result<ExitCode> {
             eprintln!("{}", path.display());
             paths.extend(fs::read_dir(&path)?.flatten().map(|entry| entry.path()));
         } else if path.extension().is_some_and(|extension| extension == "json") {
-            for (name, test) in serde_json::from_slice::<BTreeMap<String, Test>>(&fs::read(path)?)?
-            {
+            let tests = serde_json::from_slice::<BTreeMap<String, Test>>(&fs::read(&path)?);
+            for (name, test) in tests.map_err(|error| format!("{}: {error}", path.display()))? {
                 let Some(genesis) = genesis(&test) else { continue };
                 let outcome = run(&test, &genesis).await.unwrap_or_else(|error| {
                     println!("{name}: {error}");
