@@ -22,9 +22,13 @@ const VICTIM: usize = 3;
 async fn hears_a_node_that_returns_beside_its_dead_connections() {
     let mut cluster = Cluster::started(Arc::new(NoGoodbye::default()), Options::four());
     cluster.wait_height(&[0, 1, 2, VICTIM], 3).await;
-    cluster.stop(VICTIM).await.unwrap();
+    let is_held = |cluster: &Cluster| {
+        [1, 2].iter().all(|index| cluster.view(*index).peers.contains(&cluster.node_id(VICTIM)))
+    };
+    cluster.wait_for("connections to the victim", is_held).await;
     cluster.stop(0).await.unwrap();
-    assert!(cluster.view(1).peers.contains(&cluster.node_id(VICTIM)), "node 1 has noticed");
+    cluster.stop(VICTIM).await.unwrap();
+    assert!(is_held(&cluster), "the others have noticed");
     // Without its votes there is no quorum.
     let tip = cluster.chain(1).tip().0;
     cluster.start(VICTIM);
