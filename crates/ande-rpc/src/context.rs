@@ -47,23 +47,36 @@ pub(crate) struct Context {
     heads: watch::Receiver<Heads>,
 }
 
+/// A block is shown when its state is here: certified blocks are stored a moment before they are applied.
+fn shown(mut heads: Heads, services: &RpcServices) -> Heads {
+    if let Some(evm) = &services.evm {
+        let applied = Height(evm.head().number);
+        heads.latest = heads.latest.min(applied);
+        heads.safe = heads.safe.min(applied);
+        heads.finalized = heads.finalized.min(applied);
+    }
+    heads
+}
+
 impl Context {
     pub(crate) fn new(services: RpcServices, namespaces: BTreeSet<Namespace>) -> Arc<Self> {
         let info = &services.info;
         let build = BuildLabels::new(info.version, info.git_sha);
         services.metrics.build_info.set(&build, 1);
         let limits = &services.limits;
+        let heads = services.store.heads();
+        let stored = *heads.borrow();
         Arc::new(Self {
             sync_waits: Arc::new(Semaphore::new(limits.sync_waits)),
             state_reads: Arc::new(Semaphore::new(limits.state_reads.max(1))),
             heavy_reads: Arc::new(Semaphore::new(limits.heavy_reads.max(1))),
             namespaces,
             headers: HeaderCache::default(),
-            feed: Feed::default(),
+            feed: Feed::after(shown(stored, &services).latest),
             filters: Filters::new(limits.filters, limits.filter_lifetime),
             recent: RecentBlocks::default(),
             fees: FeeCache::default(),
-            heads: services.store.heads(),
+            heads,
             domain: Domain::new(info.l1_chain_id, info.consensus, info.l2_chain_id),
             genesis_hash: keccak256(&info.genesis),
             started: Instant::now(),
@@ -71,17 +84,10 @@ impl Context {
         })
     }
 
-    /// The heads that clients see. A block is shown when its state is here: certified blocks are
-    /// stored a moment before they are applied.
+    /// The heads that clients see.
     pub(crate) fn heads(&self) -> Heads {
-        let mut heads = *self.heads.borrow();
-        if let Some(evm) = &self.services.evm {
-            let applied = Height(evm.head().number);
-            heads.latest = heads.latest.min(applied);
-            heads.safe = heads.safe.min(applied);
-            heads.finalized = heads.finalized.min(applied);
-        }
-        heads
+        let stored = *self.heads.borrow();
+        shown(stored, &self.services)
     }
 
     /// Tells of stored blocks, which may not be applied yet.

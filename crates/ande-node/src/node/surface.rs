@@ -64,14 +64,11 @@ pub(super) fn start(
     )
     .merge(ande_follow::router(chain.chain.clone(), store.heads(), genesis_file(config)))
     .merge(chain.execution.reader().map(ande_follow::state_router).unwrap_or_default());
-    let (ops, ops_stop) = (rpc.clone(), stop.clone());
-    services.spawn("ops listener", async move {
-        ande_rpc::serve_ops(listeners.ops, ops, ops_stop).await.map_err(NodeError::Runtime)
-    });
-    let (public, public_stop) = (vec![listeners.rpc, listeners.ws], stop.clone());
-    services.spawn("public listener", async move {
-        ande_rpc::serve_public(public, rpc, peers, public_stop).await.map_err(NodeError::Runtime)
-    });
+    let ops = ande_rpc::serve_ops(listeners.ops, rpc.clone(), stop.clone());
+    services.spawn_steady("ops listener", ops.map_err(NodeError::Runtime)?);
+    let public =
+        ande_rpc::serve_public(vec![listeners.rpc, listeners.ws], rpc, peers, stop.clone());
+    services.spawn_steady("public listener", public.map_err(NodeError::Runtime)?);
     Ok(())
 }
 

@@ -51,31 +51,44 @@ impl Fresh {
 #[derive(Debug)]
 pub(crate) struct Feed {
     listeners: broadcast::Sender<Arc<Fresh>>,
-    /// When the last block came, if one did since the start.
-    last: Mutex<Option<Instant>>,
-}
-
-impl Default for Feed {
-    fn default() -> Self {
-        Self { listeners: broadcast::Sender::new(CAPACITY), last: Mutex::default() }
-    }
+    /// The head before anything was served.
+    start: Height,
+    /// The highest block since, and when it was first seen.
+    last: Mutex<Option<(Height, Instant)>>,
 }
 
 impl Feed {
+    /// Tells of the blocks after `start`.
+    pub(crate) fn after(start: Height) -> Self {
+        Self { listeners: broadcast::Sender::new(CAPACITY), start, last: Mutex::default() }
+    }
+
     pub(crate) fn subscribe(&self) -> broadcast::Receiver<Arc<Fresh>> {
         self.listeners.subscribe()
     }
 
-    /// Time since the last block came here, whatever clocks say; none before the first one.
-    pub(crate) fn since_block(&self) -> Option<Duration> {
-        self.last.lock().map(|last| last.elapsed())
+    /// Time since the block `latest` came here, whatever clocks say; none if it was here at the start.
+    pub(crate) fn since_block(&self, latest: Height) -> Option<Duration> {
+        // A client may see the block before the feed does.
+        self.note(latest).map(|came| came.elapsed())
+    }
+
+    /// When the highest block came, which may be this one.
+    fn note(&self, height: Height) -> Option<Instant> {
+        let mut last = self.last.lock();
+        if height > last.map_or(self.start, |(known, _)| known) {
+            *last = Some((height, Instant::now()));
+        }
+        last.map(|(_, came)| came)
     }
 }
 
-/// Feeds from the head at the start on, until `shutdown`.
+/// Feeds until `shutdown`.
 pub(crate) async fn feed(context: Arc<Context>, shutdown: CancellationToken) {
     let mut stored = context.stored_heads();
-    let mut last = context.heads().latest;
+    // Blocks may be stored and not yet applied, or have come before this task ran.
+    stored.mark_changed();
+    let mut last = context.feed.start;
     loop {
         tokio::select! {
             () = shutdown.cancelled() => return,
@@ -90,7 +103,7 @@ pub(crate) async fn feed(context: Arc<Context>, shutdown: CancellationToken) {
                 }
                 tokio::time::sleep(APPLY_POLL).await;
             }
-            *context.feed.last.lock() = Some(Instant::now());
+            context.feed.note(next);
             // Without a listener there is nothing to prepare.
             if context.feed.listeners.receiver_count() > 0 {
                 match prepare(&context, next).await {
@@ -112,4 +125,18 @@ async fn prepare(context: &Context, height: Height) -> Result<Option<Fresh>, Rpc
     let hashes = body.transactions.hashes().to_vec();
     let index = hashes.iter().copied().collect();
     Ok(Some(Fresh { sealed: body.sealed, hashes, index, receipts }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_block_has_an_age_as_soon_as_somebody_sees_it() {
+        let feed = Feed::after(Height(7));
+        assert_eq!(feed.since_block(Height(7)), None);
+        assert!(feed.since_block(Height(9)).is_some());
+        let came = feed.note(Height(9));
+        assert_eq!(feed.note(Height(8)), came, "the feed comes later and changes nothing");
+    }
 }

@@ -42,11 +42,13 @@ pub(super) fn json_rpc(
             Request,
             Response = Response,
             Error = Infallible,
-            Future = impl Future<Output = RpcResponse> + Send + 'static,
-        > + Clone
+            Future = impl Future<Output = RpcResponse> + Send + 'static + use<>,
+        >
+        + Clone
         + Send
         + Sync
-        + 'static,
+        + 'static
+        + use<>,
         ServerHandle,
     ),
     RegisterMethodError,

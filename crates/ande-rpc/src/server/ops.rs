@@ -29,12 +29,12 @@ const OPS_CONNECTIONS: usize = 64;
 /// Serves operators on `listener` until `shutdown`, then lets open requests finish and returns.
 ///
 /// # Errors
-/// Only when two methods have one name, before anything is served.
-pub async fn serve_ops(
+/// Only when two methods have one name.
+pub fn serve_ops(
     listener: TcpListener,
     services: RpcServices,
     shutdown: CancellationToken,
-) -> std::io::Result<()> {
+) -> std::io::Result<impl Future<Output = ()>> {
     let limits = services.limits;
     let namespaces = services.apis.ops.clone();
     let context = Context::new(services, namespaces);
@@ -47,8 +47,7 @@ pub async fn serve_ops(
         .layer(timeout(&limits));
     let rpc = page::before(ServiceBuilder::new().layer(timeout(&limits)).service(rpc));
     let front = Front { rpc, routes, context };
-    serve(vec![listener], front, sessions, OPS_CONNECTIONS, None, shutdown).await;
-    Ok(())
+    Ok(serve(vec![listener], front, sessions, OPS_CONNECTIONS, None, shutdown))
 }
 
 async fn metrics(State(context): State<Arc<Context>>) -> Response {

@@ -25,13 +25,13 @@ use crate::{RpcServices, context::Context};
 /// closes WebSocket sessions and returns. `peer` are the routes for other nodes.
 ///
 /// # Errors
-/// Only when two methods have one name, before anything is served.
-pub async fn serve_public(
+/// Only when two methods have one name.
+pub fn serve_public(
     listeners: Vec<TcpListener>,
     services: RpcServices,
     peer: Router,
     shutdown: CancellationToken,
-) -> std::io::Result<()> {
+) -> std::io::Result<impl Future<Output = ()>> {
     let limits = services.limits;
     let open = services.metrics.rpc_connections.clone();
     let namespaces = services.apis.public.clone();
@@ -51,8 +51,7 @@ pub async fn serve_public(
         .merge(peer.layer(from_fn_with_state(context.clone(), count_peer_request)));
     let rpc = ServiceBuilder::new().layer(cors).layer(timeout(&limits)).service(rpc);
     let front = Front { rpc, routes, context };
-    serve(listeners, front, sessions, limits.connections, Some(open), shutdown).await;
-    Ok(())
+    Ok(serve(listeners, front, sessions, limits.connections, Some(open), shutdown))
 }
 
 async fn count_peer_request(

@@ -74,7 +74,7 @@ pub(crate) async fn status(context: &Context) -> Value {
             "block_time_ms": millis(info.block_time),
             "heartbeat_ms": millis(info.heartbeat),
             "latest": heads.latest,
-            "since_block_ms": context.feed.since_block().map(millis),
+            "since_block_ms": context.feed.since_block(heads.latest).map(millis),
             "safe": heads.safe,
             "finalized": heads.finalized,
             "lag_blocks": readiness.lag_blocks,

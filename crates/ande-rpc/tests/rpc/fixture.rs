@@ -320,7 +320,7 @@ pub(crate) struct Node {
     pub(crate) rpc: SocketAddr,
     pub(crate) ws: SocketAddr,
     pub(crate) ops: SocketAddr,
-    pub(crate) public: JoinHandle<std::io::Result<()>>,
+    pub(crate) public: JoinHandle<()>,
     pub(crate) commits: Vec<Commit>,
     pub(crate) evm: Option<EmbeddedExecutor>,
     genesis: EthHeader,
@@ -441,9 +441,9 @@ impl Node {
         };
         let ((rpc_listener, rpc), (ws_listener, ws), (ops_listener, ops)) =
             (bind().await, bind().await, bind().await);
-        tokio::spawn(serve_ops(ops_listener, services.clone(), stop.clone()));
+        tokio::spawn(serve_ops(ops_listener, services.clone(), stop.clone()).unwrap());
         let listeners = vec![rpc_listener, ws_listener];
-        let public = tokio::spawn(serve_public(listeners, services, peer, stop.clone()));
+        let public = tokio::spawn(serve_public(listeners, services, peer, stop.clone()).unwrap());
         Self {
             store,
             pool,

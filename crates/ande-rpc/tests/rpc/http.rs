@@ -212,11 +212,7 @@ async fn the_end_waits_for_open_requests_and_for_nothing_else() {
     node.stop.cancel();
     let answer: Value = in_flight.await.unwrap().unwrap().json().await.unwrap();
     assert!(answer["result"].is_string(), "{answer}");
-    tokio::time::timeout(Duration::from_secs(30), &mut node.public)
-        .await
-        .unwrap()
-        .unwrap()
-        .unwrap();
+    tokio::time::timeout(Duration::from_secs(30), &mut node.public).await.unwrap().unwrap();
     assert!(tokio::net::TcpStream::connect(node.rpc).await.is_err());
 }
 

@@ -125,11 +125,7 @@ async fn sessions_count_as_connections_and_end_with_the_node() {
     .unwrap();
     assert_eq!(opcode, 8);
     drop(socket);
-    tokio::time::timeout(Duration::from_secs(30), &mut node.public)
-        .await
-        .unwrap()
-        .unwrap()
-        .unwrap();
+    tokio::time::timeout(Duration::from_secs(30), &mut node.public).await.unwrap().unwrap();
     let metrics = node.metrics.clone();
     until(move || metrics.rpc_connections.get() == 0).await;
 }
