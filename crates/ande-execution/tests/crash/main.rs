@@ -319,8 +319,8 @@ fn a_state_that_is_killed_while_it_goes_back_is_at_a_block_between() {
     drop(store);
     let (mut random, mut at, mut longest) = (Random(3), BLOCKS, 1_000);
     while at > 5 {
-        // Until it is enough for some blocks.
-        longest += 2_000;
+        // Until it is enough for some blocks, which on a slow machine is much.
+        longest += 2_000 + longest / 8;
         let mut child = Child::start("child_that_goes_back", dir.path(), 5);
         child.next_report().unwrap();
         std::thread::sleep(std::time::Duration::from_micros(random.next(longest)));
