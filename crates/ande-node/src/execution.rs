@@ -200,7 +200,7 @@ pub(crate) async fn open(
         executor,
         gas_limit: reader.gas_limit(),
         forks,
-        accounts: Arc::new(EvmAccounts(reader)),
+        accounts: Arc::new(EvmAccounts::new(reader)),
         evm: Some(evm),
         client,
     })

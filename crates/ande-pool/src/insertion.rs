@@ -121,9 +121,12 @@ impl Pool {
             if nonce < account.nonce {
                 return Err(PoolError::NonceTooLow { next: account.nonce, nonce });
             }
-            let (queued, cost) = (queue.cost_before(nonce), tx.cost());
-            if queued.saturating_add(cost) > account.balance {
-                let balance = account.balance;
+            let (balance, cost) = (account.balance, tx.cost());
+            // Who can pay for all of them needs no sum of those that come first.
+            if queue.cost().saturating_add(cost) > balance
+                && let queued = queue.cost_before(nonce)
+                && queued.saturating_add(cost) > balance
+            {
                 return Err(PoolError::InsufficientFunds { balance, queued, cost });
             }
         }

@@ -2,9 +2,12 @@
 
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc, time::Duration};
 
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, U256, Uint};
 
 use crate::{Account, AccountError, PooledTransaction};
+
+/// Holds the costs of any number of transactions.
+type Sum = Uint<320, 5>;
 
 /// A pooled transaction with its place in the order of arrival.
 #[derive(Clone, Debug)]
@@ -49,6 +52,8 @@ pub(crate) struct Keys {
 pub(crate) struct Queue {
     account: Option<Account>,
     entries: BTreeMap<u64, Entry>,
+    /// Of all entries.
+    cost: Sum,
     run: usize,
     run_cost: U256,
     short: bool,
@@ -139,15 +144,23 @@ impl Queue {
         }
     }
 
+    /// What all its transactions cost together.
+    pub(crate) fn cost(&self) -> U256 {
+        self.cost.saturating_to()
+    }
+
     /// What the transactions before a nonce cost together.
     pub(crate) fn cost_before(&self, nonce: u64) -> U256 {
         let Some(account) = self.account else { return U256::ZERO };
         if account.nonce.checked_add(self.run as u64) == Some(nonce) {
             return self.run_cost;
         }
-        self.entries
-            .range(account.nonce.min(nonce)..nonce)
-            .fold(U256::ZERO, |sum, (_, entry)| sum.saturating_add(entry.tx.cost()))
+        self.cost_between(account.nonce, nonce)
+    }
+
+    fn cost_between(&self, first: u64, end: u64) -> U256 {
+        let entries = self.entries.range(first.min(end)..end);
+        entries.fold(U256::ZERO, |sum, (_, entry)| sum.saturating_add(entry.tx.cost()))
     }
 
     pub(crate) fn insert(&mut self, entry: Entry) {
@@ -155,7 +168,10 @@ impl Queue {
         if self.is_executable(nonce) && self.account.is_some() {
             self.truncate(nonce);
         }
-        self.entries.insert(nonce, entry);
+        self.cost += Sum::from(entry.tx.cost());
+        if let Some(replaced) = self.entries.insert(nonce, entry) {
+            self.cost -= Sum::from(replaced.tx.cost());
+        }
         self.advance();
     }
 
@@ -164,6 +180,7 @@ impl Queue {
             self.truncate(nonce);
         }
         let entry = self.entries.remove(&nonce)?;
+        self.cost -= Sum::from(entry.tx.cost());
         self.advance();
         Some(entry)
     }
@@ -172,10 +189,20 @@ impl Queue {
     pub(crate) fn set_account(&mut self, account: Option<Account>) {
         self.unread = false;
         if self.account != account {
+            (self.run, self.run_cost) = self.run_left_for(account).unwrap_or_default();
             self.account = account;
-            (self.run, self.run_cost) = (0, U256::ZERO);
             self.advance();
         }
+    }
+
+    /// Length and cost of the rest of the run, if the account has moved on inside it and pays for that rest. A block
+    /// then takes time for what it includes of a sender, and none for the backlog.
+    fn run_left_for(&self, account: Option<Account>) -> Option<(usize, U256)> {
+        let (before, now) = (self.account?, account?);
+        let passed = usize::try_from(now.nonce.checked_sub(before.nonce)?).ok()?;
+        let run = self.run.checked_sub(passed).filter(|_| self.run_cost < U256::MAX)?;
+        let cost = self.run_cost - self.cost_between(before.nonce, now.nonce);
+        (cost <= now.balance).then_some((run, cost))
     }
 
     /// Notes that the account could not be read.
@@ -190,7 +217,9 @@ impl Queue {
             return BTreeMap::new();
         }
         let kept = self.entries.split_off(&account.nonce);
-        std::mem::replace(&mut self.entries, kept)
+        let stale = std::mem::replace(&mut self.entries, kept);
+        self.cost -= stale.values().map(|entry| Sum::from(entry.tx.cost())).sum::<Sum>();
+        stale
     }
 
     pub(crate) fn keys(&self, sender: Address, guaranteed: usize) -> Keys {
@@ -213,10 +242,7 @@ impl Queue {
     fn truncate(&mut self, nonce: u64) {
         let Some(account) = self.account else { return };
         self.run = usize::try_from(nonce.saturating_sub(account.nonce)).unwrap_or(usize::MAX);
-        self.run_cost = self
-            .entries
-            .range(account.nonce.min(nonce)..nonce)
-            .fold(U256::ZERO, |sum, (_, entry)| sum.saturating_add(entry.tx.cost()));
+        self.run_cost = self.cost_between(account.nonce, nonce);
     }
 
     /// Extends the run as far as nonces and funds go.

@@ -94,15 +94,12 @@ impl Pool {
         let stale = self.edit(sender, |queue| {
             let next = |queue: &Queue| queue.account().map(|account| account.nonce);
             let before = next(queue);
-            for nonce in included {
-                queue.remove(*nonce);
-            }
-            if queue.is_empty() {
-                return Default::default();
-            }
             match account {
                 Ok(account) => queue.set_account(account),
                 Err(_) => queue.set_unread(),
+            }
+            for nonce in included {
+                queue.remove(*nonce);
             }
             if !included.is_empty() || next(queue) != before {
                 queue.set_served(served);

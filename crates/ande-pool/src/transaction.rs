@@ -1,6 +1,6 @@
 //! A checked transaction.
 
-use alloy_consensus::{EthereumTxEnvelope, Transaction as _, TxEip4844};
+use alloy_consensus::{EthereumTxEnvelope, SignableTransaction as _, Transaction as _, TxEip4844};
 use alloy_eips::{
     eip2718::{Decodable2718 as _, Encodable2718 as _},
     eip7825::MAX_TX_GAS_LIMIT_OSAKA,
@@ -8,6 +8,7 @@ use alloy_eips::{
 use alloy_primitives::{Address, B256, Bytes, U256};
 use ande_ecdsa::Signed;
 use ande_forks::Fork;
+use ande_keccak::hash_encoded;
 use ande_primitives::MAX_TRANSACTION_BYTES;
 
 use crate::{
@@ -240,6 +241,24 @@ impl UnrecoveredTransaction {
     #[must_use]
     pub fn signed(&self) -> Signed {
         Signed { digest: self.envelope.signature_hash(), signature: *self.envelope.signature() }
+    }
+
+    /// What [`signed`](Self::signed) says of each, in less time.
+    #[must_use]
+    pub fn all_signed(transactions: &[&Self]) -> Vec<Signed> {
+        let mut all = Vec::with_capacity(transactions.len());
+        hash_encoded(
+            transactions,
+            |one, out| match &one.envelope {
+                EthereumTxEnvelope::Legacy(it) => it.tx().encode_for_signing(out),
+                EthereumTxEnvelope::Eip2930(it) => it.tx().encode_for_signing(out),
+                EthereumTxEnvelope::Eip1559(it) => it.tx().encode_for_signing(out),
+                EthereumTxEnvelope::Eip4844(it) => it.tx().encode_for_signing(out),
+                EthereumTxEnvelope::Eip7702(it) => it.tx().encode_for_signing(out),
+            },
+            |one, _, digest| all.push(Signed { digest, signature: *one.envelope.signature() }),
+        );
+        all
     }
 
     /// The transaction of an account that is known to have signed it.

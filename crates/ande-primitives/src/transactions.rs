@@ -6,8 +6,9 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use alloy_primitives::{B256, Bytes, keccak256};
+use alloy_primitives::{B256, Bytes};
 use alloy_rlp::{BufMut, Encodable};
+use ande_keccak::{hash_all, ordered_root};
 
 /// Signed transactions in EIP-2718 form, in the order of their block.
 ///
@@ -27,13 +28,13 @@ impl Transactions {
     /// Their hashes, in order. The hash of a signed transaction is that of its bytes.
     #[must_use]
     pub fn hashes(&self) -> &[B256] {
-        self.0.hashes.get_or_init(|| self.iter().map(keccak256).collect())
+        self.0.hashes.get_or_init(|| hash_all(self.iter().map(|raw| &raw[..])))
     }
 
     /// Root of the ordered transaction trie, as in an Ethereum header.
     #[must_use]
     pub fn root(&self) -> B256 {
-        *self.0.root.get_or_init(|| alloy_trie::root::ordered_trie_root_encoded(&self.0.raws))
+        *self.0.root.get_or_init(|| ordered_root(self, |raw, out| out.extend_from_slice(raw)))
     }
 }
 
@@ -98,6 +99,8 @@ impl Encodable for Transactions {
 
 #[cfg(test)]
 mod tests {
+    use alloy_primitives::keccak256;
+
     use super::*;
 
     #[test]

@@ -85,7 +85,7 @@ async fn main() {
         EvmConfig { genesis, dir: dir.path().join("state"), state: StateOptions::default() };
     let executor = EmbeddedExecutor::open(state, senders.clone()).unwrap();
     let limits = PoolLimits { block_gas_limit: 1_000_000_000, ..PoolLimits::default() };
-    let pool = Pool::new(limits, Arc::new(EvmAccounts(executor.reader())));
+    let pool = Pool::new(limits, Arc::new(EvmAccounts::new(executor.reader())));
     let config = SequencerConfig::new(CHAIN);
     let pool = TransactionPool::open(pool, store.clone(), &config, senders, Metrics::new());
     let pool = Arc::new(pool.await.unwrap());

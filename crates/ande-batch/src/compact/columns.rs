@@ -7,9 +7,9 @@
 //! Counts and lengths are LEB128. Columns have no names in the data: they stand in the order of their first
 //! use, which the reader repeats.
 
-use std::io::Write as _;
+use std::{collections::HashMap, io::Write as _};
 
-use alloy_primitives::{Address, U256, map::HashMap};
+use alloy_primitives::{Address, U256, map::AddressMap};
 
 use crate::{CodecError, MAX_BODY_BYTES, codec::inflate};
 
@@ -48,12 +48,14 @@ pub(super) enum Column {
 
 /// With whether it has the tags of that column's numbers.
 type Key = (Column, bool);
+/// Asked a dozen times for each transaction.
+type Places = HashMap<Key, usize, foldhash::fast::RandomState>;
 
 #[derive(Default)]
 pub(super) struct Writer {
-    places: HashMap<Key, usize>,
+    places: Places,
     columns: Vec<Vec<u8>>,
-    addresses: HashMap<Address, u64>,
+    addresses: AddressMap<u64>,
     /// What no compressor makes shorter.
     pub(super) random: Vec<u8>,
 }
@@ -163,7 +165,7 @@ pub(super) fn take<'a>(bytes: &mut &'a [u8], length: usize) -> Result<&'a [u8], 
 
 /// Reads what a [`Writer`] wrote, by the methods of the same names.
 pub(super) struct Reader<'a> {
-    places: HashMap<Key, usize>,
+    places: Places,
     columns: Vec<&'a [u8]>,
     addresses: Vec<Address>,
     pub(super) random: &'a [u8],
@@ -185,7 +187,7 @@ pub(super) fn unpack<T>(
     let columns =
         lengths.into_iter().map(|length| take(&mut rest, length)).collect::<Result<_, _>>()?;
     let mut reader =
-        Reader { places: HashMap::default(), columns, addresses: Vec::new(), random: packed };
+        Reader { places: Places::default(), columns, addresses: Vec::new(), random: packed };
     let content = read(&mut reader)?;
     let is_read = reader.columns.iter().chain([&rest, &reader.random]).all(|left| left.is_empty());
     is_read.then_some(content).ok_or(CodecError::Columns("bytes are left over"))

@@ -80,7 +80,8 @@ impl<'a> Fields<'a> {
     }
 
     fn raw(&self, chain_id: u64) -> Vec<u8> {
-        let (mut raw, mut items) = (Vec::new(), Vec::with_capacity(self.input.len() + 160));
+        let bytes = self.input.len() + 160;
+        let (mut raw, mut items) = (Vec::with_capacity(bytes), Vec::with_capacity(bytes));
         let mut v = u128::from(self.parity);
         if self.kind == LEGACY {
             v += u128::from(PROTECTED) + 2 * u128::from(chain_id);

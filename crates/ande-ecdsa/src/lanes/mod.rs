@@ -17,6 +17,7 @@ mod simd;
 mod words;
 
 use alloy_primitives::{Address, U256};
+use ande_keccak::hash_all;
 use core::arch::x86_64::__mmask8;
 use k256::{
     Scalar,
@@ -118,8 +119,9 @@ fn recover_with<S: Simd>(simd: S, signed: &[Signed]) -> Vec<Option<Address>> {
         return found;
     }
     let keys = simd.vectorize(Keys { simd, equations: &equations, generator: generator::table() });
-    for (Equation { place, .. }, key) in equations.iter().zip(keys) {
-        found[*place] = key.map(|key| Address::from_raw_public_key(&key));
+    let mut hashes = hash_all(keys.iter().flatten().map(|key| &key[..])).into_iter();
+    for (Equation { place, .. }, key) in equations.iter().zip(&keys) {
+        found[*place] = key.and_then(|_| hashes.next()).map(Address::from_word);
     }
     found
 }

@@ -14,10 +14,11 @@ use alloy_evm::{
 };
 use alloy_primitives::{B256, Bloom, Bytes};
 use alloy_rlp::Encodable as _;
+use ande_keccak::ordered_root;
 use ande_primitives::{ForcedOutcome, MAX_BLOCK_TRANSACTIONS};
 use revm::{
     context_interface::result::{EVMError, InvalidTransaction},
-    database::{State, states::bundle_state::BundleRetention},
+    database::State,
 };
 
 use super::{
@@ -100,6 +101,9 @@ pub(crate) fn run<S: StateRead>(
 ) -> Result<Outcome, RunError> {
     let fault = |error: BlockExecutionError| RunError::Fault(error.to_string());
     let mut state = State::builder().with_database_ref(database).with_bundle_update().build();
+    // Most transactions touch an account that no other one does.
+    state.cache.accounts.reserve(candidates.len());
+    state.transition_state.get_or_insert_default().transitions.reserve(candidates.len());
     let factory = EthBlockExecutorFactory::new(
         AlloyReceiptBuilder::default(),
         spec,
@@ -154,8 +158,7 @@ pub(crate) fn run<S: StateRead>(
         BlockExecutionError::Validation(error) => RunError::Requests(error.to_string()),
         error => fault(error),
     })?;
-    state.merge_transitions(BundleRetention::PlainState);
-    let changes = block_changes(state.take_bundle());
+    let changes = block_changes(state.transition_state.unwrap_or_default());
 
     let receipts = result
         .receipts
@@ -225,8 +228,6 @@ impl BlockReceipts {
 
     /// Root of the receipts trie, as in an Ethereum header.
     pub(crate) fn root(&self) -> B256 {
-        alloy_trie::root::ordered_trie_root_with_encoder(&self.receipts, |one, out| {
-            one.receipt.encode_2718(out);
-        })
+        ordered_root(&self.receipts, |one, out| one.receipt.encode_2718(out))
     }
 }

@@ -20,6 +20,8 @@ use crate::{
 
 /// Decoded blocks kept in memory.
 const KEPT_RECORDS: NonZeroUsize = NonZeroUsize::new(64).unwrap();
+/// Receipts that they may have together, of 400 bytes and their logs.
+const KEPT_RECEIPTS: usize = 40_000;
 
 /// What an embedded executor is made of.
 #[derive(Clone, Debug)]
@@ -195,7 +197,13 @@ impl Chain {
     }
 
     fn remember(&self, record: Record) {
-        self.records.lock().put(record.header.number, record);
+        let mut records = self.records.lock();
+        records.put(record.header.number, record);
+        let count = |record: &Record| record.receipts.receipts.len();
+        let mut kept: usize = records.iter().map(|(_, record)| count(record)).sum();
+        while kept > KEPT_RECEIPTS && records.len() > 2 {
+            kept -= records.pop_lru().map_or(0, |(_, record)| count(&record));
+        }
     }
 
     /// Refuses blocks above the head.

@@ -1,16 +1,19 @@
 //! What a block changed, from revm's bookkeeping to the state's.
 
 use alloy_trie::KECCAK_EMPTY;
-use revm::database::BundleState;
+use revm::database::TransitionState;
 
 use crate::state::{Account, AccountChange, BlockChanges};
 
 /// Every account and slot whose value after the block is another than before it.
-pub(crate) fn block_changes(bundle: BundleState) -> BlockChanges {
+pub(crate) fn block_changes(block: TransitionState) -> BlockChanges {
     let mut changes = BlockChanges::default();
-    for (address, account) in bundle.state {
-        let before = account.original_info.as_ref().map(Account::from);
+    for (address, account) in block.transitions {
+        let before = account.previous_info.as_ref().map(Account::from);
         let after = account.info.as_ref().map(Account::from);
+        if before.is_none() && after.is_none() {
+            continue;
+        }
         let wiped = account.status.was_destroyed() && before.is_some();
         let slots = account
             .storage
@@ -28,10 +31,7 @@ pub(crate) fn block_changes(bundle: BundleState) -> BlockChanges {
         if let Some(after) = after
             && after.code_hash != KECCAK_EMPTY
             && before.is_none_or(|before| before.code_hash != after.code_hash)
-            && let Some(code) = bundle
-                .contracts
-                .get(&after.code_hash)
-                .or_else(|| account.info.as_ref().and_then(|info| info.code.as_ref()))
+            && let Some(code) = account.info.as_ref().and_then(|info| info.code.as_ref())
         {
             changes.codes.insert(after.code_hash, code.original_bytes());
         }

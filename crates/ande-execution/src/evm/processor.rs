@@ -17,7 +17,7 @@ use super::{
     forced::Forced,
     gate::{COURIER, Courier},
     record::Record,
-    senders::candidates,
+    senders::{Candidate, candidates},
     spec::Spec,
 };
 use crate::{
@@ -94,15 +94,14 @@ impl BlockProcessor {
         let given = transactions.len();
         let mut forced = Forced::new(forced, &*self.senders, courier)?;
         let offered = Transactions::from(transactions);
-        let mut fit = std::mem::take(&mut forced.candidates);
-        let first = fit.len();
-        fit.reserve(given);
-        for candidate in candidates(&offered, &*self.senders).into_iter().flatten() {
-            let is_couriers = courier.is_some() && candidate.tx.signer() == COURIER;
-            if !is_couriers && seen.insert(candidate.hash) {
-                fit.push(candidate);
-            }
-        }
+        // `filter_map` keeps these megabytes where they are; `flatten` would copy them.
+        let fit = candidates(&offered, &*self.senders).into_iter().filter_map(|candidate| {
+            let is_couriers = |it: &Candidate| courier.is_some() && it.tx.signer() == COURIER;
+            candidate.ok().filter(|it| !is_couriers(it) && seen.insert(it.hash))
+        });
+        let mut fit: Vec<Candidate> = fit.collect();
+        let first = forced.candidates.len();
+        fit.splice(..0, std::mem::take(&mut forced.candidates));
         // Mostly the block is what was offered: then hashes and root are ready.
         let outcome = rayon::in_place_scope(|scope| {
             scope.spawn(|_| _ = offered.root());
@@ -259,7 +258,7 @@ impl BlockProcessor {
         forced: Option<Forced>,
         Block { spec, courier, header, mut transactions }: Block,
     ) -> Result<PayloadStatus, ExecutionError> {
-        let mut all = Vec::with_capacity(transactions.len());
+        let mut ahead = Vec::new();
         if let Some(forced) = &forced {
             // The block has those that were executed; here all are tried.
             let included = forced_included(&header.extra_data).min(transactions.len());
@@ -268,20 +267,20 @@ impl BlockProcessor {
                 let reason = "the block does not begin with its forced transactions";
                 return Ok(PayloadStatus::Invalid(reason.into()));
             }
-            all.extend(forced.candidates.iter().cloned());
+            ahead.clone_from(&forced.candidates);
             if included > 0 {
                 transactions = rest.iter().cloned().collect();
             }
         }
-        let first = all.len();
-        for candidate in candidates(&transactions, &*self.senders) {
-            match candidate {
-                Ok(candidate) => all.push(candidate),
-                Err((hash, reason)) => {
-                    return Ok(PayloadStatus::Invalid(format!("transaction {hash}: {reason}")));
-                }
+        let mut all: Vec<_> = match candidates(&transactions, &*self.senders).into_iter().collect()
+        {
+            Ok(all) => all,
+            Err((hash, reason)) => {
+                return Ok(PayloadStatus::Invalid(format!("transaction {hash}: {reason}")));
             }
-        }
+        };
+        let first = ahead.len();
+        all.splice(..0, ahead);
         let mut outcome = match run(database, spec, &expected, &all, first, Unfit::Refuse) {
             Ok(outcome) => outcome,
             Err(error @ (RunError::Transaction { .. } | RunError::Requests(_))) => {

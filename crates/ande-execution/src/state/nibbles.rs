@@ -57,6 +57,9 @@ pub(super) fn put_path(out: &mut Vec<u8>, key: &B256, from: usize, to: usize, le
         out.push(flag | 0x10 | nibble(key, depth) as u8);
         depth += 1;
     }
+    if depth.is_multiple_of(2) {
+        return out.extend_from_slice(&key[depth / 2..to / 2]);
+    }
     while depth < to {
         out.push((nibble(key, depth) << 4 | nibble(key, depth + 1)) as u8);
         depth += 2;

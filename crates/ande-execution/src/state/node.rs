@@ -3,6 +3,7 @@
 use std::sync::{Arc, OnceLock};
 
 use alloy_primitives::{B256, keccak256};
+use ande_keccak::hash_encoded;
 
 use super::{
     nibbles::{NIBBLES, put_path},
@@ -69,15 +70,13 @@ pub(super) struct Reference {
 }
 
 impl Reference {
-    fn of(rlp: &[u8]) -> Self {
-        let mut bytes = [0; 33];
-        if rlp.len() < 32 {
-            bytes[..rlp.len()].copy_from_slice(rlp);
-            return Self { len: rlp.len() as u8, bytes };
+    fn of(rlp: &[u8], hash: impl FnOnce() -> B256) -> Self {
+        if rlp.len() >= 32 {
+            return Self::of_hash(hash());
         }
-        bytes[0] = 0xa0;
-        bytes[1..].copy_from_slice(keccak256(rlp).as_slice());
-        Self { len: 33, bytes }
+        let mut bytes = [0; 33];
+        bytes[..rlp.len()].copy_from_slice(rlp);
+        Self { len: rlp.len() as u8, bytes }
     }
 
     pub(super) fn of_hash(hash: B256) -> Self {
@@ -110,6 +109,8 @@ impl Reference {
 
 /// Room for the header of an RLP list of at most 65,535 bytes.
 const HEADER: usize = 3;
+/// Bytes of a full branch.
+const LONGEST: usize = HEADER + 16 * 33 + 1;
 
 /// Puts the list header before the payload that starts at byte [`HEADER`]; returns the list.
 fn close_list(out: &mut [u8]) -> &[u8] {
@@ -186,27 +187,59 @@ impl<V: Leaf> Node<V> {
 
     /// The reference; hashes what changed below.
     pub(super) fn reference(&self, depth: usize) -> &Reference {
-        self.reference.get_or_init(|| self.encoded(depth, Reference::of))
+        self.reference.get_or_init(|| {
+            let rlp = self.rlp(depth);
+            Reference::of(&rlp, || keccak256(&rlp))
+        })
+    }
+
+    /// Does for these nodes, each with its depth, what [`reference`](Self::reference) would: level by level, so
+    /// that many are hashed at once.
+    pub(super) fn hash_all(mut level: Vec<(&Self, usize)>) {
+        level.retain(|(node, _)| node.reference.get().is_none());
+        if level.is_empty() {
+            return;
+        }
+        let mut below = Vec::new();
+        for (node, depth) in &level {
+            match &node.kind {
+                Kind::Extension { len, child, .. } => {
+                    below.push((&**child, depth + usize::from(*len)));
+                }
+                Kind::Branch { children, .. } => {
+                    below.extend(children.iter().flatten().map(|child| (&**child, depth + 1)));
+                }
+                Kind::Leaf { .. } | Kind::Stored { .. } => {}
+            }
+        }
+        Self::hash_all(below);
+        let mut scratch = Vec::with_capacity(LONGEST);
+        hash_encoded(
+            &level,
+            |(node, depth), out| out.extend_from_slice(node.encode(*depth, &mut scratch)),
+            |(node, _), rlp, hash| _ = node.reference.set(Reference::of(rlp, || hash)),
+        );
     }
 
     /// The RLP of the node.
     pub(super) fn rlp(&self, depth: usize) -> Vec<u8> {
-        self.encoded(depth, <[u8]>::to_vec)
+        self.encode(depth, &mut Vec::with_capacity(LONGEST)).to_vec()
     }
 
-    fn encoded<T>(&self, depth: usize, read: impl FnOnce(&[u8]) -> T) -> T {
-        let mut out = Vec::with_capacity(HEADER + 16 * 33 + 1);
+    /// The RLP of the node, in place of what `out` had.
+    fn encode<'a>(&self, depth: usize, out: &'a mut Vec<u8>) -> &'a [u8] {
+        out.clear();
         out.extend_from_slice(&[0; HEADER]);
         match &self.kind {
             Kind::Leaf { key, value } => {
-                put_path(&mut out, key, depth, NIBBLES, true);
+                put_path(out, key, depth, NIBBLES, true);
                 let mut encoded = Vec::with_capacity(128);
                 value.encode(&mut encoded);
-                put_string(&mut out, &encoded);
+                put_string(out, &encoded);
             }
             Kind::Extension { key, len, child } => {
                 let end = depth + usize::from(*len);
-                put_path(&mut out, key, depth, end, false);
+                put_path(out, key, depth, end, false);
                 out.extend_from_slice(child.reference(end).as_slice());
             }
             Kind::Branch { children, .. } => {
@@ -223,6 +256,6 @@ impl<V: Leaf> Node<V> {
             // Made with its reference, and read before it is proven.
             Kind::Stored { .. } => {}
         }
-        read(close_list(&mut out))
+        close_list(out)
     }
 }

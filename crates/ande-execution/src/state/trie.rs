@@ -124,7 +124,7 @@ impl<V: Leaf> Trie<V> {
         self.root.as_ref().map(|root| root.part(0))
     }
 
-    /// [`Trie::root`] with all processors: for a trie of which much is new.
+    /// [`Trie::root`] with all processors and their vectors: for a trie of which much is new.
     pub(super) fn root_in_parallel(&self) -> B256 {
         if let Some(Kind::Branch { children, .. }) = self.root.as_deref().map(|root| &root.kind) {
             let threads = processors();
@@ -132,7 +132,7 @@ impl<V: Leaf> Trie<V> {
                 for first in 0..threads {
                     scope.spawn(move || {
                         for child in children.iter().skip(first).step_by(threads).flatten() {
-                            child.reference(1);
+                            Node::hash_all(vec![(&**child, 1)]);
                         }
                     });
                 }

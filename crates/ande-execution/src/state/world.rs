@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use alloy_primitives::{B256, U256, keccak256};
 use alloy_rlp::Encodable as _;
 use alloy_trie::TrieAccount;
+use ande_keccak::hash_all;
 
 use super::{
     Account, AccountChange, BlockChanges, StateError,
@@ -49,7 +50,7 @@ impl Leaf for AccountLeaf {
     }
 }
 
-/// Changes whose hashing takes much longer, about 10 µs each, than starting threads for it.
+/// Changes whose hashing takes much longer, microseconds each, than starting threads for it.
 const MANY: usize = 200;
 
 /// Accounts by the hash of their address.
@@ -142,8 +143,8 @@ impl World {
     ) -> Result<Vec<AccountDelta>, StateError> {
         let mut deltas = Vec::with_capacity(changes.accounts.len());
         // In the order of trie and tables, whose nodes are then in the processor's cache.
-        let mut accounts: Vec<_> =
-            changes.accounts.iter().map(|it| (keccak256(it.0), it)).collect();
+        let keys = hash_all(changes.accounts.keys().map(|address| address.as_slice()));
+        let mut accounts: Vec<_> = keys.into_iter().zip(&changes.accounts).collect();
         accounts.sort_unstable_by_key(|(key, _)| *key);
         for (key, (address, AccountChange { account, wiped, slots })) in accounts {
             if account.is_none() && slots.values().any(|value| !value.is_zero()) {

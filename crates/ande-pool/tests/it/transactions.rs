@@ -109,6 +109,7 @@ impl Spec {
 pub fn recover(raw: Bytes, chain: impl Into<SigningChain>) -> Result<PooledTransaction, PoolError> {
     let hash = keccak256(&raw);
     let transaction = UnrecoveredTransaction::decode(raw, hash, chain)?;
+    assert_eq!(UnrecoveredTransaction::all_signed(&[&transaction; 3]), [transaction.signed(); 3]);
     let sender = transaction.signed().recover().ok_or(PoolError::InvalidSender)?;
     Ok(transaction.by_sender(sender))
 }

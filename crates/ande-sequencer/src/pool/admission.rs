@@ -3,10 +3,11 @@
 //! All of it works on lists. A client brings one transaction at a time, another validator hundreds,
 //! and what each step costs besides its transactions is then paid once.
 
-use alloy_primitives::{B256, Bytes, keccak256};
+use alloy_primitives::{B256, Bytes};
 use alloy_rlp::Encodable as _;
 use ande_consensus::SubmitError;
 use ande_failpoint::failpoint;
+use ande_keccak::hash_all;
 use ande_pool::{InsertKind, Inserted, PoolError, PooledTransaction};
 use ande_telemetry::PoolRefusalLabels;
 use tokio::sync::watch;
@@ -130,8 +131,8 @@ impl TransactionPool {
         let limit = self.room.bytes;
         let mut outcomes = Vec::with_capacity(raws.len());
         let mut waiting = Vec::with_capacity(raws.len());
-        for (place, raw) in raws.into_iter().enumerate() {
-            let hash = keccak256(&raw);
+        let hashes = hash_all(raws.iter().map(|raw| &raw[..]));
+        for (place, (raw, hash)) in raws.into_iter().zip(hashes).enumerate() {
             outcomes.push(Ok((hash, Novelty::Known)));
             if raw.length() > limit {
                 outcomes[place] = Err(PoolError::Oversized { size: raw.len(), limit }.into());

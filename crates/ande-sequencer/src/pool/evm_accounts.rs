@@ -1,32 +1,53 @@
 //! The pool's view of the state.
 
-use alloy_primitives::Address;
+use alloy_primitives::{Address, B256, map::AddressMap};
 use ande_execution::EvmReader;
 use ande_forks::Fork;
 use ande_pool::{Account, AccountError, AccountSource};
+use parking_lot::Mutex;
+
+/// Most accounts remembered of one head.
+const MAX_READ: usize = 1 << 13;
 
 /// Answers the pool from the head of the embedded EVM, which is in memory.
-#[derive(Clone, Debug)]
-pub struct EvmAccounts(pub EvmReader);
+#[derive(Debug)]
+pub struct EvmAccounts {
+    evm: EvmReader,
+    /// What was read at the head with this hash: a sender of many asks for each.
+    read: Mutex<(B256, AddressMap<Account>)>,
+}
+
+impl EvmAccounts {
+    /// The accounts of this EVM.
+    #[must_use]
+    pub fn new(evm: EvmReader) -> Self {
+        Self { evm, read: Mutex::default() }
+    }
+}
 
 impl AccountSource for EvmAccounts {
     fn account(&self, sender: Address) -> Result<Option<Account>, AccountError> {
-        let head = self.0.head().number;
-        match self.0.account(head, sender) {
-            Ok(account) => Ok(Some(Account {
-                nonce: account.nonce,
-                balance: account.balance,
-                is_delegated: account.has_code(),
-            })),
-            Err(error) => Err(AccountError(error.to_string())),
+        let head = self.evm.head();
+        let (read_at, read) = &mut *self.read.lock();
+        if std::mem::replace(read_at, head.hash) != head.hash || read.len() == MAX_READ {
+            read.clear();
         }
+        if let Some(account) = read.get(&sender) {
+            return Ok(Some(*account));
+        }
+        let found = self.evm.account(head.number, sender);
+        let found = found.map_err(|error| AccountError(error.to_string()))?;
+        let account =
+            Account { nonce: found.nonce, balance: found.balance, is_delegated: found.has_code() };
+        read.insert(sender, account);
+        Ok(Some(account))
     }
 
     fn next_base_fee(&self) -> u128 {
-        u128::from(self.0.next_base_fee())
+        u128::from(self.evm.next_base_fee())
     }
 
     fn next_fork(&self) -> Fork {
-        self.0.next_fork()
+        self.evm.next_fork()
     }
 }

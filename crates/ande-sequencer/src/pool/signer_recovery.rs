@@ -3,7 +3,7 @@
 use std::{collections::VecDeque, sync::Arc};
 
 use alloy_primitives::{Address, B256, Bytes};
-use ande_ecdsa::{Signed, recover_all};
+use ande_ecdsa::recover_all;
 use ande_pool::{
     PoolError, PooledTransaction, SigningChain, TransactionSummary, UnrecoveredTransaction,
     is_set_code,
@@ -235,8 +235,8 @@ fn find(arrived: Vec<Arrived>, chain: SigningChain) -> Vec<Recovered> {
     };
     let decoded: Vec<Result<_, PoolError>> = arrived.into_iter().map(decode).collect();
     let unknown = decoded.iter().flatten().filter(|(_, sender)| sender.is_none());
-    let unknown: Vec<Signed> = unknown.map(|(transaction, _)| transaction.signed()).collect();
-    let mut signers = recover_all(&unknown).into_iter();
+    let unknown: Vec<_> = unknown.map(|(transaction, _)| transaction).collect();
+    let mut signers = recover_all(&UnrecoveredTransaction::all_signed(&unknown)).into_iter();
     let name = |decoded: Result<(UnrecoveredTransaction, Option<Address>), PoolError>| {
         let (transaction, sender) = decoded?;
         let sender = sender.or_else(|| signers.next().flatten()).ok_or(PoolError::InvalidSender)?;

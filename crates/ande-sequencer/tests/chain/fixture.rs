@@ -214,7 +214,7 @@ impl Node {
         let config = EvmConfig { genesis, dir: dir.join("state"), state: StateOptions::default() };
         let executor = EmbeddedExecutor::open(config, senders.clone()).unwrap();
         let reader = executor.reader();
-        let accounts: Arc<dyn AccountSource> = Arc::new(EvmAccounts(reader.clone()));
+        let accounts: Arc<dyn AccountSource> = Arc::new(EvmAccounts::new(reader.clone()));
         let limits = PoolLimits { block_gas_limit: reader.gas_limit(), ..limits };
         let pool = Pool::new(limits, accounts);
         let executor = wrap(executor);

@@ -147,7 +147,9 @@ async fn the_executor_knows_who_signed_what_is_chosen_however_much_came_since() 
     );
     let (pool, first) = (pool.await.unwrap(), wallet(0).tip(0, 2));
     pool.admit(first.clone()).await.unwrap();
-    pool.admit(wallet(1).tip(0, 1)).await.unwrap();
+    for later in 1..3 {
+        pool.admit(wallet(later).tip(0, 1)).await.unwrap();
+    }
     let hashes = [keccak256(&first)];
     assert_eq!(senders.senders(&hashes), [None]);
     assert_eq!(pool.best(1, usize::MAX), [first]);

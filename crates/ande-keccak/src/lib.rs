@@ -1,0 +1,12 @@
+//! Keccak-256 of many inputs.
+//!
+//! A transfer takes about fifteen permutations on its way into a block: for its hash, its signature and three tries.
+//! Processors with AVX-512 do eight at once. On others every function here calls alloy's, one input after the other.
+
+#[cfg(target_arch = "x86_64")]
+mod lanes;
+mod list;
+mod ordered_trie;
+
+pub use list::{hash_all, hash_encoded};
+pub use ordered_trie::ordered_root;
