@@ -29,7 +29,7 @@ use crate::{
     codec::Codec,
     config::BftConfig,
     context::{Address, Ctx, Height, Proposal, Vote},
-    greetings::PeerEvent,
+    key_proofs::PeerEvent,
     signing::{EngineSigner, EngineVerifier},
     wire::ProposalPart,
 };
@@ -102,7 +102,7 @@ impl Actor for Watcher {
         let observed = match event {
             NetworkEvent::PeerConnected(peer) => Observed::Peer(peer, PeerEvent::Connected),
             NetworkEvent::ValidatorProofReceived { peer_id, .. } => {
-                Observed::Peer(peer_id, PeerEvent::Greeted)
+                Observed::Peer(peer_id, PeerEvent::Proved)
             }
             NetworkEvent::PeerDisconnected(peer) => Observed::Peer(peer, PeerEvent::Disconnected),
             NetworkEvent::Vote(_, vote) => Observed::Vote(vote),

@@ -93,7 +93,9 @@ impl Stream {
                 }
                 self.fin = Some(sequence);
             }
-            StreamContent::Data(ProposalPart::Wake(_) | ProposalPart::Pass(_)) => {
+            StreamContent::Data(
+                ProposalPart::Wake(_) | ProposalPart::Pass(_) | ProposalPart::Share(_),
+            ) => {
                 return Err(PartError::Contradiction);
             }
         }

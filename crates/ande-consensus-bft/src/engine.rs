@@ -5,7 +5,9 @@ use std::sync::Arc;
 use ande_consensus::{
     Application, ConsensusSigner, EngineError, EnginePhase, OrderingEngine, PeerAddress, View,
 };
+use ande_primitives::NodeId;
 use async_trait::async_trait;
+use bytes::Bytes;
 use malachitebft_codec::Codec as _;
 use malachitebft_engine::network::NetworkIdentity;
 use tokio::sync::{mpsc, watch};
@@ -13,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
 use crate::{
-    BftConfig,
+    BftConfig, ShareLinks,
     actors::{Actors, Parts},
     address::{keypair, peer_id},
     codec::Codec,
@@ -32,6 +34,8 @@ pub struct BftEngine {
     config: BftConfig,
     signer: Arc<dyn ConsensusSigner>,
     peers: watch::Receiver<Vec<PeerAddress>>,
+    links: Option<Arc<dyn ShareLinks>>,
+    handed: Option<mpsc::Receiver<(NodeId, Bytes)>>,
     view: watch::Sender<View>,
 }
 
@@ -59,7 +63,18 @@ impl BftEngine {
                 config.l2_chain_id
             )));
         }
-        Ok(Self { config, signer, peers, view: watch::Sender::new(View::default()) })
+        let view = watch::Sender::new(View::default());
+        Ok(Self { config, signer, peers, links: None, handed: None, view })
+    }
+
+    /// Has large blocks go out in shares by `links`. `handed` brings those of other nodes, with who sent them.
+    #[must_use]
+    pub fn with_shares(
+        self,
+        links: Arc<dyn ShareLinks>,
+        handed: mpsc::Receiver<(NodeId, Bytes)>,
+    ) -> Self {
+        Self { links: Some(links), handed: Some(handed), ..self }
     }
 
     async fn start(&mut self, app: Arc<dyn Application>) -> Result<(Service, Actors), EngineError> {
@@ -110,6 +125,8 @@ impl BftEngine {
             verifier,
             consensus: actors.consensus.clone(),
             network: actors.network.clone(),
+            links: self.links.clone(),
+            handed: self.handed.take().unwrap_or_else(|| mpsc::channel(1).1),
             inboxes,
             faults: fault_reports,
             peers: self.peers.clone(),

@@ -4,7 +4,8 @@
 //! stake-weighted Tendermint with its own network, log and catch-up. No type of the engine library
 //! leaves this crate.
 //!
-//! * A value is the consensus hash of a block. Blocks travel as signed, bounded streams of parts.
+//! * A value is the consensus hash of a block. Blocks travel as signed, bounded streams of parts, and
+//!   large ones for many validators as erasure-coded shares.
 //! * Votes are EIP-712 messages signed by the node's guarded signer and verified by recovery, so a
 //!   contract can verify certificates and evidence as they are.
 //! * The proposer of a round is the schedule's answer for the height and its skip count.
@@ -19,13 +20,14 @@ mod config;
 mod context;
 mod engine;
 mod evidence;
-mod greetings;
 mod height_sets;
+mod key_proofs;
 mod metrics;
 mod network;
 mod peers;
 mod scheme;
 mod service;
+mod shares;
 mod signing;
 #[cfg(test)]
 mod test_support;
@@ -37,4 +39,5 @@ pub use address::AddressError;
 pub use config::BftConfig;
 pub use engine::BftEngine;
 pub use metrics::export_metrics;
+pub use shares::ShareLinks;
 pub use voter::Voter;

@@ -20,10 +20,10 @@ use tracing::{debug, warn};
 use crate::{
     address::multiaddr,
     context::Ctx,
-    greetings::{Greetings, PeerEvent},
+    key_proofs::{KeyProofs, PeerEvent},
 };
 
-/// Time between two ticks of [`Greetings`].
+/// Time between two ticks of [`KeyProofs`].
 const TICK: Duration = Duration::from_secs(1);
 
 /// Dial addresses by node.
@@ -44,7 +44,7 @@ pub(crate) fn addresses(me: NodeId, peers: &[PeerAddress]) -> Addresses {
         .collect()
 }
 
-/// Follows the peer list until it is dropped or the network ends. A peer that has not greeted is off the
+/// Follows the peer list until it is dropped or the network ends. A peer that has not proved its key is off the
 /// list for a tick, in which both sides see its connections close.
 pub(crate) async fn follow(
     me: NodeId,
@@ -53,15 +53,15 @@ pub(crate) async fn follow(
     mut events: mpsc::UnboundedReceiver<(NodeId, PeerEvent)>,
     mut current: Addresses,
 ) {
-    let (mut listed, mut greetings, mut silent) =
-        (current.clone(), Greetings::default(), Vec::new());
+    let (mut listed, mut key_proofs, mut silent) =
+        (current.clone(), KeyProofs::default(), Vec::new());
     let mut ticks = tokio::time::interval(TICK);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         tokio::select! {
             biased;
             Some((peer, event)) = events.recv() => {
-                greetings.note(peer, event);
+                key_proofs.note(peer, event);
                 continue;
             }
             changed = peers.changed() => match changed {
@@ -69,7 +69,7 @@ pub(crate) async fn follow(
                 Err(_) => return,
             },
             _ = ticks.tick() => {
-                silent = greetings.tick();
+                silent = key_proofs.tick();
                 for peer in &silent {
                     warn!(%peer, "connecting again: the peer still holds a dead connection to this node");
                 }

@@ -2,8 +2,9 @@
 
 use std::{fmt, sync::Arc};
 
-use alloy_primitives::B256;
+use alloy_primitives::{Address as ChainAddress, B256};
 use ande_consensus::{ConsensusSigner, EngineError, StartHeight};
+use ande_primitives::Domain;
 use bytes::Bytes;
 use malachitebft_codec::Codec as _;
 use malachitebft_core_consensus::{
@@ -21,12 +22,16 @@ use crate::{
     codec::Codec,
     context::{Address, BlockHash, Ctx, ValidatorSet},
     height_sets::HeightSets,
+    shares::{Collector, Plan, Unsigned, Way},
     signing::{EngineSigner, EngineVerifier},
+    wire::ProposalPart,
 };
 
 /// The state machine of the engine with its codec and its signatures. No round times out.
 pub struct Voter {
     start: StartHeight,
+    domain: Domain,
+    shares: Collector,
     state: State<Ctx>,
     metrics: Metrics,
     effects: Effects,
@@ -63,14 +68,16 @@ impl Voter {
             value_payload: ValuePayload::ProposalAndParts,
             enabled: true,
         };
+        let (domain, shares) =
+            (signer.domain().clone(), Collector::new(start.clone(), signer.address()));
         let effects = Effects {
-            verifier: EngineVerifier::new(signer.domain().clone(), sets.clone()),
+            verifier: EngineVerifier::new(domain.clone(), sets.clone()),
             signer: EngineSigner::new(signer, sets, mpsc::unbounded_channel().0),
             published: Vec::new(),
             has_decided: false,
         };
         let state = State::new(Ctx, height, set.clone(), params, 1, 1);
-        let mut voter = Self { start, state, metrics: Metrics::new(), effects };
+        let mut voter = Self { start, domain, shares, state, metrics: Metrics::new(), effects };
         voter
             .process(Input::StartHeight(height, set, false, None, VoteExtensionPolicy::Disabled))
             .await?;
@@ -98,6 +105,28 @@ impl Voter {
             validity: Validity::Valid,
         };
         self.process(Input::ProposedValue(value, ValueOrigin::Consensus)).await
+    }
+
+    /// The shares of its own block, each with who passes it on; none when the block goes out whole.
+    pub async fn split(&self, hash: B256, block: &[u8]) -> Option<Vec<(ChainAddress, Vec<u8>)>> {
+        let all = self.start.set.committee.members().iter().map(|member| member.signer);
+        let others: Vec<_> = all.filter(|signer| *signer != self.state.address().0).collect();
+        let plan = Plan::of(&self.start.set, block.len(), &others)?;
+        let unsigned = Unsigned::of(self.start.height, hash, block, &plan)?;
+        let shares = unsigned.sign(&self.effects.signer).await?.into_iter();
+        let messages = shares.map(|share| Codec.encode(&ProposalPart::Share(Box::new(share))).ok());
+        plan.relays.into_iter().zip(messages).map(|(to, it)| Some((to, it?.into()))).collect()
+    }
+
+    /// Takes a share; returns the bytes of the block when it completes them.
+    ///
+    /// # Errors
+    /// It is none of this height's block.
+    pub fn take_share(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
+        let part = Codec.decode(Bytes::copy_from_slice(message)).map_err(stopped)?;
+        let ProposalPart::Share(share) = part else { return Err(stopped("no share")) };
+        let taken = self.shares.take(&self.domain, &share, Way::Published).map_err(stopped)?;
+        taken.enough.map(|enough| enough.join()).transpose().map_err(stopped)
     }
 
     /// Takes a message of another voter; returns the messages for the others.

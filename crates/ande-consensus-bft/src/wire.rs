@@ -5,6 +5,8 @@ use alloy_rlp::Encodable as _;
 use ande_primitives::{Domain, Height, MAX_BLOCK_BYTES, Round, Signature, SignatureError};
 use bytes::Bytes;
 
+use crate::shares::Share;
+
 /// Bytes of a block in one part.
 pub(crate) const CHUNK_BYTES: usize = 128 << 10;
 /// Most data parts of one block.
@@ -105,13 +107,14 @@ impl Pass {
     }
 }
 
-/// A part of a stream, or a call in the same channel.
+/// A part of a stream, or a call or a share in the same channel.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ProposalPart {
     Init(Init),
     Data(Bytes),
     Wake(Wake),
     Pass(Pass),
+    Share(Box<Share>),
 }
 
 /// A proof-of-lock round on the wire: 0 for none, else the round plus one.

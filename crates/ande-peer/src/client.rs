@@ -16,8 +16,9 @@ use url::Url;
 
 use crate::{
     CheckpointRequest, HEADER_NONCE, HEADER_PEER, Hello, MAX_ANSWER_BYTES, MAX_BODY_BYTES,
-    MAX_TRANSACTIONS_PER_MESSAGE, PATH_CHECKPOINT, PATH_HELLO, PATH_TRANSACTIONS, PeerError,
-    PeerRefusal, RequestHead, TransactionList, answer_message, content_digest, hello_digest,
+    MAX_TRANSACTIONS_PER_MESSAGE, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS,
+    PeerError, PeerRefusal, RequestHead, TransactionList, answer_message, content_digest,
+    hello_digest,
     wire::{hex_header, signature_header},
 };
 
@@ -170,6 +171,14 @@ impl PeerClient {
             rest = later;
         }
         Ok(())
+    }
+
+    /// Hands the peer's consensus engine a share of a block, to be passed on.
+    ///
+    /// # Errors
+    /// Any [`PeerError`].
+    pub async fn send_share(&self, peer: &PeerTarget, share: Vec<u8>) -> Result<(), PeerError> {
+        self.post(peer, PATH_SHARE, share, self.timeouts.request).await.map(drop)
     }
 
     /// Asks for the signature of a checkpoint. Whose it is must be checked by the caller, who

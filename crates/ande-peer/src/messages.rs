@@ -39,6 +39,9 @@ pub struct Hello {
     /// Entries of the forced queue that are final there. The first release does not say it.
     #[serde(default)]
     pub forced: u64,
+    /// Whether it understands blocks that travel in shares. The first release does not.
+    #[serde(default)]
+    pub takes_shares: bool,
 }
 
 impl Hello {

@@ -23,7 +23,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::{
     CLOCK_WINDOW_MS, CheckpointRequest, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER,
-    HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_CHECKPOINT, PATH_HELLO,
+    HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
     PATH_TRANSACTIONS, PeerLimits, PeerRefusal, RequestHead, TransactionList, answer_message,
     content_digest, hello_digest,
     replay::{Fresh, ReplayCache},
@@ -35,6 +35,8 @@ pub type AllowedPeers = watch::Receiver<Arc<HashSet<NodeId>>>;
 
 /// Permits of the body budget count kibibytes.
 const BODY_UNIT: usize = 1 << 10;
+/// Above every share with its proof: they wait for the engine outside the budget of bodies.
+const MAX_SHARE_MESSAGE_BYTES: usize = 160 << 10;
 /// States kept of peers before those that are no longer allowed are dropped.
 const STATES_BEFORE_CLEANING: usize = 1024;
 
@@ -47,6 +49,11 @@ pub trait PeerHandler: Send + Sync + 'static {
     /// Takes transactions that `from` already acknowledged to its clients.
     async fn transactions(&self, from: NodeId, transactions: Vec<Bytes>)
     -> Result<(), PeerRefusal>;
+
+    /// Takes a share of a block for the consensus engine; only a node whose [`Hello`] says so does.
+    async fn share(&self, _from: NodeId, _share: bytes::Bytes) -> Result<(), PeerRefusal> {
+        Err(invalid("this node takes no shares"))
+    }
 
     /// Checks a batch against this node's own chain and signs its checkpoint.
     async fn checkpoint(
@@ -96,6 +103,7 @@ pub fn router(auth: PeerAuth, handler: Arc<dyn PeerHandler>) -> Router {
     Router::new()
         .route(PATH_HELLO, get(hello))
         .route(PATH_TRANSACTIONS, post(transactions))
+        .route(PATH_SHARE, post(share))
         .route(PATH_CHECKPOINT, post(checkpoint))
         .with_state(server)
 }
@@ -150,6 +158,17 @@ async fn transactions(State(server): State<Arc<Server>>, request: Request) -> Re
         .serve(PATH_TRANSACTIONS, request, |handler, from, body| async move {
             let list = TransactionList::from_canonical(&body).map_err(invalid)?;
             handler.transactions(from, list.0).await.map(|()| Vec::new())
+        })
+        .await
+}
+
+async fn share(State(server): State<Arc<Server>>, request: Request) -> Response<Body> {
+    server
+        .serve(PATH_SHARE, request, |handler, from, body| async move {
+            if body.len() > MAX_SHARE_MESSAGE_BYTES {
+                return Err(invalid("no share is that long"));
+            }
+            handler.share(from, body).await.map(|()| Vec::new())
         })
         .await
 }

@@ -21,6 +21,8 @@ pub const HEADER_SIGNATURE: &str = "x-ande-signature";
 pub const PATH_HELLO: &str = "/peer/v1/hello";
 /// Path that takes transactions.
 pub const PATH_TRANSACTIONS: &str = "/peer/v1/transactions";
+/// Path that takes a share of a large block.
+pub const PATH_SHARE: &str = "/peer/v1/share";
 /// Path that signs checkpoints.
 pub const PATH_CHECKPOINT: &str = "/peer/v1/checkpoint";
 

@@ -41,12 +41,24 @@ impl Links {
     /// Sends a message of so many bytes to all others.
     pub(super) fn publish(&mut self, from: usize, at: Duration, message: usize, bytes: usize) {
         let count = self.uplinks.len();
-        let uplink = &mut self.uplinks[from];
         for to in (1..count).map(|step| (from + step) % count) {
-            uplink.free_at = uplink.free_at.max(at) + PER_BYTE * (bytes + ENVELOPE) as u32;
-            uplink.bytes += bytes + ENVELOPE;
-            uplink.messages += 1;
-            self.under_way.push(Reverse(Arrival { at: uplink.free_at + DELAY, to, message }));
+            self.send(from, to, at, message, bytes);
         }
+    }
+
+    /// Sends it to one.
+    pub(super) fn send(
+        &mut self,
+        from: usize,
+        to: usize,
+        at: Duration,
+        message: usize,
+        bytes: usize,
+    ) {
+        let uplink = &mut self.uplinks[from];
+        uplink.free_at = uplink.free_at.max(at) + PER_BYTE * (bytes + ENVELOPE) as u32;
+        uplink.bytes += bytes + ENVELOPE;
+        uplink.messages += 1;
+        self.under_way.push(Reverse(Arrival { at: uplink.free_at + DELAY, to, message }));
     }
 }

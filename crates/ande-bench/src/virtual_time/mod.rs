@@ -26,6 +26,7 @@ use crate::{options::Options, validators};
 const BLOCK_BYTES: [usize; 2] = [10_000, 750_000];
 /// The run with the median latency counts.
 const RUNS: usize = 3;
+const HASH: B256 = B256::repeat_byte(1);
 
 #[derive(Debug, Serialize)]
 struct Row {
@@ -39,20 +40,33 @@ struct Row {
     proposer_blocks: f64,
     /// From the built block until half of the validators have its certificate.
     latency_ms: f64,
-    /// Three ways over a link, one of them with the block.
+    /// Ways over a link from the built block to its certificate: three, and four with shares.
+    hops: u32,
+    /// So many ways, one of them with the block.
     links_ms: f64,
 }
 
 #[derive(Debug, Serialize)]
 struct Rows(Vec<Row>);
 
-/// The network signs and checks each message. The first message is the block.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    Block,
+    /// A share from the proposer, to be passed on.
+    Handed,
+    Share,
+    Consensus,
+}
+
+/// The network signs and checks each message.
 struct Message {
+    kind: Kind,
     bytes: Vec<u8>,
     signature: NodeSignature,
 }
 
 struct Validator {
+    signer: Address,
     voter: Voter,
     clock: Duration,
     decided_at: Option<Duration>,
@@ -83,42 +97,118 @@ async fn start(count: usize, dir: &Path) -> Result<(Vec<Validator>, usize)> {
     let proposer = keys.iter().position(|key| key.address() == start.proposer(Round(0)));
     let mut all = Vec::new();
     for key in keys {
-        let guard = dir.join(key.address().to_string());
+        let address = key.address();
+        let guard = dir.join(address.to_string());
         let signer = GuardedSigner::open(key, Domain::new(1, Address::ZERO, L2_CHAIN_ID), &guard)?;
         let voter = Voter::start(Arc::new(signer), start.clone()).await?;
-        all.push(Validator { voter, clock: Duration::ZERO, decided_at: None });
+        all.push(Validator { signer: address, voter, clock: Duration::ZERO, decided_at: None });
     }
     Ok((all, proposer.wrap_err("no proposer")?))
 }
 
-async fn decide(count: usize, block_bytes: usize, dir: &Path) -> Result<Row> {
-    let (mut all, proposer) = start(count, dir).await?;
-    let (key, mut links, mut busy) =
-        (NodeKey::from_seed(&[1; 32]), Links::of(count), Duration::ZERO);
-    let signed = |bytes: Vec<u8>| Message { signature: key.sign(&bytes), bytes };
-    let mut messages = vec![signed(vec![1; block_bytes])];
-    let mut built = Some(Arrival { at: Duration::ZERO, to: proposer, message: 0 });
-    while let Some(Arrival { at, to, message }) = built.take().or_else(|| links.next()) {
-        let (me, Message { bytes, signature }) = (&mut all[to], &messages[message]);
-        let (begun, timer) = (me.clock.max(at), Instant::now());
-        key.id().verify(bytes, signature)?;
-        let checked = begun + timer.elapsed();
-        let answers = match message {
-            0 => me.voter.take_block(B256::repeat_byte(1)).await?,
-            _ => me.voter.take_message(bytes).await?,
+/// The validators and what is under way between them.
+struct Network {
+    all: Vec<Validator>,
+    proposer: usize,
+    block: Vec<u8>,
+    key: NodeKey,
+    messages: Vec<Message>,
+    links: Links,
+}
+
+impl Network {
+    /// Signs a message and sends it to one, or to all.
+    fn send(
+        &mut self,
+        from: usize,
+        to: Option<usize>,
+        now: impl Fn() -> Duration,
+        kind: Kind,
+        bytes: Vec<u8>,
+    ) {
+        let (message, length) = (self.messages.len(), bytes.len());
+        self.messages.push(Message { kind, signature: self.key.sign(&bytes), bytes });
+        match to {
+            Some(to) => self.links.send(from, to, now(), message, length),
+            None => self.links.publish(from, now(), message, length),
+        }
+    }
+
+    /// Has a validator vote for the block.
+    async fn vote(&mut self, me: usize, now: &impl Fn() -> Duration) -> Result<()> {
+        for answer in self.all[me].voter.take_block(HASH).await? {
+            self.send(me, None, now, Kind::Consensus, answer);
+        }
+        Ok(())
+    }
+
+    async fn propose(&mut self, now: &impl Fn() -> Duration) -> Result<()> {
+        let me = self.proposer;
+        self.vote(me, now).await?;
+        let Some(shares) = self.all[me].voter.split(HASH, &self.block).await else {
+            self.send(me, None, now, Kind::Block, self.block.clone());
+            return Ok(());
         };
-        for answer in answers {
-            let (message, length) = (messages.len(), answer.len());
-            messages.push(signed(answer));
-            links.publish(to, begun + timer.elapsed(), message, length);
+        for (relay, share) in shares {
+            let to = self.all.iter().position(|it| it.signer == relay).wrap_err("no relay")?;
+            self.send(me, Some(to), now, Kind::Handed, share);
         }
-        if (to, message) == (proposer, 0) {
-            links.publish(to, checked, message, block_bytes);
+        Ok(())
+    }
+
+    async fn receive(
+        &mut self,
+        me: usize,
+        message: usize,
+        now: &impl Fn() -> Duration,
+    ) -> Result<()> {
+        let Message { kind, bytes, signature } = &self.messages[message];
+        self.key.id().verify(bytes, signature)?;
+        let voter = &mut self.all[me].voter;
+        match kind {
+            Kind::Block => self.vote(me, now).await?,
+            Kind::Share if me == self.proposer => {}
+            Kind::Handed | Kind::Share => {
+                let block = voter.take_share(bytes)?;
+                if *kind == Kind::Handed {
+                    self.send(me, None, now, Kind::Share, bytes.clone());
+                }
+                if let Some(block) = block {
+                    ensure!(block == self.block, "the shares give another block");
+                    self.vote(me, now).await?;
+                }
+            }
+            Kind::Consensus => {
+                for answer in voter.take_message(bytes).await? {
+                    self.send(me, None, now, Kind::Consensus, answer);
+                }
+            }
         }
-        me.clock = begun + timer.elapsed();
+        Ok(())
+    }
+}
+
+async fn decide(count: usize, block_bytes: usize, dir: &Path) -> Result<Row> {
+    let (all, proposer) = start(count, dir).await?;
+    let (key, block) = (NodeKey::from_seed(&[1; 32]), (0..251).cycle().take(block_bytes).collect());
+    let mut network =
+        Network { all, proposer, block, key, messages: Vec::new(), links: Links::of(count) };
+    let (mut next, mut busy) = (Some((Duration::ZERO, proposer, None)), Duration::ZERO);
+    while let Some((at, me, message)) = next {
+        let (begun, timer) = (network.all[me].clock.max(at), Instant::now());
+        let now = || begun + timer.elapsed();
+        match message {
+            Some(message) => network.receive(me, message, &now).await?,
+            None => network.propose(&now).await?,
+        }
+        let me = &mut network.all[me];
+        me.clock = now();
         busy += me.clock - begun;
         me.decided_at = me.decided_at.or(me.voter.has_decided().then_some(me.clock));
+        next = network.links.next().map(|Arrival { at, to, message }| (at, to, Some(message)));
     }
+    let Network { all, messages, links, .. } = network;
+    let hops = 3 + u32::from(messages.iter().any(|message| message.kind == Kind::Share));
     let mut decided: Vec<Duration> = all.iter().filter_map(|it| it.decided_at).collect();
     ensure!(decided.len() == count, "only {} of {count} validators have decided", decided.len());
     decided.sort();
@@ -131,17 +221,21 @@ async fn decide(count: usize, block_bytes: usize, dir: &Path) -> Result<Row> {
         messages: links.uplinks.iter().map(|it| it.messages).sum::<usize>() / count,
         proposer_blocks: links.uplinks[proposer].bytes as f64 / block_bytes as f64,
         latency_ms: ms(decided[count / 2]),
-        links_ms: ms(3 * DELAY + PER_BYTE * block_bytes as u32),
+        hops,
+        links_ms: ms(hops * DELAY + PER_BYTE * block_bytes as u32),
     })
 }
 
 impl fmt::Display for Rows {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "  block validators busy ms     kB messages proposer sends latency ms links ms")?;
+        write!(
+            f,
+            "  block validators busy ms     kB messages proposer sends latency ms hops links ms"
+        )?;
         for row in &self.0 {
             write!(
                 f,
-                "\n{:>7} {:>10} {:>7.1} {:>6} {:>8} {:>7.1} blocks {:>10.1} {:>8.1}",
+                "\n{:>7} {:>10} {:>7.1} {:>6} {:>8} {:>7.1} blocks {:>10.1} {:>4} {:>8.1}",
                 row.block_bytes,
                 row.validators,
                 row.busy_ms,
@@ -149,6 +243,7 @@ impl fmt::Display for Rows {
                 row.messages,
                 row.proposer_blocks,
                 row.latency_ms,
+                row.hops,
                 row.links_ms
             )?;
         }
@@ -166,5 +261,11 @@ mod tests {
         assert!(row.latency_ms > row.links_ms);
         // Block, proposal and eight votes; each goes to three.
         assert_eq!(row.messages, 10 * 3 / 4);
+    }
+
+    #[tokio::test]
+    async fn the_proposer_of_a_full_block_sends_less_than_two() {
+        let row = decide(10, 750_000, tempfile::tempdir().unwrap().path()).await.unwrap();
+        assert!(row.hops == 4 && row.proposer_blocks < 2.0, "{row:?}");
     }
 }

@@ -42,6 +42,8 @@ pub(super) enum Tag {
     ProposedValue = 16,
     PartPass = 17,
     StreamPass = 18,
+    PartShare = 19,
+    StreamShare = 20,
 }
 
 /// Why bytes are no message, or a message has no bytes.

@@ -11,8 +11,9 @@ use super::{
     Codec, CodecError,
     frame::{Tag, block_hash, body, frame, opt_round_in, round_in, unframe},
 };
-use crate::wire::{
-    CHUNK_BYTES, Init, MAX_CHUNKS, Pass, ProposalPart, StreamKey, Wake, pol_to_wire,
+use crate::{
+    shares::Share,
+    wire::{CHUNK_BYTES, Init, MAX_CHUNKS, Pass, ProposalPart, StreamKey, Wake, pol_to_wire},
 };
 
 /// Longest part: a full chunk with its envelope.
@@ -106,6 +107,13 @@ fn data(bytes: ChainBytes) -> Result<ProposalPart, CodecError> {
     Ok(ProposalPart::Data(bytes.0))
 }
 
+fn share(share: Share) -> Result<ProposalPart, CodecError> {
+    if !share.is_in_bounds() {
+        return Err(CodecError::Bounds("a share whose numbers do not fit"));
+    }
+    Ok(ProposalPart::Share(Box::new(share)))
+}
+
 #[derive(RlpEncodable, RlpDecodable)]
 struct Streamed<T: Encodable + Decodable> {
     stream: ChainBytes,
@@ -152,6 +160,7 @@ impl EngineCodec<ProposalPart> for Codec {
             tag if tag == Tag::PartData as u8 => data(body(rest)?),
             tag if tag == Tag::PartWake as u8 => Ok(body::<WireWake>(rest)?.open()),
             tag if tag == Tag::PartPass as u8 => body::<WirePass>(rest)?.open(),
+            tag if tag == Tag::PartShare as u8 => share(body(rest)?),
             tag => Err(CodecError::Tag(tag)),
         }
     }
@@ -162,6 +171,7 @@ impl EngineCodec<ProposalPart> for Codec {
             ProposalPart::Data(bytes) => frame(Tag::PartData, &ChainBytes(bytes.clone())),
             ProposalPart::Wake(wake) => frame(Tag::PartWake, &WireWake::of(wake)),
             ProposalPart::Pass(pass) => frame(Tag::PartPass, &WirePass::of(pass)),
+            ProposalPart::Share(share) => frame(Tag::PartShare, share),
         })
     }
 }
@@ -183,6 +193,9 @@ impl EngineCodec<StreamMessage<ProposalPart>> for Codec {
             tag if tag == Tag::StreamPass as u8 => {
                 body::<Streamed<WirePass>>(rest)?.open(|pass| pass.open().map(StreamContent::Data))
             }
+            tag if tag == Tag::StreamShare as u8 => {
+                body::<Streamed<Share>>(rest)?.open(|it| share(it).map(StreamContent::Data))
+            }
             tag if tag == Tag::StreamFin as u8 => body::<Streamed<bool>>(rest)?.open(|end| {
                 if end { Ok(StreamContent::Fin) } else { Err(CodecError::Bounds("no end")) }
             }),
@@ -203,6 +216,9 @@ impl EngineCodec<StreamMessage<ProposalPart>> for Codec {
             }
             StreamContent::Data(ProposalPart::Pass(pass)) => {
                 frame(Tag::StreamPass, &Streamed::of(message, WirePass::of(pass))?)
+            }
+            StreamContent::Data(ProposalPart::Share(share)) => {
+                frame(Tag::StreamShare, &Streamed::of(message, Share::clone(share))?)
             }
             StreamContent::Fin => frame(Tag::StreamFin, &Streamed::of(message, true)?),
         })

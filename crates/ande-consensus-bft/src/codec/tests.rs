@@ -24,6 +24,7 @@ use crate::{
     address::peer_id,
     context::{Address, BlockHash, Ctx, Height, Proposal, Vote},
     scheme::EngineSignature,
+    shares::{Manifest, Share},
     wire::{CHUNK_BYTES, Init, MAX_CHUNKS, Pass, ProposalPart, StreamKey, Wake},
 };
 
@@ -96,6 +97,16 @@ fn init() -> Init {
     }
 }
 
+/// The last one of three, after a change.
+fn share(change: impl FnOnce(&mut Share)) -> ProposalPart {
+    let Init { height, block_hash, signature, .. } = init();
+    let (needed, total, root) = (2, 3, B256::repeat_byte(4));
+    let manifest = Manifest { height, block_hash, length: 7, needed, total, root, signature };
+    let mut share = Share { manifest, index: 2, proof: vec![root; 2], bytes: b"four".into() };
+    change(&mut share);
+    ProposalPart::Share(Box::new(share))
+}
+
 fn parts() -> Vec<ProposalPart> {
     vec![
         ProposalPart::Init(init()),
@@ -103,6 +114,7 @@ fn parts() -> Vec<ProposalPart> {
         ProposalPart::Data(Bytes::from_static(b"block")),
         ProposalPart::Wake(Wake { height: ChainHeight(9), signature: signature(1) }),
         ProposalPart::Pass(Pass { height: ChainHeight(9), rounds: 2, signature: signature(1) }),
+        share(|_| ()),
     ]
 }
 
@@ -318,6 +330,12 @@ fn parts_outside_their_bounds_are_refused() {
     refused(ProposalPart::Init(Init { length: (4 << 20) + 1, ..init() }));
     refused(ProposalPart::Init(Init { pol_round: Some(ChainRound(2)), ..init() }));
     refused(ProposalPart::Init(Init { round: ChainRound(u32::MAX), ..init() }));
+    refused(share(|it| it.index = 3));
+    refused(share(|it| it.proof.truncate(1)));
+    refused(share(|it| it.manifest.length = 9));
+    for (needed, total) in [(0, 0), (0, 3), (1, 3), (3, 3), (usize::MAX - 1, usize::MAX)] {
+        refused(share(|it| (it.manifest.needed, it.manifest.total) = (needed, total)));
+    }
     let mut message = streamed(StreamContent::Fin);
     message.sequence = MAX_CHUNKS + 2;
     assert!(Codec.encode(&message).is_err());

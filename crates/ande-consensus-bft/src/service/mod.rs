@@ -13,6 +13,7 @@ mod peer_activity;
 mod proposals;
 mod propose;
 mod proposer_wait;
+mod shares;
 mod start;
 mod state;
 mod sync;
@@ -22,6 +23,7 @@ use std::{sync::Arc, time::Duration};
 use alloy_primitives::Address;
 use ande_consensus::{Application, EngineError, PeerAddress, View};
 use ande_primitives::{Domain, NodeId};
+use bytes::Bytes;
 use malachitebft_core_types::{Round, ValueOrigin};
 use malachitebft_engine::{
     consensus::{ConsensusMsg, ConsensusRef},
@@ -40,9 +42,10 @@ use crate::{
     BftConfig,
     actors::{Actors, Inboxes, Observed},
     context::Ctx,
-    greetings::PeerEvent,
     height_sets::HeightSets,
+    key_proofs::PeerEvent,
     peers::{self, Addresses},
+    shares::ShareLinks,
     signing::{EngineSigner, EngineVerifier},
 };
 use state::{Report, State};
@@ -67,6 +70,7 @@ pub(crate) struct Shared {
     pub verifier: EngineVerifier,
     pub consensus: ConsensusRef<Ctx>,
     pub network: NetworkRef<Ctx>,
+    pub links: Option<Arc<dyn ShareLinks>>,
     pub view: watch::Sender<View>,
 }
 
@@ -95,6 +99,8 @@ pub(crate) struct Setup {
     pub verifier: EngineVerifier,
     pub consensus: ConsensusRef<Ctx>,
     pub network: NetworkRef<Ctx>,
+    pub links: Option<Arc<dyn ShareLinks>>,
+    pub handed: mpsc::Receiver<(NodeId, Bytes)>,
     pub inboxes: Inboxes,
     pub faults: mpsc::UnboundedReceiver<String>,
     pub peers: watch::Receiver<Vec<PeerAddress>>,
@@ -106,6 +112,8 @@ pub(crate) struct Setup {
 pub(crate) struct Service {
     shared: Arc<Shared>,
     state: State,
+    /// Shares that other nodes hand over.
+    handed: mpsc::Receiver<(NodeId, Bytes)>,
     inboxes: Inboxes,
     faults: mpsc::UnboundedReceiver<String>,
     reports: mpsc::UnboundedReceiver<Report>,
@@ -146,11 +154,13 @@ impl Service {
             verifier: setup.verifier,
             consensus: setup.consensus,
             network: setup.network,
+            links: setup.links,
             view: setup.view,
         });
         Self {
             shared,
             state: State::default(),
+            handed: setup.handed,
             inboxes: setup.inboxes,
             faults: setup.faults,
             reports,
@@ -213,6 +223,10 @@ impl Service {
                     Some(message) => self.on_host(message),
                     None => Err(stopped("the engine library stopped its actors")),
                 },
+                Some((from, share)) = self.handed.recv() => {
+                    self.on_handed(from, share);
+                    Ok(())
+                }
             };
             if let Err(error) = step {
                 break Err(error);

@@ -73,6 +73,7 @@ impl Service {
             view.is_validator = start.set.committee.get(self.shared.address).is_some();
         });
         self.state.proposers.expect(&start, self.shared.address);
+        self.collect_shares(start.clone());
         self.state.upcoming = Some(Upcoming { start, ready: None });
         self.show_idle();
         for message in std::mem::take(&mut self.state.unchecked) {

@@ -13,7 +13,8 @@ use crate::{
     actors::Observed,
     address::node_id,
     context::{Ctx, Proposal, Vote},
-    greetings::PeerEvent,
+    key_proofs::PeerEvent,
+    shares::Way,
     wire::ProposalPart,
 };
 
@@ -30,7 +31,7 @@ impl Service {
         };
         // The task ends only with the network or the node.
         let _ = self.peer_events.send((node, event));
-        if event != PeerEvent::Greeted {
+        if event != PeerEvent::Proved {
             self.on_connection(node, event == PeerEvent::Connected);
         }
     }
@@ -100,7 +101,12 @@ impl Service {
     }
 
     pub(super) fn on_observed_part(&mut self, publisher: &PeerId, part: ProposalPart) {
-        self.on_activity(Observed::Part(*publisher, part));
+        match (part, node_id(publisher)) {
+            (ProposalPart::Share(share), Some(node)) if self.is_peer(publisher) => {
+                self.on_share(node, *share, Way::Published);
+            }
+            (part, _) => self.on_activity(Observed::Part(*publisher, part)),
+        }
     }
 
     /// Checks a message of the next height, now or when its set is known.

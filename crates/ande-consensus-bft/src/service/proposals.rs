@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use alloy_primitives::B256;
+use alloy_primitives::{Address, B256};
 use ande_consensus::{BuiltIn, Candidate, Verdict};
 use ande_primitives::{Block, Canonical as _, Height, Round};
 use malachitebft_core_types::{Round as EngineRound, SignedMessage, Validity};
@@ -43,7 +43,9 @@ impl Service {
     pub(super) fn on_part(&mut self, publisher: PeerId, part: StreamMessage<ProposalPart>) {
         if matches!(
             part.content,
-            StreamContent::Data(ProposalPart::Wake(_) | ProposalPart::Pass(_))
+            StreamContent::Data(
+                ProposalPart::Wake(_) | ProposalPart::Pass(_) | ProposalPart::Share(_)
+            )
         ) {
             return;
         }
@@ -324,11 +326,20 @@ impl Service {
     }
 }
 
-/// Checks that the bytes are the announced block and who streamed it.
+/// Finds out who streamed a block.
 fn open(shared: &Shared, assembled: Assembled) -> Result<StreamedBlock, String> {
     let Assembled { init, block } = assembled;
     let streamer = init.streamer(&shared.domain).map_err(|error| error.to_string())?;
-    let block = Block::from_canonical(&block).map_err(|error| error.to_string())?;
+    decode_block(init, streamer, &block)
+}
+
+/// Checks that the bytes are the announced block.
+pub(super) fn decode_block(
+    init: Init,
+    streamer: Address,
+    bytes: &[u8],
+) -> Result<StreamedBlock, String> {
+    let block = Block::from_canonical(bytes).map_err(|error| error.to_string())?;
     if block.hash() != init.block_hash {
         return Err("the block does not have the announced hash".to_owned());
     }

@@ -19,6 +19,7 @@ use tracing::{debug, error, info, warn};
 use super::{
     Service, Shared,
     calls::keep_calling,
+    shares,
     state::{BlockStatus, Report},
 };
 use crate::{
@@ -58,6 +59,7 @@ impl Service {
         // Somebody else has work; it is on its way to us as well.
         let called = round == Round(0) && !running.own_work;
         let nonce = self.next_nonce();
+        let relays = if round == Round(0) { self.relays() } else { Vec::new() };
         let (shared, report) = (self.shared.clone(), self.report.clone());
         // Where a majority decides the others wait for as long as they hear from us.
         let is_heard = round == Round(0) && turn.start.set.quorum.is_majority();
@@ -94,9 +96,11 @@ impl Service {
                 debug!("the round ended before our block was built");
                 return;
             }
-            let proposer = shared.address;
-            stream(&shared, StreamPlan { height, round, pol_round: None, proposer, nonce }, &block)
-                .await;
+            let (proposer, bytes) = (shared.address, Bytes::from(block.to_canonical()));
+            if shares::send(&shared, &turn.start, &relays, hash, bytes.clone()).await.is_none() {
+                let plan = StreamPlan { height, round, pol_round: None, proposer, nonce };
+                stream(&shared, plan, hash, bytes).await;
+            }
         });
     }
 
@@ -126,7 +130,7 @@ impl Service {
             match block {
                 Some(block) => {
                     let plan = StreamPlan { height, round, pol_round, proposer, nonce };
-                    stream(&shared, plan, &block).await;
+                    stream(&shared, plan, hash, block.to_canonical().into()).await;
                 }
                 None => warn!(height = height.0, %hash, "a block to stream again is not stored"),
             }
@@ -208,9 +212,8 @@ struct StreamPlan {
     nonce: u32,
 }
 
-/// Sends a block to all peers.
-async fn stream(shared: &Shared, plan: StreamPlan, block: &Block) {
-    let bytes = Bytes::from(block.to_canonical());
+/// Sends the bytes of a block to all peers.
+async fn stream(shared: &Shared, plan: StreamPlan, block_hash: B256, bytes: Bytes) {
     let Ok(length) = u32::try_from(bytes.len()) else {
         return;
     };
@@ -220,7 +223,7 @@ async fn stream(shared: &Shared, plan: StreamPlan, block: &Block) {
         round,
         pol_round,
         proposer,
-        block_hash: block.hash(),
+        block_hash,
         length,
         signature: Signature::from_bytes([0; 65]),
     };

@@ -272,7 +272,7 @@ impl Service {
     }
 
     /// The node of a validator, if it is known.
-    fn node_of(&self, signer: Address) -> Option<NodeId> {
+    pub(super) fn node_of(&self, signer: Address) -> Option<NodeId> {
         self.peers.borrow().iter().find(|peer| peer.signer == signer).map(|peer| peer.node_id)
     }
 }

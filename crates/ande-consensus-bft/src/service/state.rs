@@ -9,20 +9,21 @@ use std::{
 use alloy_primitives::{Address, B256};
 use ande_clock::now_ms;
 use ande_consensus::{Candidate, EngineError, StartHeight, Verdict};
-use ande_primitives::{Block, Height, Round};
+use ande_primitives::{Block, Height, NodeId, Round};
 use malachitebft_core_types::SignedMessage;
 use malachitebft_engine::host::{HeightParams, Next};
 use malachitebft_sync::PeerId;
 use ractor::RpcReplyPort;
 use tokio::sync::watch;
 
-use super::{leaders::Leaders, proposer_wait::Proposers};
+use super::{leaders::Leaders, proposer_wait::Proposers, shares::EarlyShares};
 use crate::{
     actors::Observed,
     assembly::Assembler,
     context,
     context::{Ctx, Proposal},
     evidence::LateVotes,
+    shares::Collector,
     timeouts::RoundTimeouts,
     wire::Init,
 };
@@ -172,6 +173,9 @@ pub(super) struct State {
     pub connected: watch::Sender<usize>,
     pub streams: Assembler,
     pub early: EarlyBlocks,
+    /// Of the highest height that is known.
+    pub shares: Option<Collector>,
+    pub early_shares: HashMap<NodeId, EarlyShares>,
     /// Proposals of heights to come, as they came.
     pub early_proposals: VecDeque<SignedMessage<Ctx, Proposal>>,
     pub late_votes: LateVotes,
@@ -193,6 +197,8 @@ impl Default for State {
             connected: watch::Sender::new(0),
             streams: Assembler::default(),
             early: EarlyBlocks::default(),
+            shares: None,
+            early_shares: HashMap::new(),
             early_proposals: VecDeque::new(),
             late_votes: LateVotes::default(),
             // Differs between runs, so that a stream after a restart is not taken for one before it.

@@ -3,6 +3,7 @@
 
 mod leaders;
 mod links;
+mod shares;
 
 use std::{sync::Arc, time::Duration};
 
@@ -16,6 +17,12 @@ struct Bft;
 
 impl EngineFactory for Bft {
     fn engine(&self, member: &Member) -> Box<dyn OrderingEngine> {
+        Box::new(Self::of(member))
+    }
+}
+
+impl Bft {
+    fn of(member: &Member) -> BftEngine {
         let config = BftConfig {
             propose_timeout: member.propose_timeout,
             propose_delta: Duration::from_millis(500),
@@ -30,7 +37,7 @@ impl EngineFactory for Bft {
                 member.block_time,
             )
         };
-        Box::new(BftEngine::new(config, member.signer.clone(), member.peers.clone()).unwrap())
+        BftEngine::new(config, member.signer.clone(), member.peers.clone()).unwrap()
     }
 }
 

@@ -1,20 +1,29 @@
 //! The consensus engine of a node.
 
+use std::sync::Arc;
+
 use ande_consensus::OrderingEngine;
 use ande_consensus_bft::{BftConfig, BftEngine};
 use ande_follow::{FollowEngine, Sources};
+use ande_primitives::NodeId;
+use bytes::Bytes;
+use tokio::sync::mpsc;
 
-use super::Node;
+use super::{Node, share_links::PeerLinks};
 use crate::{eras, error::NodeError};
 
-/// The engine, not running yet.
+/// The engine, not running yet. `handed` are the shares of blocks that other nodes bring.
 ///
 /// # Errors
 /// Settings that it cannot work with.
-pub(super) fn engine(node: &Node) -> Result<Box<dyn OrderingEngine>, NodeError> {
+pub(super) fn engine(
+    node: &Node,
+    handed: mpsc::Receiver<(NodeId, Bytes)>,
+) -> Result<Box<dyn OrderingEngine>, NodeError> {
     let Some(signer) = &node.signer else { return Ok(Box::new(follow_engine(node)?)) };
     let config = bft_config(node);
-    Ok(Box::new(BftEngine::new(config, signer.clone(), node.directory.addresses())?))
+    let engine = BftEngine::new(config, signer.clone(), node.directory.addresses())?;
+    Ok(Box::new(engine.with_shares(Arc::new(PeerLinks::of(node)), handed)))
 }
 
 /// Gives a validator what others have before its own engine starts, if it has `follow.sources`. Or if others may

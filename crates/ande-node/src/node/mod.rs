@@ -14,6 +14,7 @@ mod listeners;
 mod observe;
 mod peer_service;
 mod services;
+mod share_links;
 mod shutdown;
 mod storage;
 mod surface;
@@ -25,10 +26,11 @@ use ande_consensus::{Application as _, ConsensusSigner, EngineError, NoSigner, T
 use ande_execution::Payload;
 use ande_l1::L1View;
 use ande_peer::{PeerClient, PeerTimeouts};
-use ande_primitives::Era;
+use ande_primitives::{Era, NodeId};
 use ande_sequencer::PeerDirectory;
 use ande_store::{ChainIdentity, GuardedSigner, Store};
 use ande_telemetry::{Metrics, init_tracing};
+use bytes::Bytes;
 use fork_watch::ForkWatch;
 pub(crate) use keys::Keys;
 use listeners::Listeners;
@@ -37,7 +39,7 @@ use observe::{Observed, observe};
 use services::Services;
 use shutdown::Shutdown;
 use storage::Storage;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info, warn};
 
@@ -53,6 +55,9 @@ use crate::{
 
 /// Version shown to clients and peers.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Shares of blocks that wait for the consensus engine.
+const WAITING_SHARES: usize = 256;
 
 /// Longest time between the order to stop and the end of the process.
 const STOP_LIMIT: Duration = Duration::from_secs(15);
@@ -120,9 +125,10 @@ async fn assemble(
         services.spawn("members", members.clone().run(own, stop.clone()));
         Validators::Configured(members)
     };
-    let node = Node::new(config, keys, block_zero, storage, &validators, stop.clone())?;
+    let (shares, handed) = mpsc::channel(WAITING_SHARES);
+    let node = Node::new(config, keys, block_zero, storage, &validators, shares, stop.clone())?;
     let chain = chain::open(&node, genesis).await?;
-    let engine = consensus::engine(&node)?;
+    let engine = consensus::engine(&node, handed)?;
     let view = engine.view();
     let checkpoints = match validators {
         Validators::OfContract(settlement) => {
@@ -219,6 +225,8 @@ struct Node {
     peer_client: Arc<PeerClient>,
     /// Where the other nodes are.
     directory: Arc<PeerDirectory>,
+    /// Takes the shares of blocks that they hand over.
+    shares: mpsc::Sender<(NodeId, Bytes)>,
     metrics: Metrics,
     /// Asks the consensus engine to hand over.
     transfer: Transfer,
@@ -234,6 +242,7 @@ impl Node {
         block_zero: Payload,
         storage: Storage,
         validators: &Validators,
+        shares: mpsc::Sender<(NodeId, Bytes)>,
         stop: CancellationToken,
     ) -> Result<Self, NodeError> {
         let Storage { store, era, signer, .. } = storage;
@@ -255,6 +264,7 @@ impl Node {
             members,
             peer_client,
             directory: Arc::new(directory),
+            shares,
             metrics: Metrics::new(),
             transfer: Transfer::default(),
             freeze: stop.child_token(),

@@ -1,5 +1,5 @@
-//! What this node does for other nodes: introduces itself, takes their transactions, signs their
-//! checkpoints.
+//! What this node does for other nodes: introduces itself, takes their transactions and shares of
+//! blocks, signs their checkpoints.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, Hello, PeerHandler, PeerRefusal};
 use ande_primitives::{NodeId, Signature};
 use async_trait::async_trait;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use tracing::debug;
 
 /// Answers peers.
@@ -22,6 +22,8 @@ pub(super) struct PeerService {
     pub(super) heads: watch::Receiver<Heads>,
     pub(super) forks: watch::Receiver<ForkOutlook>,
     pub(super) ingress: Arc<dyn TransactionIngress>,
+    /// To the consensus engine.
+    pub(super) shares: mpsc::Sender<(NodeId, bytes::Bytes)>,
     /// None where there are no batches.
     pub(super) checkpoints: Option<CheckpointService>,
 }
@@ -53,6 +55,12 @@ impl PeerHandler for PeerService {
             }
         }
         Ok(())
+    }
+
+    async fn share(&self, from: NodeId, share: bytes::Bytes) -> Result<(), PeerRefusal> {
+        let taken = self.shares.try_send((from, share));
+        taken
+            .map_err(|_| PeerRefusal::Unavailable("the consensus engine takes no share now".into()))
     }
 
     async fn checkpoint(

@@ -59,6 +59,7 @@ pub(super) fn start(
             heads: store.heads(),
             forks: chain.outlook.subscribe(),
             ingress: chain.ingress.clone(),
+            shares: node.shares.clone(),
             checkpoints,
         }),
     )
@@ -116,5 +117,6 @@ fn hello(node: &Node) -> Hello {
         height: Height(0),
         forks: ForkSchedule::default(),
         forced: 0,
+        takes_shares: node.signer.is_some(),
     }
 }

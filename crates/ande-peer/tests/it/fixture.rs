@@ -52,10 +52,16 @@ pub fn validator() -> ValidatorKey {
 
 #[async_trait]
 impl PeerHandler for Node {
+    async fn share(&self, from: NodeId, share: bytes::Bytes) -> Result<(), PeerRefusal> {
+        self.taken.lock().unwrap().push((from, vec![share.into()]));
+        Ok(())
+    }
+
     async fn hello(&self) -> Hello {
         Hello {
             forks: Default::default(),
             forced: 0,
+            takes_shares: false,
             node_id: key(1).id(),
             name: "node-1".into(),
             signer: Some(validator().address()),

@@ -297,6 +297,7 @@ pub(crate) fn hello(id: u8, name: &str, height: u64) -> Hello {
     Hello {
         forks: Default::default(),
         forced: 0,
+        takes_shares: false,
         node_id: node_key(id).id(),
         name: name.into(),
         signer: Some(key(id).address()),

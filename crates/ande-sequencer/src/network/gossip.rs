@@ -223,6 +223,7 @@ mod tests {
             Hello {
                 forks: Default::default(),
                 forced: 0,
+                takes_shares: false,
                 node_id: NodeKey::from_seed(&[1; 32]).id(),
                 name: "busy".into(),
                 signer: None,

@@ -27,6 +27,7 @@ mod proposer;
 mod rebuild;
 mod released;
 mod restarts;
+mod shares;
 mod slashing;
 mod snapshot;
 mod spread;

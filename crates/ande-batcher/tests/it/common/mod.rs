@@ -177,6 +177,7 @@ impl PeerHandler for Handler {
         Hello {
             forks: Default::default(),
             forced: 0,
+            takes_shares: false,
             node_id: self.node_id,
             signer: Some(self.signer),
             name: "test".to_owned(),

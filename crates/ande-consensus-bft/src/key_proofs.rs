@@ -2,13 +2,13 @@
 //!
 //! A peer names its topics only on what it takes for its first connection to us. While it holds a dead
 //! one, it names none, and never does later. It sends the proof of its validator key by the same rule, and
-//! that we can see: a connection without this greeting has to be made again.
+//! that we can see: a connection without this proof has to be made again.
 
 use std::collections::BTreeMap;
 
 use ande_primitives::NodeId;
 
-/// Ticks that a greeting may take. Ticks and not time: a node that was frozen has not read it yet.
+/// Ticks that a proof may take. Ticks and not time: a node that was frozen has not read it yet.
 const PATIENCE: u8 = 4;
 
 /// What the network says of a peer.
@@ -16,39 +16,39 @@ const PATIENCE: u8 = 4;
 pub(crate) enum PeerEvent {
     Connected,
     /// Before or after `Connected`.
-    Greeted,
+    Proved,
     Disconnected,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Greeting {
+enum KeyProof {
     Awaited { ticks: u8 },
     Received,
 }
 
 /// See the module.
 #[derive(Debug, Default)]
-pub(crate) struct Greetings(BTreeMap<NodeId, Greeting>);
+pub(crate) struct KeyProofs(BTreeMap<NodeId, KeyProof>);
 
-impl Greetings {
+impl KeyProofs {
     pub(crate) fn note(&mut self, peer: NodeId, event: PeerEvent) {
         match event {
             PeerEvent::Connected => {
-                _ = self.0.entry(peer).or_insert(Greeting::Awaited { ticks: 0 })
+                _ = self.0.entry(peer).or_insert(KeyProof::Awaited { ticks: 0 })
             }
-            PeerEvent::Greeted => _ = self.0.insert(peer, Greeting::Received),
+            PeerEvent::Proved => _ = self.0.insert(peer, KeyProof::Received),
             PeerEvent::Disconnected => _ = self.0.remove(&peer),
         }
     }
 
-    /// The peers whose greeting is overdue with this tick, each once for a connection.
+    /// The peers whose proof is overdue with this tick, each once for a connection.
     pub(crate) fn tick(&mut self) -> Vec<NodeId> {
-        let overdue = self.0.extract_if(.., |_, greeting| match greeting {
-            Greeting::Awaited { ticks } => {
+        let overdue = self.0.extract_if(.., |_, proof| match proof {
+            KeyProof::Awaited { ticks } => {
                 *ticks += 1;
                 *ticks == PATIENCE
             }
-            Greeting::Received => false,
+            KeyProof::Received => false,
         });
         overdue.map(|(peer, _)| peer).collect()
     }
@@ -62,20 +62,20 @@ mod tests {
 
     /// How often the peer is overdue in a long time after these events.
     fn overdue_after(events: &[PeerEvent]) -> usize {
-        let (mut greetings, peer) = (Greetings::default(), NodeKey::from_seed(&[1; 32]).id());
+        let (mut key_proofs, peer) = (KeyProofs::default(), NodeKey::from_seed(&[1; 32]).id());
         for event in events {
-            greetings.note(peer, *event);
-            assert!(greetings.tick().is_empty(), "{events:?}: too early");
+            key_proofs.note(peer, *event);
+            assert!(key_proofs.tick().is_empty(), "{events:?}: too early");
         }
-        (0..300).map(|_| greetings.tick().len()).sum()
+        (0..300).map(|_| key_proofs.tick().len()).sum()
     }
 
     #[test]
-    fn only_an_open_connection_without_its_own_greeting_is_overdue() {
+    fn only_an_open_connection_without_its_own_proof_is_overdue() {
         assert_eq!(overdue_after(&[Connected]), 1);
-        assert_eq!(overdue_after(&[Connected, Greeted]), 0);
-        assert_eq!(overdue_after(&[Greeted, Connected]), 0);
+        assert_eq!(overdue_after(&[Connected, Proved]), 0);
+        assert_eq!(overdue_after(&[Proved, Connected]), 0);
         assert_eq!(overdue_after(&[Connected, Disconnected]), 0);
-        assert_eq!(overdue_after(&[Connected, Greeted, Disconnected, Connected]), 1);
+        assert_eq!(overdue_after(&[Connected, Proved, Disconnected, Connected]), 1);
     }
 }

@@ -1,0 +1,155 @@
+//! Blocks in [shares](crate::shares): ours go out, those of others are passed on and joined.
+
+use std::{collections::VecDeque, sync::Arc, time::Duration};
+
+use alloy_primitives::{Address, B256};
+use ande_consensus::StartHeight;
+use ande_primitives::{NodeId, Round};
+use bytes::Bytes;
+use malachitebft_codec::Codec as _;
+use malachitebft_engine::{
+    network::NetworkMsg,
+    util::streaming::{StreamContent, StreamId, StreamMessage},
+};
+use tokio::task::JoinSet;
+use tracing::{debug, info, warn};
+
+use super::{Service, Shared, proposals::decode_block, state::Report};
+use crate::{
+    codec::Codec,
+    shares::{Collector, Enough, Manifest, Plan, Share, Unsigned, Way},
+    wire::{Init, ProposalPart, StreamKey},
+};
+
+/// When a validator has not taken a share after so long, the proposer publishes it itself.
+const HAND_OVER: Duration = Duration::from_millis(500);
+/// Bytes of shares of one node that wait for their height; its oldest give way.
+const EARLY_BYTES: usize = 1 << 20;
+/// The same for their number.
+const EARLY_SHARES: usize = 64;
+
+/// Shares of one node, of heights whose proposer is not known yet.
+pub(super) type EarlyShares = VecDeque<(Share, Way)>;
+
+impl Service {
+    /// The validators that are connected, with their nodes; none if one connected node would not understand shares.
+    pub(super) fn relays(&self) -> Vec<(Address, NodeId)> {
+        let connected = self.shared.view.borrow().peers.clone();
+        let links = self.shared.links.as_ref();
+        if !links.is_some_and(|links| connected.iter().all(|node| links.takes_shares(*node))) {
+            return Vec::new();
+        }
+        let peers = self.peers.borrow();
+        let peers = peers.iter().filter(|peer| connected.contains(&peer.node_id));
+        peers.map(|peer| (peer.signer, peer.node_id)).collect()
+    }
+
+    pub(super) fn on_handed(&mut self, from: NodeId, message: Bytes) {
+        match Codec.decode(message) {
+            Ok(ProposalPart::Share(share)) => self.on_share(from, *share, Way::Handed),
+            _ => debug!(%from, "what was handed over is no share"),
+        }
+    }
+
+    /// The next height is known.
+    pub(super) fn collect_shares(&mut self, start: StartHeight) {
+        self.state.shares = Some(Collector::new(start, self.shared.address));
+        for (from, early) in std::mem::take(&mut self.state.early_shares) {
+            early.into_iter().for_each(|(share, way)| self.on_share(from, share, way));
+        }
+    }
+
+    pub(super) fn on_share(&mut self, from: NodeId, share: Share, way: Way) {
+        let height = share.manifest.height;
+        let known = self.state.shares.as_ref().map(|collector| &collector.start);
+        let Some(start) = known.filter(|start| start.height >= height) else {
+            return keep(self.state.early_shares.entry(from).or_default(), share, way);
+        };
+        let proposer = start.proposer(Round(0));
+        if start.height > height
+            || proposer == self.shared.address
+            || way == Way::Handed && self.node_of(proposer).is_some_and(|node| node != from)
+        {
+            return;
+        }
+        let Some(collector) = &mut self.state.shares else { return };
+        let taken = match collector.take(&self.shared.domain, &share, way) {
+            Ok(taken) => taken,
+            Err(error) => return debug!(%from, %error, "a share was dropped"),
+        };
+        if taken.publish {
+            publish(&self.shared, share);
+        }
+        if let Some(enough) = taken.enough {
+            let report = self.report.clone();
+            self.tasks.spawn_blocking(move || match join(&enough, proposer) {
+                Ok(streamed) => _ = report.send(streamed),
+                Err(error) => warn!(%proposer, error, "a block in shares was dropped"),
+            });
+        }
+    }
+}
+
+fn keep(early: &mut EarlyShares, share: Share, way: Way) {
+    early.push_back((share, way));
+    while early.len() > EARLY_SHARES
+        || early.iter().map(|(share, _)| share.bytes.len()).sum::<usize>() > EARLY_BYTES
+    {
+        early.pop_front();
+    }
+}
+
+/// The block as if its proposer had streamed it.
+fn join(enough: &Enough, proposer: Address) -> Result<Report, String> {
+    let Manifest { height, block_hash, length, signature, .. } = enough.manifest;
+    let init =
+        Init { height, round: Round(0), pol_round: None, proposer, block_hash, length, signature };
+    let bytes = enough.join().map_err(|error| error.to_string())?;
+    Ok(Report::Streamed(Box::new(decode_block(init, proposer, &bytes)?)))
+}
+
+fn publish(shared: &Shared, share: Share) {
+    let key = StreamKey { height: share.manifest.height, round: Round(0), nonce: 0 };
+    let content = StreamContent::Data(ProposalPart::Share(Box::new(share)));
+    let message = StreamMessage::new(StreamId::new(key.to_bytes()), 0, content);
+    if shared.network.cast(NetworkMsg::PublishProposalPart(message)).is_err() {
+        debug!("the network stopped before a share was sent");
+    }
+}
+
+/// Sends our block of the first round in shares; none when it has to be streamed.
+pub(super) async fn send(
+    shared: &Arc<Shared>,
+    start: &StartHeight,
+    relays: &[(Address, NodeId)],
+    hash: B256,
+    bytes: Bytes,
+) -> Option<()> {
+    let signers: Vec<Address> = relays.iter().map(|(signer, _)| *signer).collect();
+    let plan = Plan::of(&start.set, bytes.len(), &signers)?;
+    let height = start.height;
+    let coding = move || (Unsigned::of(height, hash, &bytes, &plan), plan);
+    let (unsigned, plan) = tokio::task::spawn_blocking(coding).await.ok()?;
+    let shares = unsigned?.sign(&shared.signer).await?;
+    let mut sending = JoinSet::new();
+    for (share, relay) in shares.into_iter().zip(&plan.relays) {
+        let (_, node) = relays.iter().find(|(signer, _)| signer == relay)?;
+        sending.spawn(hand_over(shared.clone(), *node, share));
+    }
+    let handed_over = sending.join_all().await.into_iter().filter(|is_taken| *is_taken).count();
+    let (shares, needed) = (plan.relays.len(), plan.needed);
+    info!(height = height.0, shares, needed, handed_over, "block sent in shares");
+    Some(())
+}
+
+/// Whether the node took it.
+async fn hand_over(shared: Arc<Shared>, node: NodeId, share: Share) -> bool {
+    let message = Codec.encode(&ProposalPart::Share(Box::new(share.clone())));
+    if let (Some(links), Ok(message)) = (&shared.links, message)
+        && tokio::time::timeout(HAND_OVER, links.hand_over(node, message)).await == Ok(true)
+    {
+        return true;
+    }
+    publish(&shared, share);
+    false
+}

@@ -1,0 +1,71 @@
+//! From a block to its shares and back, by a Reed-Solomon code whose first shares are the block itself.
+
+use std::collections::BTreeMap;
+
+use alloy_primitives::{B256, Bytes};
+use ande_primitives::{Height, Signature};
+
+use super::{MANIFEST_TAG, Manifest, Plan, Share, merkle::Tree, share_bytes};
+use crate::signing::EngineSigner;
+
+/// The shares of a block, before their manifest is signed.
+pub(crate) struct Unsigned {
+    manifest: Manifest,
+    shares: Vec<Vec<u8>>,
+    tree: Tree,
+}
+
+impl Unsigned {
+    /// Takes milliseconds.
+    pub(crate) fn of(height: Height, block_hash: B256, block: &[u8], plan: &Plan) -> Option<Self> {
+        let (needed, total) = (plan.needed, plan.relays.len());
+        let size = share_bytes(block.len(), needed);
+        let mut shares: Vec<Vec<u8>> = block.chunks(size).map(<[u8]>::to_vec).collect();
+        shares.resize(needed, Vec::new());
+        shares.iter_mut().for_each(|share| share.resize(size, 0));
+        shares.extend(reed_solomon_simd::encode(needed, total - needed, &shares).ok()?);
+        let (length, tree) = (block.len().try_into().ok()?, Tree::of(&shares));
+        let (root, signature) = (tree.root(), Signature::from_bytes([0; 65]));
+        let manifest = Manifest { height, block_hash, length, needed, total, root, signature };
+        Some(Self { manifest, shares, tree })
+    }
+
+    /// The shares in order; none when the signer refuses.
+    pub(crate) async fn sign(self, signer: &EngineSigner) -> Option<Vec<Share>> {
+        let Self { mut manifest, shares, tree } = self;
+        manifest.signature = signer.sign_engine(MANIFEST_TAG, &manifest.message()).await?;
+        let share = |(index, bytes): (usize, Vec<u8>)| Share {
+            manifest: manifest.clone(),
+            index,
+            proof: tree.proof(index),
+            bytes: bytes.into(),
+        };
+        Some(shares.into_iter().enumerate().map(share).collect())
+    }
+}
+
+/// As many proven shares as their block needs, by index.
+#[derive(Debug)]
+pub(crate) struct Enough {
+    pub manifest: Manifest,
+    pub(super) shares: BTreeMap<usize, Bytes>,
+}
+
+impl Enough {
+    /// The bytes of the block. Takes milliseconds. Of shares that are of no block, others give other bytes, as when a
+    /// proposer streams another block to each.
+    pub(crate) fn join(&self) -> Result<Vec<u8>, reed_solomon_simd::Error> {
+        let Manifest { length, needed, total, .. } = self.manifest;
+        let plain = self.shares.range(..needed).map(|(index, bytes)| (*index, bytes));
+        let coded = self.shares.range(needed..).map(|(index, bytes)| (index - needed, bytes));
+        let restored = reed_solomon_simd::decode(needed, total - needed, plain, coded)?;
+        let mut block = Vec::with_capacity(needed * share_bytes(length as usize, needed));
+        for index in 0..needed {
+            let came = self.shares.get(&index).map(|bytes| &bytes[..]);
+            let share = came.or_else(|| restored.get(&index).map(Vec::as_slice));
+            block.extend_from_slice(share.unwrap_or_default());
+        }
+        block.truncate(length as usize);
+        Ok(block)
+    }
+}

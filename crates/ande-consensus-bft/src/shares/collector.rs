@@ -1,0 +1,93 @@
+//! The shares of one height as they come.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use alloy_primitives::{Address, Bytes};
+use ande_consensus::StartHeight;
+use ande_primitives::{Domain, Round};
+
+use super::{Enough, MANIFEST_TAG, Manifest, Share, merkle::root_by, plan::quota};
+
+/// How a share came.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Way {
+    /// From the proposer, to be passed on.
+    Handed,
+    Published,
+}
+
+/// Why a share was not taken.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum ShareError {
+    #[error("its manifest is not that of the height's proposer")]
+    Manifest,
+    #[error("it is not in its manifest")]
+    Proof,
+}
+
+/// What to do after a share.
+#[derive(Debug, Default)]
+pub(crate) struct Taken {
+    pub publish: bool,
+    /// Once for a height.
+    pub enough: Option<Enough>,
+}
+
+/// Holds at most the one block that the proposer signed first.
+#[derive(Debug)]
+pub(crate) struct Collector {
+    pub start: StartHeight,
+    me: Address,
+    manifest: Option<Manifest>,
+    /// None when they were enough.
+    shares: Option<BTreeMap<usize, Bytes>>,
+    published: BTreeSet<usize>,
+}
+
+impl Collector {
+    pub(crate) const fn new(start: StartHeight, me: Address) -> Self {
+        Self {
+            start,
+            me,
+            manifest: None,
+            shares: Some(BTreeMap::new()),
+            published: BTreeSet::new(),
+        }
+    }
+
+    /// Takes a share that [is in bounds](Share::is_in_bounds).
+    pub(crate) fn take(
+        &mut self,
+        domain: &Domain,
+        share: &Share,
+        way: Way,
+    ) -> Result<Taken, ShareError> {
+        let Share { manifest, index, proof, bytes } = share;
+        if way == Way::Published && self.shares.as_ref().is_none_or(|it| it.contains_key(index)) {
+            return Ok(Taken::default());
+        }
+        self.check_manifest(domain, manifest)?;
+        if root_by(*index, bytes, proof) != manifest.root {
+            return Err(ShareError::Proof);
+        }
+        let publish = way == Way::Handed
+            && self.published.len() < quota(&self.start.set.committee, self.me, manifest.total)
+            && self.published.insert(*index);
+        if let Some(shares) = &mut self.shares {
+            shares.insert(*index, bytes.clone());
+        }
+        let enough = self.shares.take_if(|shares| shares.len() == manifest.needed);
+        let enough = enough.map(|shares| Enough { manifest: manifest.clone(), shares });
+        Ok(Taken { publish, enough })
+    }
+
+    fn check_manifest(&mut self, domain: &Domain, manifest: &Manifest) -> Result<(), ShareError> {
+        if self.manifest.is_none() && manifest.height == self.start.height {
+            let digest = domain.engine_digest(MANIFEST_TAG, &manifest.message());
+            if manifest.signature.recover(digest) == Ok(self.start.proposer(Round(0))) {
+                self.manifest = Some(manifest.clone());
+            }
+        }
+        if self.manifest.as_ref() == Some(manifest) { Ok(()) } else { Err(ShareError::Manifest) }
+    }
+}

@@ -1,0 +1,123 @@
+//! Large blocks of seven validators.
+
+use std::{
+    collections::HashMap,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
+
+use ande_consensus::{
+    OrderingEngine,
+    conformance::{Cluster, EngineFactory, Member, Options},
+};
+use ande_consensus_bft::ShareLinks;
+use ande_primitives::{NodeId, Round};
+use async_trait::async_trait;
+use bytes::Bytes;
+use parking_lot::Mutex;
+use tokio::sync::mpsc;
+
+use super::Bft;
+
+const ALL: [usize; 7] = [0, 1, 2, 3, 4, 5, 6];
+
+/// What becomes of the shares for a node.
+#[derive(Clone, Copy, PartialEq)]
+enum Relay {
+    Honest,
+    /// Says that it has them, and passes none on.
+    Withholds,
+    Unreachable,
+    /// Runs the first release.
+    Old,
+}
+
+#[derive(Default)]
+struct Network {
+    inboxes: Mutex<HashMap<NodeId, mpsc::Sender<(NodeId, Bytes)>>>,
+    relays: Mutex<HashMap<NodeId, Relay>>,
+    handed_bytes: AtomicUsize,
+}
+
+struct Links(NodeId, Arc<Network>);
+
+#[async_trait]
+impl ShareLinks for Links {
+    fn takes_shares(&self, node: NodeId) -> bool {
+        self.1.relays.lock()[&node] != Relay::Old
+    }
+
+    async fn hand_over(&self, node: NodeId, share: Bytes) -> bool {
+        let Self(me, network) = self;
+        network.handed_bytes.fetch_add(share.len(), Ordering::Relaxed);
+        match network.relays.lock()[&node] {
+            Relay::Honest => network.inboxes.lock()[&node].try_send((*me, share)).is_ok(),
+            Relay::Withholds => true,
+            Relay::Unreachable | Relay::Old => false,
+        }
+    }
+}
+
+struct Factory(Arc<Network>);
+
+impl EngineFactory for Factory {
+    fn engine(&self, member: &Member) -> Box<dyn OrderingEngine> {
+        let (me, (inbox, handed)) = (member.node_key.id(), mpsc::channel(64));
+        self.0.inboxes.lock().insert(me, inbox);
+        self.0.relays.lock().insert(me, Relay::Honest);
+        Box::new(Bft::of(member).with_shares(Arc::new(Links(me, self.0.clone())), handed))
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn large_blocks_reach_all_in_the_first_round_whatever_a_third_does_with_its_shares() {
+    use Relay::{Honest, Old, Unreachable, Withholds};
+
+    let network = Arc::new(Network::default());
+    let options = Options {
+        nodes: ALL.len(),
+        committees: vec![ALL.to_vec()],
+        rotation_interval: 1_000,
+        // Without a mesh, and without a round that ends because the machine is slow.
+        block_time: Duration::from_secs(2),
+        propose_timeout: Duration::from_secs(40),
+        busy: false,
+        ..Options::four()
+    };
+    let mut cluster = Cluster::started(Arc::new(Factory(network.clone())), options);
+    let is_connected = |it: &Cluster| ALL.iter().all(|index| it.view(*index).peers.len() == 6);
+    cluster.wait_for("all connections", is_connected).await;
+    cluster.wait_height(&ALL, 1).await;
+    let last = || cluster.chain(0).all().pop().unwrap();
+    let cases = [
+        (vec![Honest], true),
+        (vec![Withholds, Withholds], true),
+        (vec![Withholds, Withholds, Unreachable], true),
+        (vec![Old], false),
+    ];
+    for (case, (faults, in_shares)) in cases.into_iter().enumerate() {
+        let proposer = cluster.index_of(last().block.header.proposer);
+        let others = ALL.iter().filter(|index| **index != proposer);
+        for (index, relay) in others.zip(faults.into_iter().chain([Honest; 6])) {
+            network.relays.lock().insert(cluster.node_id(*index), relay);
+        }
+        // All at once: the proposer begins with the first.
+        let tip = cluster.chain(0).tip().0;
+        cluster.chain(proposer).set_paused(true);
+        for part in 0..7 {
+            cluster.submit(&[proposer], &format!("{case} {part} {}", "x".repeat(100 << 10)));
+        }
+        cluster.chain(proposer).set_paused(false);
+        cluster.wait_height(&ALL, tip + 1).await;
+        let commit = last();
+        assert_eq!((commit.block.transactions.len(), commit.certificate.round), (7, Round(0)));
+        let blocks = network.handed_bytes.swap(0, Ordering::Relaxed) as f64 / f64::from(700 << 10);
+        let expected = if in_shares { 1.5..1.6 } else { 0.0..0.1 };
+        assert!(expected.contains(&blocks), "case {case}: {blocks} blocks handed over");
+    }
+    cluster.stop_all().await;
+    cluster.check();
+}
