@@ -11,7 +11,9 @@ const BUSY: Duration = Duration::from_secs(240);
 /// windows, so that others may be missed for other reasons and the epoch is still judged.
 const STAKES: [u64; 6] = [7_200, 7_200, 8_100, 8_100, 8_000, 1_400];
 const COALITION: [usize; 2] = [0, 1];
-const EPOCHS: u64 = 3;
+/// The batch that closes an epoch freezes the third set after it (R16), before the epoch is judged. So
+/// who is jailed for it shows in the fourth.
+const JAIL_SHOWS_AFTER: u64 = 4;
 
 /// Weight of the coalition in the set of an epoch, in basis points, and how many of its members are in
 /// jail.
@@ -46,11 +48,13 @@ async fn a_coalition_that_votes_others_down_gains_no_weight() -> Result<()> {
                 cluster.processes().node_mut(index)?.stop().await?;
                 cluster.processes().start_node_with(index, &fault)?;
             }
+            // The first epoch in which the coalition votes from the beginning.
+            let whole = cluster.height().await / cluster.heights_of(1).0 + 1;
             let first = cluster.last_frozen_epoch().await? + 1;
             let staked = share(cluster, first - 1).await?.0;
             ensure!(staked == 3_600, "{staked}");
             let mut most_jailed = 0;
-            for epoch in first..first + EPOCHS {
+            for epoch in first..=whole + JAIL_SHOWS_AFTER {
                 cluster.wait_frozen(epoch, BUSY).await?;
                 let (share, jailed) = share(cluster, epoch).await?;
                 cluster.say(&format!(
