@@ -1,6 +1,6 @@
 //! Keccak-256 of many inputs.
 //!
-//! A transfer takes about fifteen permutations on its way into a block: for its hash, its signature and three tries.
+//! A transfer is hashed many times on its way into a block: for its hash, its signature and three tries.
 //! Processors with AVX-512 do eight at once. On others every function here calls alloy's, one input after the other.
 
 #[cfg(target_arch = "x86_64")]

@@ -44,7 +44,7 @@ pub use forced::{ForcedOutcome, ForcedTransaction, MAX_FORCED_BYTES, MAX_FORCED_
 pub use ids::{Epoch, Era, Height, Round, Skip, Term, Window};
 pub use keys::{KeyError, NodeId, NodeKey, NodeSignature, ValidatorKey};
 pub use lineage::{Lineage, MAX_BATCH_BLOCKS, MAX_BATCH_TRANSACTIONS};
-pub use merkle::{inclusion_proof, inclusion_root, verify_inclusion};
+pub use merkle::{inclusion_proof, inclusion_proofs, inclusion_root, verify_inclusion};
 pub use quorum_certificate::{QuorumCertificate, QuorumCertificateError};
 pub use schedule::{RulesError, ScheduleMode, ScheduleRules};
 pub use signature::{Signature, SignatureError};

@@ -1,4 +1,4 @@
-//! Position-binding Merkle tree over the transaction hashes of a batch.
+//! Position-binding Merkle tree over the transaction hashes of a batch, or over other hashes.
 //!
 //! Leaf `keccak256(0x00 || uint32 index || tx hash)`, node `keccak256(0x01 || left || right)`,
 //! depth `ceil(log2(count))`, missing leaves are zero words. Mirrors `InclusionLib.sol`.
@@ -47,18 +47,28 @@ pub fn inclusion_root(tx_hashes: &[B256]) -> B256 {
 /// Sibling hashes from the leaf at `index` up to the root; none when there is no such leaf.
 #[must_use]
 pub fn inclusion_proof(tx_hashes: &[B256], index: usize) -> Option<Vec<B256>> {
-    if index >= tx_hashes.len() {
-        return None;
-    }
-    let mut proof = Vec::new();
-    let mut position = index;
-    let mut level = leaves(tx_hashes);
+    (index < tx_hashes.len()).then(|| siblings(&levels(tx_hashes), index))
+}
+
+/// What [`inclusion_proof`] gives for each leaf, from one tree.
+#[must_use]
+pub fn inclusion_proofs(tx_hashes: &[B256]) -> Vec<Vec<B256>> {
+    let levels = levels(tx_hashes);
+    (0..tx_hashes.len()).map(|index| siblings(&levels, index)).collect()
+}
+
+/// From the leaves up, without the root.
+fn levels(tx_hashes: &[B256]) -> Vec<Vec<B256>> {
+    let (mut levels, mut level) = (Vec::new(), leaves(tx_hashes));
     while level.len() > 1 {
-        proof.push(level[position ^ 1]);
-        level = parents(&level);
-        position /= 2;
+        let above = parents(&level);
+        levels.push(std::mem::replace(&mut level, above));
     }
-    Some(proof)
+    levels
+}
+
+fn siblings(levels: &[Vec<B256>], index: usize) -> Vec<B256> {
+    levels.iter().enumerate().map(|(up, level)| level[(index >> up) ^ 1]).collect()
 }
 
 /// Whether `tx_hash` is transaction `index` of the `count` under `root`.

@@ -3,11 +3,6 @@
 use std::{sync::Arc, time::Duration};
 
 use ande_primitives::{Height, Round};
-use malachitebft_engine::{
-    network::NetworkMsg,
-    util::streaming::{StreamContent, StreamId, StreamMessage},
-};
-use tracing::debug;
 
 use super::{Service, Shared, delays::call_interval};
 use crate::wire::{Pass, ProposalPart, StreamKey, Wake};
@@ -47,10 +42,7 @@ pub(super) async fn announce(shared: &Shared, height: Height, nonce: u32, handed
         0 => ProposalPart::Wake(Wake { height, signature }),
         rounds => ProposalPart::Pass(Pass { height, rounds, signature }),
     };
-    let message = StreamMessage::new(StreamId::new(key.to_bytes()), 0, StreamContent::Data(part));
-    if shared.network.cast(NetworkMsg::PublishProposalPart(message)).is_err() {
-        debug!("the network stopped before a call was sent");
-    }
+    shared.publish(key, part);
 }
 
 /// Says again and again that we are at work: a block that takes long must not look like a node that

@@ -28,7 +28,8 @@ use malachitebft_core_types::{Round, ValueOrigin};
 use malachitebft_engine::{
     consensus::{ConsensusMsg, ConsensusRef},
     host::{HostMsg, ProposedValue},
-    network::NetworkRef,
+    network::{NetworkMsg, NetworkRef},
+    util::streaming::{StreamContent, StreamId, StreamMessage},
 };
 use tokio::{
     sync::{mpsc, watch},
@@ -47,6 +48,7 @@ use crate::{
     peers::{self, Addresses},
     shares::ShareLinks,
     signing::{EngineSigner, EngineVerifier},
+    wire::{ProposalPart, StreamKey},
 };
 use state::{Report, State};
 
@@ -75,6 +77,15 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
+    /// Publishes a part that is a whole message.
+    fn publish(&self, key: StreamKey, part: ProposalPart) {
+        let content = StreamContent::Data(part);
+        let message = StreamMessage::new(StreamId::new(key.to_bytes()), 0, content);
+        if self.network.cast(NetworkMsg::PublishProposalPart(message)).is_err() {
+            debug!("the network stopped before a call or a share was sent");
+        }
+    }
+
     /// Gives the engine a judged block.
     fn deliver(&self, value: ProposedValue<Ctx>) {
         debug!(

@@ -101,11 +101,11 @@ impl Service {
     }
 
     pub(super) fn on_observed_part(&mut self, publisher: &PeerId, part: ProposalPart) {
-        match (part, node_id(publisher)) {
-            (ProposalPart::Share(share), Some(node)) if self.is_peer(publisher) => {
-                self.on_share(node, *share, Way::Published);
-            }
-            (part, _) => self.on_activity(Observed::Part(*publisher, part)),
+        let ProposalPart::Share(share) = part else {
+            return self.on_activity(Observed::Part(*publisher, part));
+        };
+        if let Some(node) = self.peer_of(publisher) {
+            self.on_share(node, *share, Way::Published);
         }
     }
 
@@ -164,10 +164,10 @@ impl Service {
         }
     }
 
-    /// Whether a publisher is one of the configured peers.
-    pub(super) fn is_peer(&self, publisher: &PeerId) -> bool {
+    /// The node of a publisher that is one of the configured peers.
+    pub(super) fn peer_of(&self, publisher: &PeerId) -> Option<NodeId> {
         node_id(publisher)
-            .is_some_and(|node| self.peers.borrow().iter().any(|peer| peer.node_id == node))
+            .filter(|node| self.peers.borrow().iter().any(|peer| peer.node_id == *node))
     }
 }
 

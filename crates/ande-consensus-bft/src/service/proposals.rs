@@ -54,8 +54,7 @@ impl Service {
         }
         // The transport authenticates publishers, but lets messages of anybody be relayed: those
         // that are not configured share one small quota.
-        let owner =
-            if self.is_peer(&publisher) { Owner::Peer(publisher) } else { Owner::Strangers };
+        let owner = self.peer_of(&publisher).map_or(Owner::Strangers, |_| Owner::Peer(publisher));
         let lowest = self.state.lowest();
         match self.state.streams.accept(publisher, owner, lowest, part) {
             Ok(Some(assembled)) => {

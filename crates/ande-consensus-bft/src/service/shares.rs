@@ -7,10 +7,6 @@ use ande_consensus::StartHeight;
 use ande_primitives::{NodeId, Round};
 use bytes::Bytes;
 use malachitebft_codec::Codec as _;
-use malachitebft_engine::{
-    network::NetworkMsg,
-    util::streaming::{StreamContent, StreamId, StreamMessage},
-};
 use tokio::task::JoinSet;
 use tracing::{debug, info, warn};
 
@@ -110,11 +106,7 @@ fn join(enough: &Enough, proposer: Address) -> Result<Report, String> {
 
 fn publish(shared: &Shared, share: Share) {
     let key = StreamKey { height: share.manifest.height, round: Round(0), nonce: 0 };
-    let content = StreamContent::Data(ProposalPart::Share(Box::new(share)));
-    let message = StreamMessage::new(StreamId::new(key.to_bytes()), 0, content);
-    if shared.network.cast(NetworkMsg::PublishProposalPart(message)).is_err() {
-        debug!("the network stopped before a share was sent");
-    }
+    shared.publish(key, ProposalPart::Share(Box::new(share)));
 }
 
 /// Sends our block of the first round in shares; none when it has to be streamed.

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 
 use alloy_primitives::{B256, Bytes};
-use ande_primitives::{Height, Signature};
+use ande_primitives::{Height, Signature, inclusion_proofs, inclusion_root};
 
-use super::{MANIFEST_TAG, Manifest, Plan, Share, merkle::Tree, share_bytes};
+use super::{MANIFEST_TAG, Manifest, Plan, Share, digest, share_bytes};
 use crate::signing::EngineSigner;
 
 /// The shares of a block, before their manifest is signed.
 pub(crate) struct Unsigned {
     manifest: Manifest,
     shares: Vec<Vec<u8>>,
-    tree: Tree,
+    proofs: Vec<Vec<B256>>,
 }
 
 impl Unsigned {
@@ -24,23 +24,24 @@ impl Unsigned {
         shares.resize(needed, Vec::new());
         shares.iter_mut().for_each(|share| share.resize(size, 0));
         shares.extend(reed_solomon_simd::encode(needed, total - needed, &shares).ok()?);
-        let (length, tree) = (block.len().try_into().ok()?, Tree::of(&shares));
-        let (root, signature) = (tree.root(), Signature::from_bytes([0; 65]));
+        let digests: Vec<B256> = shares.iter().map(|share| digest(share)).collect();
+        let length = block.len().try_into().ok()?;
+        let (root, signature) = (inclusion_root(&digests), Signature::from_bytes([0; 65]));
         let manifest = Manifest { height, block_hash, length, needed, total, root, signature };
-        Some(Self { manifest, shares, tree })
+        Some(Self { manifest, shares, proofs: inclusion_proofs(&digests) })
     }
 
     /// The shares in order; none when the signer refuses.
     pub(crate) async fn sign(self, signer: &EngineSigner) -> Option<Vec<Share>> {
-        let Self { mut manifest, shares, tree } = self;
+        let Self { mut manifest, shares, proofs } = self;
         manifest.signature = signer.sign_engine(MANIFEST_TAG, &manifest.message()).await?;
-        let share = |(index, bytes): (usize, Vec<u8>)| Share {
+        let share = |(index, (bytes, proof)): (usize, (Vec<u8>, _))| Share {
             manifest: manifest.clone(),
             index,
-            proof: tree.proof(index),
+            proof,
             bytes: bytes.into(),
         };
-        Some(shares.into_iter().enumerate().map(share).collect())
+        Some(shares.into_iter().zip(proofs).enumerate().map(share).collect())
     }
 }
 

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use alloy_primitives::{Address, Bytes};
 use ande_consensus::StartHeight;
-use ande_primitives::{Domain, Round};
+use ande_primitives::{Domain, Round, verify_inclusion};
 
-use super::{Enough, MANIFEST_TAG, Manifest, Share, merkle::root_by, plan::quota};
+use super::{Enough, MANIFEST_TAG, Manifest, Share, digest, plan::quota};
 
 /// How a share came.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,7 +67,8 @@ impl Collector {
             return Ok(Taken::default());
         }
         self.check_manifest(domain, manifest)?;
-        if root_by(*index, bytes, proof) != manifest.root {
+        let (total, place) = (manifest.total as u32, *index as u32);
+        if !verify_inclusion(manifest.root, total, digest(bytes), place, proof) {
             return Err(ShareError::Proof);
         }
         let publish = way == Way::Handed
@@ -83,8 +84,8 @@ impl Collector {
 
     fn check_manifest(&mut self, domain: &Domain, manifest: &Manifest) -> Result<(), ShareError> {
         if self.manifest.is_none() && manifest.height == self.start.height {
-            let digest = domain.engine_digest(MANIFEST_TAG, &manifest.message());
-            if manifest.signature.recover(digest) == Ok(self.start.proposer(Round(0))) {
+            let signed = domain.engine_digest(MANIFEST_TAG, &manifest.message());
+            if manifest.signature.recover(signed) == Ok(self.start.proposer(Round(0))) {
                 self.manifest = Some(manifest.clone());
             }
         }

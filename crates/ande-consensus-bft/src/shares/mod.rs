@@ -6,7 +6,6 @@
 
 mod coding;
 mod collector;
-mod merkle;
 mod plan;
 #[cfg(test)]
 mod tests;
@@ -15,6 +14,7 @@ use alloy_primitives::{B256, Bytes};
 use alloy_rlp::{Encodable as _, RlpDecodable, RlpEncodable};
 use ande_primitives::{Height, MAX_BLOCK_BYTES, NodeId, Signature};
 use async_trait::async_trait;
+use sha2::{Digest as _, Sha256};
 
 pub(crate) use self::{
     coding::{Enough, Unsigned},
@@ -49,7 +49,7 @@ pub(crate) struct Manifest {
     /// Any so many shares give it.
     pub needed: usize,
     pub total: usize,
-    /// Of the Merkle tree over all shares.
+    /// The [inclusion root](ande_primitives::inclusion_root) of the [digests](digest) of all shares.
     pub root: B256,
     pub signature: Signature,
 }
@@ -84,10 +84,15 @@ impl Share {
         (1..=MAX_BLOCK_BYTES).contains(&(length as usize))
             && is_code(needed, total)
             && self.index < total
-            && self.proof.len() == merkle::depth(total)
+            && self.proof.len() == total.next_power_of_two().ilog2() as usize
             && self.bytes.len() == share_bytes(length as usize, needed)
             && self.bytes.len() <= MAX_SHARE_BYTES
     }
+}
+
+/// SHA-256, for which most processors have instructions.
+fn digest(share: &[u8]) -> B256 {
+    B256::new(Sha256::digest(share).into())
 }
 
 /// Whether some shares may be missing, and all of them are at most two and a half blocks.

@@ -48,6 +48,15 @@ fn with_equal_weights_the_proposer_sends_less_than_two_blocks() {
     }
 }
 
+/// The property below holds also where there is no plan.
+#[test]
+fn unequal_weights_get_shares_by_weight() {
+    let weights = [100, 90, 110, 300, 1, 2, 95, 105, 100];
+    let Plan { needed, relays } = plan(&weights, FULL).unwrap();
+    let held = |index| relays.iter().filter(|relay| **relay == address(index)).count();
+    assert_eq!((needed, std::array::from_fn(held)), (10, [0, 2, 2, 6, 0, 0, 2, 2, 2]));
+}
+
 proptest! {
     #[test]
     fn no_third_of_the_weight_can_hold_a_block_back(

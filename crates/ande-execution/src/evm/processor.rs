@@ -258,7 +258,7 @@ impl BlockProcessor {
         forced: Option<Forced>,
         Block { spec, courier, header, mut transactions }: Block,
     ) -> Result<PayloadStatus, ExecutionError> {
-        let mut ahead = Vec::new();
+        let mut tried = Vec::new();
         if let Some(forced) = &forced {
             // The block has those that were executed; here all are tried.
             let included = forced_included(&header.extra_data).min(transactions.len());
@@ -267,7 +267,7 @@ impl BlockProcessor {
                 let reason = "the block does not begin with its forced transactions";
                 return Ok(PayloadStatus::Invalid(reason.into()));
             }
-            ahead.clone_from(&forced.candidates);
+            tried.clone_from(&forced.candidates);
             if included > 0 {
                 transactions = rest.iter().cloned().collect();
             }
@@ -279,8 +279,8 @@ impl BlockProcessor {
                 return Ok(PayloadStatus::Invalid(format!("transaction {hash}: {reason}")));
             }
         };
-        let first = ahead.len();
-        all.splice(..0, ahead);
+        let first = tried.len();
+        all.splice(..0, tried);
         let mut outcome = match run(database, spec, &expected, &all, first, Unfit::Refuse) {
             Ok(outcome) => outcome,
             Err(error @ (RunError::Transaction { .. } | RunError::Requests(_))) => {

@@ -188,8 +188,9 @@ impl<V: Leaf> Node<V> {
     /// The reference; hashes what changed below.
     pub(super) fn reference(&self, depth: usize) -> &Reference {
         self.reference.get_or_init(|| {
-            let rlp = self.rlp(depth);
-            Reference::of(&rlp, || keccak256(&rlp))
+            let mut scratch = Vec::with_capacity(LONGEST);
+            let rlp = self.encode(depth, &mut scratch);
+            Reference::of(rlp, || keccak256(rlp))
         })
     }
 

@@ -129,6 +129,16 @@ pub(crate) fn limited() -> Plan {
 fn large_transaction(chain_id: u64, sender: usize, nonce: u64) -> Result<SignedTransaction> {
     let word = |index: usize| keccak256(format!("{sender} {nonce} {index}"));
     let input: Vec<u8> = (0..LARGE / 32).flat_map(|index| word(index).0).collect();
+    transaction_with(chain_id, sender, nonce, input)
+}
+
+/// A call of an account without code, with gas for a large input.
+pub(crate) fn transaction_with(
+    chain_id: u64,
+    sender: usize,
+    nonce: u64,
+    input: Vec<u8>,
+) -> Result<SignedTransaction> {
     let transaction = TxEip1559 {
         chain_id,
         nonce,

@@ -2,14 +2,12 @@
 
 use std::time::Duration;
 
-use alloy::{
-    consensus::TxEip1559,
-    primitives::{Address, TxKind},
-};
-use ande_devnet::{L2_CHAIN_ID, SignedTransaction, account_key, sign, wait_until};
+use ande_devnet::{L2_CHAIN_ID, SignedTransaction, wait_until};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
+
+use crate::outage::transaction_with;
 
 const VALIDATORS: usize = 7;
 /// Of 90 KiB each.
@@ -18,17 +16,7 @@ const TRANSACTIONS: u64 = 8;
 const BUSY: Duration = Duration::from_secs(120);
 
 fn large_transaction(nonce: u64) -> Result<SignedTransaction> {
-    let transaction = TxEip1559 {
-        chain_id: L2_CHAIN_ID,
-        nonce,
-        gas_limit: 1_000_000,
-        max_fee_per_gas: 20_000_000_000,
-        max_priority_fee_per_gas: 1,
-        to: TxKind::Call(Address::with_last_byte(0xee)),
-        input: vec![0; 90 << 10].into(),
-        ..Default::default()
-    };
-    sign(&account_key(1000)?, transaction)
+    transaction_with(L2_CHAIN_ID, 1000, nonce, vec![0; 90 << 10])
 }
 
 #[tokio::test]
