@@ -122,8 +122,8 @@ impl Chain {
         unposted.fill(batch, parent, wanted)
     }
 
-    /// What the pool has for a block after the forced transactions, in the order of the chain.
-    fn next_transactions(&self, forced: &ForcedPlan) -> Vec<Bytes> {
+    /// What the pool has for a block after the forced transactions, in the order of the chain at a base fee.
+    fn next_transactions(&self, forced: &ForcedPlan, base_fee: u128) -> Vec<Bytes> {
         let pool = &self.parts.pool;
         let best = |room| pool.best_for(forced.rest_of(pool.room_within(room)));
         let mut chosen = best(self.room());
@@ -137,7 +137,7 @@ impl Chain {
             Ordering::TipDescending => {
                 let known: Vec<_> =
                     chosen.iter().map(|chosen| (chosen.hash(), chosen.summary())).collect();
-                reorder(&known, &raws, pool.base_fee())
+                reorder(&known, &raws, base_fee)
             }
         }
     }
@@ -164,7 +164,7 @@ impl Chain {
         attributes: Attributes,
         forced: &ForcedPlan,
     ) -> Result<Payload, AppError> {
-        let chosen = self.next_transactions(forced);
+        let chosen = self.next_transactions(forced, self.parts.pool.base_fee());
         let (payload, first) = self.propose(attributes, forced, chosen.clone()).await?;
         if payload.transactions.len() - first < chosen.len() {
             self.drop_included(&chosen).await?;
@@ -180,10 +180,12 @@ impl Chain {
         forced: &ForcedPlan,
     ) -> Result<Payload, AppError> {
         let pool = &self.parts.pool;
+        let ordered_at = pool.base_fee();
+        let ordered = self.next_transactions(forced, ordered_at);
         // What begins with forced transactions no client knows how to build.
         let material = match forced.inputs.as_slice() {
-            [] => self.ask_client(&attributes, self.next_transactions(forced)).await,
-            _ => Material::Transactions(self.next_transactions(forced)),
+            [] => self.ask_client(&attributes, ordered.clone()).await,
+            _ => Material::Transactions(ordered.clone()),
         };
         let mut chosen = match material {
             Material::Block(payload) => return Ok(payload),
@@ -199,6 +201,9 @@ impl Chain {
                 pool.left_out(&left_out, header.gas_limit.saturating_sub(header.gas_used));
             }
             let base_fee = u128::from(header.base_fee_per_gas.unwrap_or_default());
+            if base_fee == ordered_at && payload.transactions[first..] == ordered {
+                return Ok(payload);
+            }
             let included = pool
                 .check_transactions(&payload.transactions)
                 .await

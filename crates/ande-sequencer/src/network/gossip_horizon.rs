@@ -75,28 +75,15 @@ impl GossipHorizon {
 mod tests {
     use std::{sync::Arc, time::Duration};
 
-    use alloy::{
-        consensus::{SignableTransaction as _, TxEip1559, TxEnvelope},
-        eips::eip2718::Encodable2718 as _,
-    };
-    use alloy_primitives::{Signature, U256};
     use ande_pool::{PoolLimits, PooledTransaction, UnknownAccounts};
 
     use super::*;
+    use crate::network::test_support::transaction;
 
     /// Three transactions of one sender, and the pool that holds them.
     fn backlog() -> (Pool, [PooledTransaction; 3]) {
-        let signature = Signature::new(U256::from(1), U256::from(1), false);
         let mut pool = Pool::new(PoolLimits::default(), Arc::new(UnknownAccounts));
-        let transactions = [0, 1, 2].map(|nonce| {
-            let tx = TxEip1559 { chain_id: 1, nonce, gas_limit: 60_000, ..Default::default() };
-            let signed = TxEnvelope::from(tx.into_signed(signature));
-            // Whoever that signature belongs to: the same for all, as far as the pool is told.
-            let raw: Bytes = signed.encoded_2718().into();
-            let hash = alloy_primitives::keccak256(&raw);
-            let decoded = ande_pool::UnrecoveredTransaction::decode(raw, hash, 1).unwrap();
-            decoded.by_sender(alloy_primitives::Address::ZERO)
-        });
+        let transactions = [0, 1, 2].map(|nonce| transaction(0, nonce));
         for transaction in &transactions {
             pool.insert(transaction.clone(), Duration::ZERO).unwrap();
         }

@@ -5,8 +5,12 @@ mod gossip;
 mod gossip_horizon;
 mod peer_directory;
 mod peer_quota;
+mod regossip;
+#[cfg(test)]
+mod test_support;
 
 pub use gossip::Gossip;
 pub(crate) use gossip_horizon::GossipHorizon;
 pub use peer_directory::PeerDirectory;
 pub(crate) use peer_quota::{PeerQuotas, Worth};
+pub(crate) use regossip::Regossip;

@@ -1,8 +1,6 @@
 //! Where transactions enter: admission, journal, then gossip to every validator.
 
 use std::{
-    collections::HashSet,
-    ops::RangeInclusive,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -22,15 +20,10 @@ use super::{
     inclusion::Inclusion,
     submit_queue::SubmitQueue,
 };
-use crate::network::{Gossip, PeerQuotas, Worth};
+use crate::network::{Gossip, PeerQuotas, Regossip, Worth};
 
 /// Time between two looks for what the other validators lack.
 const REGOSSIP_INTERVAL: Duration = Duration::from_secs(1);
-/// Transactions sent again at once: those that the next blocks should take, within these bounds. Who
-/// is not one of them has time.
-const REGOSSIP: RangeInclusive<usize> = 128..=1_000;
-/// Most bytes sent again at once.
-const REGOSSIP_BYTES: usize = 1 << 20;
 
 /// Transactions of a peer taken together. What they cost it is known after that.
 const AT_ONCE: usize = 512;
@@ -64,7 +57,7 @@ impl Ingress {
     /// Sends transactions whose turn has come near, until `shutdown`. Those that a block should have
     /// taken by now are sent again: the others may have restarted or been unreachable.
     pub async fn regossip(self: Arc<Self>, block_time: Duration, shutdown: CancellationToken) {
-        let (mut before, mut since) = (Vec::new(), Instant::now());
+        let (mut regossip, mut since) = (Regossip::default(), Instant::now());
         loop {
             tokio::select! {
                 () = shutdown.cancelled() => return,
@@ -76,15 +69,10 @@ impl Ingress {
             if since.elapsed() < block_time * 3 / 2 {
                 continue;
             }
-            let count = self.pool.next_blocks().clamp(*REGOSSIP.start(), *REGOSSIP.end());
-            let pending = self.pool.best(count, REGOSSIP_BYTES);
-            let known: HashSet<_> = before.iter().collect();
-            for raw in &pending {
-                if known.contains(raw) {
-                    self.gossip.push(raw.clone(), false);
-                }
+            for raw in self.pool.due_again(&mut regossip) {
+                self.gossip.push(raw, false);
             }
-            (before, since) = (pending, Instant::now());
+            since = Instant::now();
         }
     }
 }

@@ -36,7 +36,10 @@ pub use ingress::Ingress;
 pub use sender_cache::SenderCache;
 pub(crate) use signer_recovery::Busy;
 
-use crate::{SequencerConfig, SequencerError, network::GossipHorizon};
+use crate::{
+    SequencerConfig, SequencerError,
+    network::{GossipHorizon, Regossip},
+};
 use admission::left_for;
 use journal_pruner::JournalPruner;
 use signer_recovery::{LookedUp, SignerRecovery};
@@ -220,7 +223,11 @@ impl TransactionPool {
                 let summary = |hash| held.pool.get(hash).map(|transaction| transaction.summary());
                 hashes.iter().map(summary).collect()
             };
-            SignerRecovery::look_up(&service.senders, service.chain, &transactions, pooled)
+            rayon::in_place_scope(|scope| {
+                // The execution needs it next.
+                scope.spawn(|_| _ = transactions.root());
+                SignerRecovery::look_up(&service.senders, service.chain, &transactions, pooled)
+            })
         });
         looked.await.map_err(|error| error.to_string())
     }
@@ -264,9 +271,12 @@ impl TransactionPool {
         self.held.lock().gossip_horizon.postpone(hash);
     }
 
-    /// How many transactions the next two blocks may take, as far as the last ones tell.
-    pub(crate) fn next_blocks(&self) -> usize {
-        self.held.lock().gossip_horizon.next_blocks()
+    /// The transactions that the other validators seem to lack.
+    pub(crate) fn due_again(&self, regossip: &mut Regossip) -> Vec<Bytes> {
+        let Held { pool, gossip_horizon, journaling, .. } = &*self.held.lock();
+        let may_follow =
+            |hash: &B256| !journaling.contains_key(hash) && gossip_horizon.covers(pool, hash);
+        regossip.look(pool, self.room, gossip_horizon.next_blocks(), may_follow)
     }
 
     pub(crate) fn count_dropped(&self, reason: &'static str, count: usize) {

@@ -1,0 +1,126 @@
+//! Which transactions are sent again.
+//!
+//! Gossip gets lost: peers restart, are out of reach or too busy. That shows when a transaction that could be in a block
+//! stays. The later ones of its sender are then likely to be missing elsewhere too. Where a load balancer has dealt them
+//! to several nodes, they wait behind gaps on each; sent only when they could be in a block, they would get there one at
+//! a time.
+
+use std::ops::RangeInclusive;
+
+use alloy_primitives::{
+    B256, Bytes,
+    map::{AddressSet, B256Set},
+};
+use ande_pool::{BlockRoom, Pool};
+
+/// Transactions looked at: those that the next blocks should take, within these bounds. Who is not one of them has time.
+const LOOKED_AT: RangeInclusive<usize> = 128..=1_000;
+/// Most bytes sent again at once.
+const MAX_BYTES: usize = 1 << 20;
+
+/// What the last look has seen.
+#[derive(Debug, Default)]
+pub(crate) struct Regossip {
+    /// The best one first.
+    seen: Vec<B256>,
+    /// Not even the best one was taken: it is not for lack of room that the others stay.
+    is_ignored: bool,
+}
+
+impl Regossip {
+    /// Looks again, after a block should have come, and returns what to send. `may_follow` says which of the later
+    /// transactions of a sender may be among it.
+    pub(crate) fn look(
+        &mut self,
+        pool: &Pool,
+        block: BlockRoom,
+        next_blocks: usize,
+        may_follow: impl Fn(&B256) -> bool,
+    ) -> Vec<Bytes> {
+        let wanted = if self.is_ignored { usize::MAX } else { next_blocks };
+        let transactions = wanted.clamp(*LOOKED_AT.start(), *LOOKED_AT.end());
+        let best = pool.best(BlockRoom { transactions, bytes: MAX_BYTES, ..block });
+        let seen = std::mem::replace(&mut self.seen, best.iter().map(|it| it.hash()).collect());
+        self.is_ignored = seen.first().is_some_and(|first| self.seen.contains(first));
+        let seen: B256Set = seen.into_iter().collect();
+        let stayed = best.iter().filter(|it| seen.contains(&it.hash()));
+        let mut senders = AddressSet::default();
+        let later = stayed.clone().filter(|it| senders.insert(it.sender())).flat_map(|it| {
+            let behind_gap = pool.of_sender(it.sender()).filter(|(_, is_ready)| !is_ready);
+            behind_gap.map(|(later, _)| later).take_while(|later| may_follow(&later.hash()))
+        });
+        let mut bytes = 0;
+        let fitting = stayed.chain(later).take_while(|it| {
+            bytes += it.size();
+            bytes <= MAX_BYTES
+        });
+        fitting.map(|it| it.raw().clone()).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{sync::Arc, time::Duration};
+
+    use alloy_primitives::{Address, U256};
+    use ande_forks::Fork;
+    use ande_pool::{Account, AccountError, AccountSource, PoolLimits};
+
+    use super::*;
+    use crate::network::test_support::transaction;
+
+    const BLOCK: BlockRoom = BlockRoom { transactions: 10_000, bytes: 1 << 20, gas: u64::MAX };
+
+    /// Everybody is at nonce 0.
+    #[derive(Debug)]
+    struct Fresh;
+
+    impl AccountSource for Fresh {
+        fn account(&self, _: Address) -> Result<Option<Account>, AccountError> {
+            Ok(Some(Account { balance: U256::MAX, ..Account::default() }))
+        }
+
+        fn next_base_fee(&self) -> u128 {
+            0
+        }
+
+        fn next_fork(&self) -> Fork {
+            Fork::Prague
+        }
+    }
+
+    fn pool_of(transactions: impl IntoIterator<Item = (u8, u64)>) -> Pool {
+        let mut pool = Pool::new(PoolLimits::default(), Arc::new(Fresh));
+        for (sender, nonce) in transactions {
+            pool.insert(transaction(sender, nonce), Duration::ZERO).unwrap();
+        }
+        pool
+    }
+
+    #[test]
+    fn what_stays_is_sent_again_with_what_its_sender_has_behind_a_gap() {
+        let pool = pool_of([(1, 0), (1, 2), (1, 5), (1, 9), (2, 3)]);
+        let too_far = transaction(1, 9).hash();
+        let mut regossip = Regossip::default();
+        let mut look = || regossip.look(&pool, BLOCK, 0, |hash| *hash != too_far);
+        assert!(look().is_empty(), "nothing has stayed yet");
+        // Nothing says that anybody lacks that of the second sender.
+        assert_eq!(look(), [0, 2, 5].map(|nonce| transaction(1, nonce).raw().clone()));
+    }
+
+    #[test]
+    fn few_are_sent_again_while_blocks_take_the_best_and_all_when_they_do_not() {
+        for (is_taken, sent) in [(true, [0, 127, 127, 127]), (false, [0, 128, 128, 250])] {
+            let (mut pool, mut regossip) =
+                (pool_of((0..250).map(|it| (it, 0))), Regossip::default());
+            let counts = [0, 1, 2, 3].map(|first| {
+                let count = regossip.look(&pool, BLOCK, 2, |_| true).len();
+                if is_taken {
+                    pool.remove_included(&[transaction(first, 0).hash()]);
+                }
+                count
+            });
+            assert_eq!(counts, sent);
+        }
+    }
+}
