@@ -85,7 +85,10 @@ impl Pool {
 
     /// Takes nonces out of a sender's queue and reads its account.
     fn read_again(&mut self, sender: Address, included: &[u64]) -> Vec<B256> {
-        if !self.by_sender.contains_key(&sender) {
+        let Some(queue) = self.by_sender.get(&sender) else { return Vec::new() };
+        // Most senders have nothing else waiting, and their accounts are of no interest.
+        if queue.len() == included.len() {
+            self.edit(sender, |queue| *queue = Queue::default());
             return Vec::new();
         }
         // Who sends one after the other may know of the block first, and so have the next one here

@@ -12,18 +12,15 @@ use alloy_evm::{
         receipt_builder::AlloyReceiptBuilder,
     },
 };
-use alloy_primitives::{B256, Bloom, Bytes};
+use alloy_primitives::{Address, B256, Bloom, Bytes, map::AddressSet};
 use alloy_rlp::Encodable as _;
 use ande_keccak::ordered_root;
 use ande_primitives::{ForcedOutcome, MAX_BLOCK_TRANSACTIONS};
-use revm::{
-    context_interface::result::{EVMError, InvalidTransaction},
-    database::State,
-};
+use revm::context_interface::result::{EVMError, InvalidTransaction};
 
 use super::{
     BlockReceipts, ExecutedReceipt,
-    changes::block_changes,
+    block_state::BlockState,
     database::{DatabaseError, StateDatabase},
     senders::Candidate,
     spec::{Spec, next_base_fee},
@@ -31,7 +28,7 @@ use super::{
 use crate::{
     Attributes, MAX_PAYLOAD_BYTES,
     header::{header_for, no_requests},
-    state::{BlockChanges, StateRead},
+    state::{BlockChanges, StateView},
 };
 
 /// Gas of the cheapest transaction: with less left, nothing fits any more.
@@ -91,8 +88,8 @@ pub(crate) fn next_header(
 /// Runs `candidates` in order on `database`, which is the state after the parent, in the
 /// environment of `header`. The first `forced` of them are forced: one that cannot be executed is
 /// left out on every node, whatever `unfit` says of the others.
-pub(crate) fn run<S: StateRead>(
-    database: &StateDatabase<S>,
+pub(crate) fn run(
+    database: &StateDatabase<StateView>,
     spec: Spec,
     header: &Header,
     candidates: &[Candidate],
@@ -100,10 +97,7 @@ pub(crate) fn run<S: StateRead>(
     unfit: Unfit,
 ) -> Result<Outcome, RunError> {
     let fault = |error: BlockExecutionError| RunError::Fault(error.to_string());
-    let mut state = State::builder().with_database_ref(database).with_bundle_update().build();
-    // Most transactions touch an account that no other one does.
-    state.cache.accounts.reserve(candidates.len());
-    state.transition_state.get_or_insert_default().transitions.reserve(candidates.len());
+    let mut state = BlockState::new(database, database.accounts(&named_accounts(candidates)));
     let factory = EthBlockExecutorFactory::new(
         AlloyReceiptBuilder::default(),
         spec,
@@ -158,7 +152,7 @@ pub(crate) fn run<S: StateRead>(
         BlockExecutionError::Validation(error) => RunError::Requests(error.to_string()),
         error => fault(error),
     })?;
-    let changes = block_changes(state.transition_state.unwrap_or_default());
+    let changes = state.changes();
 
     let receipts = result
         .receipts
@@ -178,6 +172,13 @@ pub(crate) fn run<S: StateRead>(
         .collect();
     let receipts = BlockReceipts::new(receipts, result.requests.take());
     Ok(Outcome { included, forced: outcomes, gas_used: result.gas_used, receipts, changes })
+}
+
+/// Senders and recipients, each once. They are read ahead, which takes less than reading them one by one.
+fn named_accounts(candidates: &[Candidate]) -> Vec<Address> {
+    let mut named = AddressSet::with_capacity_and_hasher(candidates.len(), <_>::default());
+    named.extend(candidates.iter().flat_map(|it| [Some(it.tx.signer()), it.tx.to()]).flatten());
+    named.into_iter().collect()
 }
 
 /// Why a forced transaction cannot be executed.

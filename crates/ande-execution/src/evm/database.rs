@@ -6,7 +6,7 @@ use parking_lot::Mutex;
 use revm::{Database, DatabaseRef, bytecode::Bytecode, context::DBErrorMarker, state::AccountInfo};
 use std::{fmt, num::NonZeroUsize, sync::Arc};
 
-use crate::state::{StateError, StateRead};
+use crate::state::{Account, StateError, StateRead, StateView};
 
 /// Codes kept with their jump tables. The longest code has 24 KiB.
 const KEPT_CODES: NonZeroUsize = NonZeroUsize::new(2048).unwrap();
@@ -69,17 +69,30 @@ impl<S: StateRead> StateDatabase<S> {
     }
 }
 
+impl StateDatabase<StateView> {
+    /// See [`StateView::accounts`].
+    pub(crate) fn accounts(&self, addresses: &[Address]) -> Vec<(Address, Option<Account>)> {
+        self.state.accounts(addresses)
+    }
+}
+
+impl From<Account> for AccountInfo {
+    fn from(Account { nonce, balance, code_hash }: Account) -> Self {
+        Self { balance, nonce, code_hash, account_id: None, code: None }
+    }
+}
+
+impl From<&AccountInfo> for Account {
+    fn from(info: &AccountInfo) -> Self {
+        Self { nonce: info.nonce, balance: info.balance, code_hash: info.code_hash }
+    }
+}
+
 impl<S: StateRead> DatabaseRef for StateDatabase<S> {
     type Error = DatabaseError;
 
     fn basic_ref(&self, address: Address) -> Result<Option<AccountInfo>, DatabaseError> {
-        Ok(self.state.account(&address)?.map(|account| AccountInfo {
-            balance: account.balance,
-            nonce: account.nonce,
-            code_hash: account.code_hash,
-            account_id: None,
-            code: None,
-        }))
+        Ok(self.state.account(&address)?.map(AccountInfo::from))
     }
 
     fn code_by_hash_ref(&self, code_hash: B256) -> Result<Bytecode, DatabaseError> {

@@ -1,16 +1,16 @@
 //! The embedded EVM: Cancun, Prague and Osaka, Ethereum's blocks to the bit.
 //!
 //! A block is run on an immutable view of the state ([`block`]); what it changed becomes a new trie
-//! beside the others ([`changes`]), and its header and receipts a record ([`record`]).
+//! beside the others ([`block_state`]), and its header and receipts a record ([`record`]).
 //! [`EmbeddedExecutor`] keeps the candidates of one number until one is committed; [`EvmReader`]
 //! answers questions on any state that is still kept.
 
 mod access_list;
 mod block;
+mod block_state;
 mod call;
 mod chain;
 mod chain_config;
-mod changes;
 mod database;
 mod embedded;
 mod error;

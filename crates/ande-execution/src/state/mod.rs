@@ -25,6 +25,7 @@ mod import;
 mod nibbles;
 mod node;
 mod options;
+mod parallel;
 mod parts;
 mod proof;
 mod release;

@@ -127,6 +127,7 @@ impl StateStore {
             codes: state.codes,
             receipts: Bytes::new(),
             written: Written::default(),
+            _retired: Vec::new(),
         };
         let mut batch = shared.disk.batch();
         put_state(&mut batch, &job)?;
@@ -223,20 +224,17 @@ impl StateStore {
         let written = Written::default();
         let recent = Recent { meta, world, changed: Some(changed), written: written.clone() };
         let mut chain = shared.chain.write();
-        shared.queue.put(Job { meta, before, after, deltas, codes, receipts, written });
         chain.recent.push_back(recent);
-        let released = chain.release(durable, release.limit());
+        let mut retired = chain.release(durable, release.limit());
         // What is not on disk is read from memory only, and the newest that is says what the next block
         // may release.
-        let mut forgotten = Vec::new();
         while chain.recent.len() > self.inner.keep
             && chain.recent.front().is_some_and(|oldest| oldest.meta.number < durable)
         {
-            forgotten.extend(chain.recent.pop_front());
+            retired.extend(chain.recent.pop_front().map(|oldest| oldest.world));
         }
-        drop(chain);
-        // Freed after the lock is.
-        drop((forgotten, released));
+        let job = Job { meta, before, after, deltas, codes, receipts, written, _retired: retired };
+        shared.queue.put(job);
         Ok(())
     }
 

@@ -5,8 +5,6 @@
 //! them, which may fail and then leaves the trie useless. Paths have 64 nibbles, so every recursion,
 //! dropping included, is at most 128 deep.
 
-use std::{sync::OnceLock, thread};
-
 use alloy_primitives::{B256, Bytes, keccak256};
 use alloy_trie::EMPTY_ROOT_HASH;
 
@@ -124,23 +122,6 @@ impl<V: Leaf> Trie<V> {
         self.root.as_ref().map(|root| root.part(0))
     }
 
-    /// [`Trie::root`] with all processors and their vectors: for a trie of which much is new.
-    pub(super) fn root_in_parallel(&self) -> B256 {
-        if let Some(Kind::Branch { children, .. }) = self.root.as_deref().map(|root| &root.kind) {
-            let threads = processors();
-            thread::scope(|scope| {
-                for first in 0..threads {
-                    scope.spawn(move || {
-                        for child in children.iter().skip(first).step_by(threads).flatten() {
-                            Node::hash_all(vec![(&**child, 1)]);
-                        }
-                    });
-                }
-            });
-        }
-        self.root()
-    }
-
     /// Calls `visit` with all entries in key order. They stay in memory.
     pub(super) fn for_each(
         &self,
@@ -208,12 +189,6 @@ impl<V: Leaf> Trie<V> {
             }
         }
     }
-}
-
-/// How many threads to divide the 16 children of a root among. Asked once: the answer is in files.
-fn processors() -> usize {
-    static PROCESSORS: OnceLock<usize> = OnceLock::new();
-    *PROCESSORS.get_or_init(|| thread::available_parallelism().map_or(1, usize::from).min(16))
 }
 
 /// The node, read from disk if it must be.

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
+use ande_keccak::hash_all;
+use rayon::prelude::*;
 
 use super::{
     Account, BlockMeta, StateError, StateRead,
@@ -11,6 +13,9 @@ use super::{
     shared::Shared,
     world::World,
 };
+
+/// Fewer accounts are not worth another thread.
+const READ_TOGETHER: usize = 64;
 
 /// The state after one block. It stays what it is, whatever is applied or pruned later.
 #[derive(Clone)]
@@ -47,13 +52,20 @@ impl StateView {
     pub const fn block(&self) -> BlockMeta {
         self.meta
     }
-}
 
-impl StateRead for StateView {
-    fn account(&self, address: &Address) -> Result<Option<Account>, StateError> {
-        let key = keccak256(address);
+    /// Many accounts, read on all cores. Those that cannot be read are left out.
+    pub(crate) fn accounts(&self, addresses: &[Address]) -> Vec<(Address, Option<Account>)> {
+        let keys = hash_all(addresses.iter().map(|address| address.as_slice()));
+        let mut keyed: Vec<_> = keys.into_iter().zip(addresses).collect();
+        // In the order of trie and tables.
+        keyed.sort_unstable_by_key(|(key, _)| *key);
+        let keyed = keyed.par_iter().with_min_len(READ_TOGETHER);
+        keyed.filter_map(|(key, address)| Some((**address, self.account_at(key).ok()?))).collect()
+    }
+
+    fn account_at(&self, key: &B256) -> Result<Option<Account>, StateError> {
         let view = match &self.source {
-            Source::Recent(world) => return world.account(&key),
+            Source::Recent(world) => return world.account(key),
             Source::History(view) => view,
         };
         let (key, number) = (key.as_slice(), self.meta.number);
@@ -61,6 +73,12 @@ impl StateRead for StateView {
             Some(account) => Ok(account),
             None => Ok(view.read(Table::Accounts, key, get_account)?.map(|(account, _)| account)),
         }
+    }
+}
+
+impl StateRead for StateView {
+    fn account(&self, address: &Address) -> Result<Option<Account>, StateError> {
+        self.account_at(&keccak256(address))
     }
 
     fn storage(&self, address: &Address, slot: &U256) -> Result<U256, StateError> {

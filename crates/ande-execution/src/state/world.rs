@@ -3,15 +3,17 @@
 
 use std::collections::BTreeMap;
 
-use alloy_primitives::{B256, U256, keccak256};
+use alloy_primitives::{Address, B256, U256, keccak256};
 use alloy_rlp::Encodable as _;
 use alloy_trie::TrieAccount;
 use ande_keccak::hash_all;
+use rayon::prelude::*;
 
 use super::{
     Account, AccountChange, BlockChanges, StateError,
     codec::{Table, get_account, get_slot, slot_key},
     delta::{AccountDelta, SlotDelta},
+    nibbles::nibble,
     node::Leaf,
     parts::Part,
     stored::Stored,
@@ -50,8 +52,11 @@ impl Leaf for AccountLeaf {
     }
 }
 
-/// Changes whose hashing takes much longer, microseconds each, than starting threads for it.
+/// Changes whose hashing takes much longer, microseconds each, than waking threads for it.
 const MANY: usize = 200;
+
+/// The change of an account, after the hash of its address.
+type Keyed<'a> = (B256, (&'a Address, &'a AccountChange));
 
 /// Accounts by the hash of their address.
 #[derive(Clone, Debug, Default)]
@@ -141,12 +146,40 @@ impl World {
         &mut self,
         changes: &BlockChanges,
     ) -> Result<Vec<AccountDelta>, StateError> {
-        let mut deltas = Vec::with_capacity(changes.accounts.len());
         // In the order of trie and tables, whose nodes are then in the processor's cache.
         let keys = hash_all(changes.accounts.keys().map(|address| address.as_slice()));
         let mut accounts: Vec<_> = keys.into_iter().zip(&changes.accounts).collect();
         accounts.sort_unstable_by_key(|(key, _)| *key);
-        for (key, (address, AccountChange { account, wiped, slots })) in accounts {
+        if accounts.len() >= MANY
+            && self.accounts.can_be_divided()
+            && let Some(deltas) = self.change_in_parallel(&accounts)?
+        {
+            return Ok(deltas);
+        }
+        self.change_each(&accounts)
+    }
+
+    /// Changes a copy for each first nibble, and joins them. None, and no change, when too few accounts remain for that.
+    fn change_in_parallel(
+        &mut self,
+        sorted: &[Keyed<'_>],
+    ) -> Result<Option<Vec<AccountDelta>>, StateError> {
+        let start = |first| sorted.partition_point(|(key, _)| nibble(key, 0) < first);
+        let copies = (0..16).into_par_iter().map(|first| {
+            let mut copy = self.clone();
+            let deltas = copy.change_each(&sorted[start(first)..start(first + 1)])?;
+            Ok((copy.accounts, deltas))
+        });
+        let copies = copies.collect::<Result<Vec<_>, StateError>>()?;
+        Ok(Trie::joined(copies.iter().map(|(accounts, _)| accounts)).map(|accounts| {
+            self.accounts = accounts;
+            copies.into_iter().flat_map(|(_, deltas)| deltas).collect()
+        }))
+    }
+
+    fn change_each(&mut self, accounts: &[Keyed<'_>]) -> Result<Vec<AccountDelta>, StateError> {
+        let mut deltas = Vec::with_capacity(accounts.len());
+        for &(key, (address, AccountChange { account, wiped, slots })) in accounts {
             if account.is_none() && slots.values().any(|value| !value.is_zero()) {
                 return Err(StateError::BadChange {
                     address: *address,

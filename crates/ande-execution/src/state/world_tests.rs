@@ -113,3 +113,30 @@ fn every_sequence_of_blocks_leads_to_the_reference_root() {
         }
     }
 }
+
+#[test]
+fn large_blocks_lead_to_the_reference_root_also_when_they_leave_few_accounts() {
+    let address = |number: u64| Address::from_word(keccak256(number.to_be_bytes()));
+    for survivors in [0, 1, 2, 3, 500] {
+        let mut random = Random(survivors);
+        let (mut world, mut model) = (World::default(), Model::new());
+        for block in 0..4 {
+            let mut changes = BlockChanges::default();
+            for number in 0..600 {
+                let held = model.get(&address(number)).map(|(account, _)| *account);
+                let change = match block {
+                    2 if number >= survivors => AccountChange::default(),
+                    _ => random_change(&mut random, held),
+                };
+                change_model(&mut model, address(number), &change);
+                changes.accounts.insert(address(number), change);
+            }
+            let before = (world.clone(), world.root());
+            let deltas = world.change(&changes).unwrap();
+            assert!(deltas.is_sorted_by_key(|delta| delta.key));
+            assert_eq!(world.root_after(&deltas), reference_root(&model), "{survivors}, {block}");
+            let leaves = world.accounts().part().map_or(0, |part| part.leaves);
+            assert_eq!((leaves as usize, before.0.root()), (model.len(), before.1));
+        }
+    }
+}

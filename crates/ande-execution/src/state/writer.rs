@@ -34,6 +34,8 @@ pub(super) struct Job {
     pub(super) codes: BTreeMap<B256, Bytes>,
     pub(super) receipts: Bytes,
     pub(super) written: Written,
+    /// Old states that the writer frees, so that no block waits for it.
+    pub(super) _retired: Vec<World>,
 }
 
 /// The blocks that are not durable yet, in order.
@@ -348,6 +350,7 @@ mod tests {
             codes: BTreeMap::new(),
             receipts: Bytes::new(),
             written: Written::default(),
+            _retired: Vec::new(),
         }
     }
 
