@@ -9,7 +9,7 @@ use alloy_primitives::Address;
 use alloy_rlp::Encodable as _;
 use ande_batch::{
     BatchError, BatchLimits, BatchTip, Built, MAX_DATA_BYTES, Outline,
-    compact::{self, MAX_BLOCKS_BYTES},
+    compact::{Columns, MAX_BLOCKS_BYTES},
 };
 use ande_primitives::{Commit, EpochSet, Height, MAX_BATCH_BLOCKS, MAX_FORCED_PER_BATCH};
 
@@ -103,13 +103,15 @@ pub struct OpenBatch {
     pub commits: Vec<Commit>,
     /// Posted bytes of the first so many.
     sizes: HashMap<usize, Option<usize>>,
+    columns: Columns,
 }
 
 impl OpenBatch {
     /// After a batch whose last block has this timestamp; none before the first batch.
     #[must_use]
     pub fn after(previous: BatchTip, previous_ms: Option<u64>) -> Self {
-        Self { previous, previous_ms, commits: Vec::new(), sizes: HashMap::new() }
+        let columns = Columns::after(&previous);
+        Self { previous, previous_ms, commits: Vec::new(), sizes: HashMap::new(), columns }
     }
 
     /// Uncompressed bytes of blocks that fill a batch, by the most of these that were compressed.
@@ -132,11 +134,9 @@ impl OpenBatch {
     /// # Errors
     /// They do not form one.
     pub fn close(&mut self, rules: &CutRules, set: &EpochSet) -> Result<Option<Built>, BatchError> {
-        let Self { previous, previous_ms, commits, sizes } = self;
+        let Self { previous, previous_ms, commits, sizes, columns } = self;
         let posted = |count| {
-            *sizes
-                .entry(count)
-                .or_insert_with(|| compact::size(previous, &commits[..count], set).ok())
+            *sizes.entry(count).or_insert_with(|| columns.size(&commits[..count], set).ok())
         };
         let Some(count) = rules.cut(*previous_ms, previous.forced_up_to, commits, set, posted)
         else {

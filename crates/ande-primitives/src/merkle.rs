@@ -4,31 +4,38 @@
 //! depth `ceil(log2(count))`, missing leaves are zero words. Mirrors `InclusionLib.sol`.
 
 use alloy_primitives::{B256, keccak256};
+use ande_keccak::hash_encoded;
 
-fn leaf(index: u32, tx_hash: B256) -> B256 {
+fn leaf(index: u32, tx_hash: B256) -> [u8; 37] {
     let mut data = [0u8; 37];
     data[1..5].copy_from_slice(&index.to_be_bytes());
     data[5..].copy_from_slice(tx_hash.as_slice());
-    keccak256(data)
+    data
 }
 
-fn node(left: B256, right: B256) -> B256 {
+fn node(left: B256, right: B256) -> [u8; 65] {
     let mut data = [0u8; 65];
     data[0] = 1;
     data[1..33].copy_from_slice(left.as_slice());
     data[33..].copy_from_slice(right.as_slice());
-    keccak256(data)
+    data
+}
+
+fn hash_each<T, const N: usize>(items: &[T], bytes: impl Fn(&T) -> [u8; N]) -> Vec<B256> {
+    let mut hashes = Vec::with_capacity(items.len().next_power_of_two());
+    hash_encoded(items, |item, out| out.extend(bytes(item)), |_, _, hash| hashes.push(hash));
+    hashes
 }
 
 fn leaves(tx_hashes: &[B256]) -> Vec<B256> {
-    let mut level: Vec<B256> =
-        (0u32..).zip(tx_hashes).map(|(index, hash)| leaf(index, *hash)).collect();
+    let numbered: Vec<(u32, &B256)> = (0..).zip(tx_hashes).collect();
+    let mut level = hash_each(&numbered, |(index, hash)| leaf(*index, **hash));
     level.resize(tx_hashes.len().next_power_of_two(), B256::ZERO);
     level
 }
 
 fn parents(level: &[B256]) -> Vec<B256> {
-    level.as_chunks::<2>().0.iter().map(|[left, right]| node(*left, *right)).collect()
+    hash_each(level.as_chunks::<2>().0, |[left, right]| node(*left, *right))
 }
 
 /// Root of the tree; zero without transactions.
@@ -79,11 +86,11 @@ pub fn verify_inclusion(root: B256, count: u32, tx_hash: B256, index: u32, proof
         return false;
     }
     let mut position = index;
-    let computed = proof.iter().fold(leaf(index, tx_hash), |hash, sibling| {
+    let computed = proof.iter().fold(keccak256(leaf(index, tx_hash)), |hash, sibling| {
         let parent =
             if position.is_multiple_of(2) { node(hash, *sibling) } else { node(*sibling, hash) };
         position /= 2;
-        parent
+        keccak256(parent)
     });
     computed == root
 }

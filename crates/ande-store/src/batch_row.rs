@@ -15,6 +15,9 @@ pub(crate) const TABLE: &str = "batches";
 /// What [`decode`] reads.
 pub(crate) const COLUMNS: &str =
     "SELECT batch_index, content_hash, start_height, end_height, state, record, data FROM batches ";
+/// What [`decode_header`] reads.
+pub(crate) const WITHOUT_DATA: &str =
+    "SELECT batch_index, content_hash, start_height, end_height, state, record FROM batches ";
 /// Largest data of a batch: a full set of blobs with room to spare.
 const MAX_DATA_BYTES: usize = 4 << 20;
 
@@ -216,8 +219,11 @@ impl Record {
     }
 }
 
-pub(crate) fn decode(row: &SqliteRow) -> Result<BatchRow, StoreError> {
-    let row = RowReader { table: TABLE, row };
+pub(crate) fn decode_header(row: &SqliteRow) -> Result<BatchHeader, StoreError> {
+    Ok(decode_record(&RowReader { table: TABLE, row })?.1.header)
+}
+
+fn decode_record(row: &RowReader<'_>) -> Result<(Columns, Record), StoreError> {
     let columns = Columns {
         index: row.int("batch_index")?,
         content: row.hash("content_hash")?,
@@ -226,17 +232,24 @@ pub(crate) fn decode(row: &SqliteRow) -> Result<BatchRow, StoreError> {
         state: row.int("state")?,
     };
     let key = columns.key();
-    let checksum = key.at(TABLE);
-    let index = columns.index;
+    let (checksum, index) = (key.at(TABLE), columns.index);
     let record = checksum.unseal(index, row.blob("record")?)?;
-    let data = checksum.unseal(index, row.blob("data")?)?;
     let record = Record::decode(&mut record.as_slice())
         .map_err(|error| checksum.corrupt(index, error.to_string()))?;
-    let state = BatchState::from_sql(columns.state)
-        .ok_or_else(|| checksum.corrupt(index, format!("unknown state {}", columns.state)))?;
     if record.header.content_hash() != columns.content {
         return Err(checksum.corrupt(index, "the header is not the one the row names"));
     }
+    Ok((columns, record))
+}
+
+pub(crate) fn decode(row: &SqliteRow) -> Result<BatchRow, StoreError> {
+    let row = RowReader { table: TABLE, row };
+    let (columns, record) = decode_record(&row)?;
+    let key = columns.key();
+    let (checksum, index) = (key.at(TABLE), columns.index);
+    let data = checksum.unseal(index, row.blob("data")?)?;
+    let state = BatchState::from_sql(columns.state)
+        .ok_or_else(|| checksum.corrupt(index, format!("unknown state {}", columns.state)))?;
     Ok(BatchRow {
         header: record.header,
         da: record.da,

@@ -1,17 +1,18 @@
 //! The stored batches: which may follow, replace or leave which.
 
 use alloy_primitives::B256;
-use ande_primitives::Height;
-use sqlx::SqliteConnection;
+use ande_primitives::{BatchHeader, Height};
+use sqlx::{SqliteConnection, sqlite::SqliteRow};
 
 use crate::{
     BatchRow, BatchState, Store, StoreError,
-    batch_row::{COLUMNS, TABLE, decode, write},
+    batch_row::{COLUMNS, TABLE, WITHOUT_DATA, decode, decode_header, write},
     sql::{self, RowReader, to_sql},
 };
 
 /// Most batches that one call returns.
 const MAX_LISTED: usize = 1024;
+const LAST: &str = "ORDER BY batch_index DESC LIMIT 1";
 
 impl Store {
     /// Stores a new batch; durable on return. A batch of the same number that is not final is
@@ -113,6 +114,23 @@ impl Store {
         self.one_batch("WHERE batch_index = ?", |query| query.bind(index)).await
     }
 
+    /// The header of the batch with a number. Its data, up to a megabyte, is not read.
+    ///
+    /// # Errors
+    /// The database cannot be read or the row is damaged.
+    pub async fn batch_header(&self, index: u64) -> Result<Option<BatchHeader>, StoreError> {
+        let index = to_sql("batch index", index)?;
+        self.one_header("WHERE batch_index = ?", |query| query.bind(index)).await
+    }
+
+    /// The [header](Self::batch_header) of the batch with the highest number.
+    ///
+    /// # Errors
+    /// The database cannot be read or the row is damaged.
+    pub async fn last_batch_header(&self) -> Result<Option<BatchHeader>, StoreError> {
+        self.one_header(LAST, |query| query).await
+    }
+
     /// The batch with a content hash.
     ///
     /// # Errors
@@ -170,7 +188,7 @@ impl Store {
     /// # Errors
     /// The database cannot be read or the row is damaged.
     pub async fn last_batch(&self) -> Result<Option<BatchRow>, StoreError> {
-        self.one_batch("ORDER BY batch_index DESC LIMIT 1", |query| query).await
+        self.one_batch(LAST, |query| query).await
     }
 
     /// The batch with the highest number in a state.
@@ -209,12 +227,25 @@ impl Store {
         clause: &'static str,
         bind: impl FnOnce(Query) -> Query + Send,
     ) -> Result<Option<BatchRow>, StoreError> {
-        let query = sqlx::query(sqlx::AssertSqlSafe(format!("{COLUMNS} {clause}")));
-        let row = bind(query)
-            .fetch_optional(&self.inner.readers)
-            .await
-            .map_err(StoreError::sql("read a batch"))?;
-        row.as_ref().map(decode).transpose()
+        self.one_row(COLUMNS, clause, bind).await?.as_ref().map(decode).transpose()
+    }
+
+    async fn one_header(
+        &self,
+        clause: &'static str,
+        bind: impl FnOnce(Query) -> Query + Send,
+    ) -> Result<Option<BatchHeader>, StoreError> {
+        self.one_row(WITHOUT_DATA, clause, bind).await?.as_ref().map(decode_header).transpose()
+    }
+
+    async fn one_row(
+        &self,
+        columns: &'static str,
+        clause: &'static str,
+        bind: impl FnOnce(Query) -> Query + Send,
+    ) -> Result<Option<SqliteRow>, StoreError> {
+        let query = bind(sqlx::query(sqlx::AssertSqlSafe(format!("{columns} {clause}"))));
+        query.fetch_optional(&self.inner.readers).await.map_err(StoreError::sql("read a batch"))
     }
 }
 

@@ -41,8 +41,12 @@ impl Store {
         }
         let failed = || StoreError::sql("store a candidate");
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
-        if insert(&mut tx, candidate, built_here).await? {
+        let written = insert(&mut tx, candidate, built_here).await?;
+        if written != Written::Nothing {
             tx.commit().await.map_err(failed())?;
+        }
+        if written == Written::WithBody {
+            *self.inner.written.lock() = Some(candidate.block.clone());
         }
         Ok(())
     }
@@ -83,12 +87,20 @@ impl Store {
     }
 }
 
-/// Returns whether anything was written.
+/// What storing a candidate took.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Written {
+    Nothing,
+    /// Its body was there, of another round.
+    Row,
+    WithBody,
+}
+
 async fn insert(
     tx: &mut Transaction<'_, Sqlite>,
     candidate: &Candidate,
     built_here: bool,
-) -> Result<bool, StoreError> {
+) -> Result<Written, StoreError> {
     let failed = || StoreError::sql("store a candidate");
     let hash = candidate.block.hash();
     let height = sql::height_to_sql(&candidate.block)?;
@@ -108,7 +120,7 @@ async fn insert(
         let (stored, was_built) = (row.hash("hash")?, row.int("built_here")? == 1);
         if stored == hash {
             if was_built || !built_here {
-                return Ok(false);
+                return Ok(Written::Nothing);
             }
             known = true;
         } else if was_built && built_here {
@@ -128,7 +140,7 @@ async fn insert(
         });
     }
     let body = body_key(hash, height).at(BODIES).seal(candidate.block.to_canonical());
-    sqlx::query(
+    let inserted = sqlx::query(
         "INSERT INTO bodies (hash, height, body) VALUES (?, ?, ?) ON CONFLICT (hash) DO NOTHING",
     )
     .bind(hash.to_vec())
@@ -155,7 +167,7 @@ async fn insert(
     .execute(&mut **tx)
     .await
     .map_err(failed())?;
-    Ok(true)
+    Ok(if inserted.rows_affected() == 0 { Written::Row } else { Written::WithBody })
 }
 
 struct Columns {

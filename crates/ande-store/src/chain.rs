@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use alloy_primitives::B256;
+use alloy_rlp::Encodable as _;
 use ande_failpoint::failpoint;
-use ande_primitives::{Canonical as _, Commit, Height};
+use ande_primitives::{Block, Canonical as _, Commit, Height};
 use sqlx::{Row as _, SqliteConnection, SqlitePool};
 
 use crate::{
@@ -143,22 +144,11 @@ impl Store {
     async fn write_commit(&self, commit: &Commit, hash: B256) -> Result<usize, StoreError> {
         let failed = || StoreError::sql("commit a block");
         let height = sql::height_to_sql(&commit.block)?;
-        let block = commit.block.to_canonical();
-        let bytes = block.len();
-        let body = body_key(hash, height).at(BODIES).seal(block);
+        let bytes = 1 + commit.block.length();
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
-        // The body is usually there as a candidate's and equal; then nothing is written for it.
-        sqlx::query(
-            "INSERT INTO bodies (hash, height, body) VALUES (?1, ?2, ?3)
-             ON CONFLICT (hash) DO UPDATE SET body = excluded.body, height = excluded.height
-             WHERE body IS NOT excluded.body OR height IS NOT excluded.height",
-        )
-        .bind(hash.as_slice())
-        .bind(height)
-        .bind(body)
-        .execute(&mut *tx)
-        .await
-        .map_err(failed())?;
+        if self.inner.written.lock().take().is_none_or(|written| written != commit.block) {
+            put_body(&mut tx, &commit.block, hash, height).await?;
+        }
         let body_id = body_id(&mut tx, hash).await?;
         let execution_hash = commit.block.header.execution_hash;
         let certificate = block_key(height, hash, execution_hash, body_id)
@@ -192,6 +182,27 @@ impl Store {
         failpoint("store-after-commit").await;
         Ok(bytes)
     }
+}
+
+/// Stores a body. One that an earlier run left for a candidate is kept if it is still equal.
+async fn put_body(
+    tx: &mut SqliteConnection,
+    block: &Block,
+    hash: B256,
+    height: i64,
+) -> Result<(), StoreError> {
+    sqlx::query(
+        "INSERT INTO bodies (hash, height, body) VALUES (?1, ?2, ?3)
+         ON CONFLICT (hash) DO UPDATE SET body = excluded.body, height = excluded.height
+         WHERE body IS NOT excluded.body OR height IS NOT excluded.height",
+    )
+    .bind(hash.as_slice())
+    .bind(height)
+    .bind(body_key(hash, height).at(BODIES).seal(block.to_canonical()))
+    .execute(tx)
+    .await
+    .map_err(StoreError::sql("commit a block"))?;
+    Ok(())
 }
 
 /// Everything that must hold between block, certificate and chain, without judging signatures.

@@ -230,13 +230,14 @@ impl Writer {
 /// Entries and marker in one atomic batch.
 pub(crate) fn write_blocks(kv: &dyn KvStore, blocks: &[IndexedBlock]) -> Result<(), KvError> {
     let mut batch = KvBatch::default();
-    for block in blocks {
-        for (hash, (height, index)) in block.entries() {
-            let mut value = [0u8; 12];
-            value[..8].copy_from_slice(&height.0.to_be_bytes());
-            value[8..].copy_from_slice(&index.to_be_bytes());
-            batch.put(Space::Transactions, hash.to_vec(), value);
-        }
+    let mut entries: Vec<_> = blocks.iter().flat_map(IndexedBlock::entries).collect();
+    // The store then finds the way to each next key in the processor's cache.
+    entries.sort_unstable();
+    for (hash, (height, index)) in entries {
+        let mut value = [0u8; 12];
+        value[..8].copy_from_slice(&height.0.to_be_bytes());
+        value[8..].copy_from_slice(&index.to_be_bytes());
+        batch.put(Space::Transactions, hash.to_vec(), value);
     }
     if let Some(last) = blocks.last() {
         let mut marker = last.height.0.to_be_bytes().to_vec();

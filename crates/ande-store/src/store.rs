@@ -7,7 +7,7 @@ use std::{
 };
 
 use ande_consensus::Heads;
-use ande_primitives::{Epoch, EpochSet, Height};
+use ande_primitives::{Block, Epoch, EpochSet, Height};
 use parking_lot::{Mutex, RwLock};
 use sqlx::{
     SqlSafeStr as _, SqlitePool,
@@ -55,6 +55,8 @@ pub(crate) struct Inner {
     /// Held while a block is committed.
     pub(crate) tip: tokio::sync::Mutex<Tip>,
     pub(crate) recent: RwLock<Recent>,
+    /// The candidate whose body this process wrote last.
+    pub(crate) written: Mutex<Option<Block>>,
     /// Settled heads as the settlement chain has them, possibly above our own tip.
     pub(crate) settled: tokio::sync::Mutex<Settled>,
     heads: watch::Sender<Heads>,
@@ -114,6 +116,7 @@ impl Store {
             readers,
             tip: tokio::sync::Mutex::new(tip),
             recent: RwLock::new(recent),
+            written: Mutex::default(),
             settled: tokio::sync::Mutex::new(settled),
             heads,
             paused,

@@ -19,14 +19,36 @@ const UNSCHEDULED: u8 = 1;
 const RECIPIENT: u8 = 2;
 const FORCED: u8 = 4;
 
-pub(super) fn write(out: &mut Writer, outlines: &[Outline], previous: &BatchTip, set: &EpochSet) {
-    let (mut time, mut forced) = (0, (previous.forced_up_to, previous.forced_acc));
-    let mut functions = Functions::default();
-    out.count(Blocks, outlines.len() as u64);
-    for Outline { header, fee_recipient, outcomes, transactions } in outlines {
+/// Outlines in columns, to which more can be added.
+pub(super) struct Written {
+    out: Writer,
+    functions: Functions,
+    pub(super) count: usize,
+    /// Of the last block.
+    time: u64,
+    forced: (u64, B256),
+}
+
+impl Written {
+    pub(super) fn after(previous: &BatchTip) -> Self {
+        let mut out = Writer::default();
+        // The first column, for the count.
+        out.bytes(Blocks, &[]);
+        let forced = (previous.forced_up_to, previous.forced_acc);
+        Self { out, functions: Functions::default(), count: 0, time: 0, forced }
+    }
+
+    pub(super) fn pack(&self) -> Result<Vec<u8>, CodecError> {
+        self.out.pack(self.count as u64)
+    }
+
+    pub(super) fn push(&mut self, outline: &Outline, set: &EpochSet) {
+        let Outline { header, fee_recipient, outcomes, transactions } = outline;
+        let Self { out, functions, time, forced, .. } = self;
         let is_unscheduled = header.proposer != set.proposer_address(header.height, header.skip);
         let has_recipient = *fee_recipient != header.proposer;
-        let has_forced = forced != (header.forced_up_to, header.forced_acc) || !outcomes.is_empty();
+        let has_forced =
+            *forced != (header.forced_up_to, header.forced_acc) || !outcomes.is_empty();
         let flag = |is_set: bool, flag: u8| if is_set { flag } else { 0 };
         out.bytes(
             Blocks,
@@ -46,12 +68,13 @@ pub(super) fn write(out: &mut Writer, outlines: &[Outline], previous: &BatchTip,
             out.random.extend(header.forced_acc);
             out.string(Blocks, outcomes);
         }
-        out.count(Pauses, header.timestamp_ms.wrapping_sub(time));
+        out.count(Pauses, header.timestamp_ms.wrapping_sub(*time));
         out.count(Counts, transactions.len() as u64);
         for raw in transactions.iter() {
-            transaction::write(out, &mut functions, raw, header.l2_chain_id);
+            transaction::write(out, functions, raw, header.l2_chain_id);
         }
-        (time, forced) = (header.timestamp_ms, (header.forced_up_to, header.forced_acc));
+        (*time, *forced) = (header.timestamp_ms, (header.forced_up_to, header.forced_acc));
+        self.count += 1;
     }
 }
 

@@ -103,45 +103,56 @@ impl Writer {
         }
     }
 
-    pub(super) fn pack(self) -> Result<Vec<u8>, CodecError> {
+    /// All columns, the first with a count before its values.
+    pub(super) fn pack(&self, count: u64) -> Result<Vec<u8>, CodecError> {
+        let (mut first, mut columns) = (Vec::new(), self.columns.iter().map(Vec::as_slice));
+        put_count(&mut first, count);
+        first.extend(columns.next().unwrap_or_default());
+        let columns: Vec<&[u8]> = std::iter::once(&first[..]).chain(columns).collect();
         let mut lengths = Vec::new();
-        put_count(&mut lengths, self.columns.len() as u64);
-        self.columns.iter().for_each(|column| put_count(&mut lengths, column.len() as u64));
-        let size = lengths.len() + self.columns.iter().map(Vec::len).sum::<usize>();
+        put_count(&mut lengths, columns.len() as u64);
+        columns.iter().for_each(|column| put_count(&mut lengths, column.len() as u64));
+        let size = lengths.len() + columns.iter().map(|column| column.len()).sum::<usize>();
         if size > MAX_BODY_BYTES {
             return Err(CodecError::BodyTooLong { got: size as u64, limit: MAX_BODY_BYTES });
         }
-        let frame = self.compress(&lengths, size).map_err(|_| CodecError::Compression)?;
+        let frame = compress(&lengths, &columns, size).map_err(|_| CodecError::Compression)?;
         let mut packed = Vec::new();
         put_count(&mut packed, frame.len() as u64);
         packed.extend(frame);
-        packed.extend(self.random);
+        packed.extend(&self.random);
         Ok(packed)
     }
+}
 
-    fn compress(&self, lengths: &[u8], size: usize) -> std::io::Result<Vec<u8>> {
-        let mut frame = zstd::Encoder::new(Vec::new(), ZSTD_LEVEL)?;
-        frame.set_pledged_src_size(Some(size as u64))?;
-        frame.write_all(lengths)?;
-        let mut before = 0;
-        for column in &self.columns {
-            if column.len().max(before) >= OWN_TABLES {
-                frame.flush()?;
-            }
-            frame.write_all(column)?;
-            before = column.len();
+fn compress(lengths: &[u8], columns: &[&[u8]], size: usize) -> std::io::Result<Vec<u8>> {
+    let mut frame = zstd::Encoder::new(Vec::new(), ZSTD_LEVEL)?;
+    frame.set_pledged_src_size(Some(size as u64))?;
+    frame.write_all(lengths)?;
+    let mut before = 0;
+    for column in columns {
+        if column.len().max(before) >= OWN_TABLES {
+            frame.flush()?;
         }
-        frame.finish()
+        frame.write_all(column)?;
+        before = column.len();
     }
+    frame.finish()
 }
 
 /// Tag and leading digits of a number such as people type.
 fn rounded(number: U256) -> Option<(u8, U256)> {
     let (mut digits, mut exponent) = (u128::try_from(number).ok().filter(|it| *it > 0)?, 0);
-    while digits.is_multiple_of(10) && exponent < *EXPONENTS.end() {
+    let is_round = |exponent: u8, rest: u8| rest == 0 && exponent < *EXPONENTS.end();
+    // Dividing 128 bits is slow.
+    while digits > u64::MAX.into() && is_round(exponent, (digits % 10) as u8) {
         (digits, exponent) = (digits / 10, exponent + 1);
     }
-    let digits = U256::from(u64::try_from(digits).ok()?);
+    let mut digits = u64::try_from(digits).ok()?;
+    while is_round(exponent, (digits % 10) as u8) {
+        (digits, exponent) = (digits / 10, exponent + 1);
+    }
+    let digits = U256::from(digits);
     Some((
         ROUND + exponent.checked_sub(*EXPONENTS.start())? * 8 + digits.byte_len() as u8 - 1,
         digits,

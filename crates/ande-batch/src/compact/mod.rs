@@ -4,7 +4,7 @@
 //! data = 2 || round || count || (place in the committee || signature of EIP-2098)... || packed columns
 //! ```
 //!
-//! The certificate is not compressed: every node may hold another, and all must find the same [`size`].
+//! The certificate is not compressed: every node may hold another, and all must find the same [size](Columns::size).
 
 mod blocks;
 mod columns;
@@ -17,7 +17,10 @@ use ande_primitives::{
     Round, Signature,
 };
 
-use self::columns::{Writer, put_count, take, take_count, unpack};
+use self::{
+    blocks::Written,
+    columns::{put_count, take, take_count, unpack},
+};
 use crate::{
     BatchContent, BatchError, BatchTip, Claim, CodecError, MAX_BODY_BYTES, MAX_DATA_BYTES, Outline,
 };
@@ -38,13 +41,7 @@ impl Packed {
         commits: &[Commit],
         set: &EpochSet,
     ) -> Result<Self, BatchError> {
-        let outline = |Commit { block, .. }: &Commit| {
-            Outline::of(block).ok_or(BatchError::ExecutionHeader(block.height()))
-        };
-        let outlines = commits.iter().map(outline).collect::<Result<Vec<_>, _>>()?;
-        let mut writer = Writer::default();
-        blocks::write(&mut writer, &outlines, previous, set);
-        Ok(Self(writer.pack()?))
+        Columns::after(previous).packed(commits, set)
     }
 
     pub(crate) fn size(&self, set: &EpochSet) -> usize {
@@ -69,12 +66,43 @@ impl Packed {
     }
 }
 
-/// Bytes of the data of these blocks, if every member had signed the last.
-///
-/// # Errors
-/// A block has no outline, or they cannot be compressed.
-pub fn size(previous: &BatchTip, commits: &[Commit], set: &EpochSet) -> Result<usize, BatchError> {
-    Ok(Packed::new(previous, commits, set)?.size(set))
+/// The first blocks of a batch in columns. They are not taken apart again when the size of more is asked for.
+pub struct Columns {
+    previous: BatchTip,
+    written: Written,
+}
+
+impl std::fmt::Debug for Columns {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Columns").field("blocks", &self.written.count).finish_non_exhaustive()
+    }
+}
+
+impl Columns {
+    /// Without blocks.
+    #[must_use]
+    pub fn after(previous: &BatchTip) -> Self {
+        Self { previous: *previous, written: Written::after(previous) }
+    }
+
+    /// Bytes of the data of the first blocks of the batch, if every member had signed the last.
+    ///
+    /// # Errors
+    /// A block has no outline, or they cannot be compressed.
+    pub fn size(&mut self, commits: &[Commit], set: &EpochSet) -> Result<usize, BatchError> {
+        Ok(self.packed(commits, set)?.size(set))
+    }
+
+    fn packed(&mut self, commits: &[Commit], set: &EpochSet) -> Result<Packed, BatchError> {
+        if commits.len() < self.written.count {
+            self.written = Written::after(&self.previous);
+        }
+        for Commit { block, .. } in &commits[self.written.count..] {
+            let outline = Outline::of(block).ok_or(BatchError::ExecutionHeader(block.height()))?;
+            self.written.push(&outline, set);
+        }
+        Ok(Packed(self.written.pack()?))
+    }
 }
 
 /// A batch of this format whose last block is certified. That the outlines lead to that block is open until

@@ -129,7 +129,7 @@ proptest! {
         let commits = prague(&recipes);
         let batch = built(&commits, MAX_DATA_BYTES);
         prop_assert_eq!(judge(&batch, &batch.data, &commits), Ok(()));
-        prop_assert!(batch.data.len() <= compact::size(&genesis(), &commits, &set(0)).unwrap());
+        prop_assert!(batch.data.len() <= compact::Columns::after(&genesis()).size(&commits, &set(0)).unwrap());
     }
 }
 
@@ -195,8 +195,13 @@ fn damaged_columns_are_refused() {
 #[test]
 fn what_does_not_fit_is_halved_and_at_last_of_format_1() {
     let commits = sample(4, 5);
-    let size = |count| compact::size(&genesis(), &commits[..count], &set(0)).unwrap();
+    let size =
+        |count| compact::Columns::after(&genesis()).size(&commits[..count], &set(0)).unwrap();
     let ends = [size(4), size(4) - 1].map(|limit| built(&commits, limit).header.end_height.0);
     assert_eq!(ends, [4, 2]);
+    let mut kept = compact::Columns::after(&genesis());
+    for count in [1, 3, 4, 2, 2, 4] {
+        assert_eq!(kept.size(&commits[..count], &set(0)), Ok(size(count)));
+    }
     assert_eq!(decode(&built(&commits, size(1) - 1).data), Ok(content(&commits[..1])));
 }

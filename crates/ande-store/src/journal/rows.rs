@@ -56,10 +56,11 @@ pub(super) async fn insert_row(
 }
 
 pub(super) async fn delete_rows(tx: &mut SqliteConnection, ids: &[i64]) -> Result<(), StoreError> {
-    for id in ids {
-        sqlx::query("DELETE FROM journal WHERE id = ?")
-            .bind(*id)
-            .execute(&mut *tx)
+    if !ids.is_empty() {
+        // One statement: each is a way to the database's thread and back.
+        sqlx::query("DELETE FROM journal WHERE id IN (SELECT value FROM json_each(?))")
+            .bind(format!("{ids:?}"))
+            .execute(tx)
             .await
             .map_err(StoreError::sql("prune the transaction journal"))?;
     }
