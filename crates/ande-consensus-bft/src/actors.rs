@@ -77,7 +77,7 @@ impl Actor for Host {
 }
 
 /// Sees all network events, also while the engine waits between heights.
-struct Watcher;
+struct Watcher(EngineVerifier);
 
 #[async_trait]
 impl Actor for Watcher {
@@ -105,7 +105,10 @@ impl Actor for Watcher {
                 Observed::Peer(peer_id, PeerEvent::Proved)
             }
             NetworkEvent::PeerDisconnected(peer) => Observed::Peer(peer, PeerEvent::Disconnected),
-            NetworkEvent::Vote(_, vote) => Observed::Vote(vote),
+            NetworkEvent::Vote(_, vote) => {
+                self.0.hear(vote.clone());
+                Observed::Vote(vote)
+            }
             NetworkEvent::Proposal(_, proposal) => Observed::Proposal(proposal),
             NetworkEvent::ProposalPart(from, publisher, part) => match part.content {
                 StreamContent::Data(ProposalPart::Data(_)) | StreamContent::Fin => return Ok(()),
@@ -246,7 +249,8 @@ async fn spawn(
     keep(host.get_cell());
 
     let (watch_inbox, observed) = mpsc::unbounded_channel();
-    let (watcher, _) = Actor::spawn(None, Watcher, watch_inbox).await.map_err(start_error)?;
+    let (watcher, _) =
+        Actor::spawn(None, Watcher(verifier.clone()), watch_inbox).await.map_err(start_error)?;
     keep(watcher.get_cell());
     network.cast(NetworkMsg::Subscribe(Box::new(watcher))).map_err(start_error)?;
 

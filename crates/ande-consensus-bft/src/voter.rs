@@ -129,6 +129,15 @@ impl Voter {
         taken.enough.map(|enough| enough.join()).transpose().map_err(stopped)
     }
 
+    /// Notes a message that the network has checked, and that waits to be [taken](Self::take_message).
+    pub fn hear(&self, message: &[u8]) {
+        if let Ok(SignedConsensusMsg::<Ctx>::Vote(vote)) =
+            Codec.decode(Bytes::copy_from_slice(message))
+        {
+            self.effects.verifier.hear(vote);
+        }
+    }
+
     /// Takes a message of another voter; returns the messages for the others.
     ///
     /// # Errors

@@ -83,6 +83,16 @@ impl Signature {
     /// # Errors
     /// Malformed, malleable or unrecoverable signatures.
     pub fn recover(&self, digest: B256) -> Result<Address, SignatureError> {
+        // libsecp256k1, several times faster than the pure Rust curve that signs.
+        let signer = self.parts()?.recover_address_from_prehash(&digest);
+        signer.map_err(|_| SignatureError::NotRecoverable)
+    }
+
+    /// `r`, `s` and the parity.
+    ///
+    /// # Errors
+    /// Malformed or malleable signatures.
+    pub fn parts(&self) -> Result<alloy_primitives::Signature, SignatureError> {
         let odd = match self.0[64] {
             27 => false,
             28 => true,
@@ -96,10 +106,7 @@ impl Signature {
         if s > HALF_ORDER {
             return Err(SignatureError::HighS);
         }
-        // libsecp256k1, several times faster than the pure Rust curve that signs.
-        alloy_primitives::Signature::new(r, s, odd)
-            .recover_address_from_prehash(&digest)
-            .map_err(|_| SignatureError::NotRecoverable)
+        Ok(alloy_primitives::Signature::new(r, s, odd))
     }
 }
 

@@ -8,12 +8,12 @@ pub(super) const PER_BYTE: Duration = Duration::from_nanos(8);
 /// Bytes around a message: publisher, signature, topic, framing and TCP.
 const ENVELOPE: usize = 230;
 
-/// A copy of a message.
+/// A copy of a message arrives; without one, the validator's engine goes on with what waits for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Arrival {
+pub(super) struct Event {
     pub(super) at: Duration,
     pub(super) to: usize,
-    pub(super) message: usize,
+    pub(super) message: Option<usize>,
 }
 
 /// What has left one validator.
@@ -26,7 +26,7 @@ pub(super) struct Uplink {
 
 pub(super) struct Links {
     pub(super) uplinks: Vec<Uplink>,
-    under_way: BinaryHeap<Reverse<Arrival>>,
+    under_way: BinaryHeap<Reverse<Event>>,
 }
 
 impl Links {
@@ -34,8 +34,12 @@ impl Links {
         Self { uplinks: vec![Uplink::default(); validators], under_way: BinaryHeap::new() }
     }
 
-    pub(super) fn next(&mut self) -> Option<Arrival> {
+    pub(super) fn next(&mut self) -> Option<Event> {
         self.under_way.pop().map(|it| it.0)
+    }
+
+    pub(super) fn wake(&mut self, to: usize, at: Duration) {
+        self.under_way.push(Reverse(Event { at, to, message: None }));
     }
 
     /// Sends a message of so many bytes to all others.
@@ -59,6 +63,10 @@ impl Links {
         uplink.free_at = uplink.free_at.max(at) + PER_BYTE * (bytes + ENVELOPE) as u32;
         uplink.bytes += bytes + ENVELOPE;
         uplink.messages += 1;
-        self.under_way.push(Reverse(Arrival { at: uplink.free_at + DELAY, to, message }));
+        self.under_way.push(Reverse(Event {
+            at: uplink.free_at + DELAY,
+            to,
+            message: Some(message),
+        }));
     }
 }

@@ -55,13 +55,13 @@ mod tests {
     use alloy_primitives::B256;
     use ande_consensus::conformance::MemorySigner;
     use ande_primitives::{Epoch, EpochSet, Era, Height, ValidatorKey};
-    use malachitebft_core_types::{NilOrVal, ValidatorProof};
+    use malachitebft_core_types::{NilOrVal, SignedMessage, ValidatorProof};
     use malachitebft_signing::Signer as _;
     use tokio::sync::mpsc;
 
     use super::*;
     use crate::{
-        context::{BlockHash, Height as EngineHeight},
+        context::{BlockHash, Ctx, Height as EngineHeight},
         scheme::EngineSignature,
         test_support::{domain, key, set},
     };
@@ -148,6 +148,31 @@ mod tests {
         assert!(!valid(&Vote { round: Round::Nil, ..good.clone() }, 0));
         // A height that was not started fails closed.
         assert!(!valid(&Vote { height: EngineHeight(8), ..good }, 0));
+    }
+
+    #[test]
+    fn votes_that_are_checked_in_a_list_get_the_verdicts_of_single_ones() {
+        let sets = height_sets();
+        let signed = |index: u8| {
+            let vote = Vote { signer: Address(key(index).address()), ..vote(VoteType::Prevote, 1) };
+            let digest = domain().vote_digest(&chain_vote(&sets, &vote).unwrap());
+            let by = key(if index % 5 == 1 { index - 1 } else { index });
+            let mut bytes = *by.sign_digest(digest).unwrap().as_bytes();
+            // Parities as transactions have them.
+            bytes[64] -= if index % 5 == 3 { 27 } else { 0 };
+            let signature = ande_primitives::Signature::from_bytes(bytes);
+            SignedMessage::<Ctx, _>::new(vote, EngineSignature::of_vote(signature))
+        };
+        let votes: Vec<_> = (0..40).map(signed).collect();
+        let verifier = EngineVerifier::new(domain(), sets.clone());
+        votes.iter().for_each(|vote| verifier.hear(vote.clone()));
+        assert!(verifier.is_vote_by(&votes[0], &votes[0].signature, key(0).address()));
+        assert_eq!(verifier.remembered(), 10, "the good ones of the first 16");
+        // Those in the first list are asked for last, and all of them twice.
+        for (index, vote) in votes.iter().enumerate().rev().cycle().take(80) {
+            let is_valid = verifier.is_vote_by(vote, &vote.signature, vote.signer.0);
+            assert_eq!(is_valid, index % 5 != 1 && index % 5 != 3, "{index}");
+        }
     }
 
     #[tokio::test]

@@ -1,24 +1,41 @@
 //! Checks what other validators signed.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    collections::{HashMap, VecDeque},
+    sync::Arc,
+};
 
-use alloy_primitives::{Address as ChainAddress, B256};
-use ande_primitives::{Domain, MAX_COMMITTEE, Signature};
+use alloy_primitives::{Address as ChainAddress, B256, Signature};
+use ande_ecdsa::{Signed, recover_all};
+use ande_primitives::{Domain, MAX_COMMITTEE};
 use async_trait::async_trait;
 use bytes::Bytes;
-use malachitebft_core_types::{SigningScheme as _, ValidatorProof, VoteExtensionScope};
+use malachitebft_core_types::{
+    SignedMessage, SigningScheme as _, ValidatorProof, VoteExtensionScope,
+};
 use malachitebft_signing::{Error, VerificationResult, Verifier};
 use parking_lot::Mutex;
 
 use super::{PEER_TAG, PROPOSAL_TAG, binding_message, chain_proposal, chain_vote};
 use crate::{
-    context::{Address, Ctx, Proposal, Vote},
+    context::{Address, Ctx, Height, Proposal, Vote},
     height_sets::HeightSets,
     scheme::{EngineSignature, Secp256k1},
 };
 
 /// Votes whose signatures are remembered: those of some rounds of the largest set.
 const REMEMBERED: usize = 16 * MAX_COMMITTEE;
+/// Votes that are kept until they are asked for: those of a round of the largest set.
+const HEARD: usize = 2 * MAX_COMMITTEE;
+/// Votes that are checked together. With more, the engine would wait for some that it does not need.
+const AT_ONCE: usize = 16;
+
+/// A signature, and whose it is said to be.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Claim {
+    signed: Signed,
+    signer: ChainAddress,
+}
 
 /// Verifies by recovery: the recovered address must be the claimed one. Everything of a height
 /// that was not started is invalid.
@@ -28,11 +45,22 @@ pub(crate) struct EngineVerifier {
     height_sets: HeightSets,
     /// By digest and signer. The engine checks each precommit again when it decides, and when it ends the height.
     valid: Arc<Mutex<HashMap<(B256, ChainAddress), Signature>>>,
+    /// Not checked yet, the oldest first.
+    heard: Arc<Mutex<VecDeque<SignedMessage<Ctx, Vote>>>>,
 }
 
 impl EngineVerifier {
     pub(crate) fn new(domain: Domain, height_sets: HeightSets) -> Self {
-        Self { domain, height_sets, valid: Arc::default() }
+        Self { domain, height_sets, valid: Arc::default(), heard: Arc::default() }
+    }
+
+    /// Notes a vote that the engine will get. It asks for one after the other, and in a list each costs a third.
+    pub(crate) fn hear(&self, vote: SignedMessage<Ctx, Vote>) {
+        let mut heard = self.heard.lock();
+        if heard.len() == HEARD {
+            heard.pop_front();
+        }
+        heard.push_back(vote);
     }
 
     pub(crate) fn is_vote_by(
@@ -41,22 +69,57 @@ impl EngineVerifier {
         signature: &EngineSignature,
         signer: ChainAddress,
     ) -> bool {
-        let (Some(vote), None) = (chain_vote(&self.height_sets, vote), signature.binding) else {
-            return false;
-        };
-        let digest = self.domain.vote_digest(&vote);
-        if self.valid.lock().get(&(digest, signer)) == Some(&signature.main) {
+        let Some(asked) = self.claim(vote, signature, signer) else { return false };
+        if self.is_known(&asked) {
             return true;
         }
-        if signature.main.recover(digest) != Ok(signer) {
-            return false;
-        }
+        let heard = self.take_heard(vote.height);
+        let others = heard.iter().filter_map(|it| self.claim(it, &it.signature, it.signer.0));
+        let others = others.filter(|other| *other != asked && !self.is_known(other));
+        let claims: Vec<Claim> = std::iter::once(asked).chain(others).collect();
+        let signers = recover_all(&claims.iter().map(|claim| claim.signed).collect::<Vec<_>>());
         let mut valid = self.valid.lock();
         if valid.len() >= REMEMBERED {
             valid.clear();
         }
-        valid.insert((digest, signer), signature.main);
-        true
+        for (Claim { signed, signer }, found) in claims.iter().zip(&signers) {
+            if *found == Some(*signer) {
+                valid.insert((signed.digest, *signer), signed.signature);
+            }
+        }
+        signers.first() == Some(&Some(signer))
+    }
+
+    /// None when it is wrong whoever signed it.
+    fn claim(
+        &self,
+        vote: &Vote,
+        signature: &EngineSignature,
+        signer: ChainAddress,
+    ) -> Option<Claim> {
+        let vote = chain_vote(&self.height_sets, vote).filter(|_| signature.binding.is_none())?;
+        let (digest, signature) = (self.domain.vote_digest(&vote), signature.main.parts().ok()?);
+        Some(Claim { signed: Signed { digest, signature }, signer })
+    }
+
+    fn is_known(&self, Claim { signed, signer }: &Claim) -> bool {
+        self.valid.lock().get(&(signed.digest, *signer)) == Some(&signed.signature)
+    }
+
+    #[cfg(test)]
+    pub(super) fn remembered(&self) -> usize {
+        self.valid.lock().len()
+    }
+
+    /// The oldest votes of a height. Those of earlier heights are dropped.
+    fn take_heard(&self, height: Height) -> Vec<SignedMessage<Ctx, Vote>> {
+        let mut taken = Vec::new();
+        self.heard.lock().retain(|vote| {
+            let is_taken = vote.height == height && taken.len() < AT_ONCE;
+            taken.extend(is_taken.then(|| vote.clone()));
+            !is_taken && vote.height >= height
+        });
+        taken
     }
 
     pub(crate) fn is_proposal_by(
