@@ -329,7 +329,7 @@ async fn show(
     let cut = ledger.tip().await?.index;
     let finalized = view.final_tip.map_or(0, |tip| tip.index);
     let pending = cut.saturating_sub(tip.index);
-    let next = ledger.store().batch(tip.index + 1).await?;
+    let next = ledger.store().batch_summary(tip.index + 1).await?;
     let waiting = next.as_ref().map_or(0, |row| now_ms().saturating_sub(row.created_at_ms));
     let next = next.map(|row| row.state);
     let submitted = match next {

@@ -86,8 +86,8 @@ impl Ledger {
         if index == 0 {
             return Ok(Some(self.genesis()));
         }
-        match self.inner.store.batch_header(index).await? {
-            Some(header) => tip_of(&self.inner.store, &self.genesis(), &header).await.map(Some),
+        match self.inner.store.batch_summary(index).await? {
+            Some(it) => tip_of(&self.inner.store, &self.genesis(), &it.header).await.map(Some),
             None => Ok(None),
         }
     }
@@ -205,8 +205,8 @@ impl Ledger {
 
     /// Era of the last stored batch: an escape batch begins one before that is final.
     async fn last_era(&self) -> Result<Era, BatcherError> {
-        let last = self.inner.store.last_batch_header().await?;
-        Ok(last.map_or(Era(0), |header| header.era))
+        let last = self.inner.store.last_batch_summary().await?;
+        Ok(last.map_or(Era(0), |last| last.header.era))
     }
 
     /// Attempts of different posters differ, because each may hold other data for the same content:
@@ -280,8 +280,8 @@ pub(crate) fn before_first(store: &Store, l2_chain_id: u64, l2_genesis_hash: B25
 
 /// The last stored batch, which the next one extends.
 pub(crate) async fn last_tip(store: &Store, genesis: &BatchTip) -> Result<BatchTip, BatcherError> {
-    match store.last_batch_header().await? {
-        Some(header) => tip_of(store, genesis, &header).await,
+    match store.last_batch_summary().await? {
+        Some(last) => tip_of(store, genesis, &last.header).await,
         None => Ok(*genesis),
     }
 }
@@ -299,7 +299,7 @@ async fn tip_of(
         if index == 0 {
             return Ok(BatchTip { last_block_hash: genesis.last_block_hash, ..tip });
         }
-        last = store.batch_header(index).await?.ok_or(BatcherError::MissingBatch(index))?;
+        last = store.batch_summary(index).await?.ok_or(BatcherError::MissingBatch(index))?.header;
     }
     Ok(BatchTip { last_block_hash: last.last_block_hash, ..tip })
 }

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use alloy_primitives::Address;
 use ande_l1::{BlobBundle, L1View, TxTurn};
-use ande_store::BatchRow;
+use ande_store::{BatchRow, BatchSummary};
 use ande_telemetry::Metrics;
 use tokio::sync::watch;
 use tracing::{debug, info};
@@ -65,18 +65,24 @@ impl Poster {
         let index = tip.index + 1;
         let accepted = self.queued.extract_if(..index, |_| true).count();
         self.metrics.settlement_included.inc_by(accepted as u64);
-        let Some(row) = self.ledger.store().batch(index).await? else { return Ok(false) };
+        let store = self.ledger.store();
+        let Some(BatchSummary { header, .. }) = store.batch_summary(index).await? else {
+            return Ok(false);
+        };
         // Until the follower replaced what extends another batch there is nothing to post.
-        if row.header.parent_batch_hash != tip.hash {
+        if header.parent_batch_hash != tip.hash {
             return Ok(false);
         }
-        let set = self.preparer.set(&row.header).await?;
-        let Some(rank) = posting_rank(&set, &row.header, self.own) else {
+        let set = self.preparer.set(&header).await?;
+        let Some(rank) = posting_rank(&set, &header, self.own) else {
             return Ok(false);
         };
         if !self.waiting.is_over(index, rank, step(self.takeover, &view)) {
             return Ok(false);
         }
+        let Some(row) = store.batch(index).await?.filter(|row| row.header == header) else {
+            return Ok(false);
+        };
         if rank > 0 {
             info!(batch = index, rank, "taking over a batch that was not posted");
         }

@@ -1,7 +1,7 @@
 //! Blocks: the consensus header that is voted on, wrapped around an execution block.
 
 use alloy_primitives::{Address, B256, Bytes, keccak256};
-use alloy_rlp::{Decodable, Encodable as _, RlpDecodable, RlpEncodable};
+use alloy_rlp::{Decodable, RlpDecodable, RlpEncodable};
 use serde::{Deserialize, Serialize};
 
 use crate::{Canonical, DecodeError, Epoch, Era, Height, ScheduleRules, Skip, Term, Transactions};
@@ -169,7 +169,7 @@ impl Block {
         if let Some(index) = self.transactions.iter().position(|tx| tx.is_empty()) {
             return Err(BlockError::EmptyTransaction(index));
         }
-        let bytes = 1 + self.length();
+        let bytes = self.canonical_length();
         if bytes > MAX_BLOCK_BYTES {
             return Err(BlockError::TooLong(bytes));
         }

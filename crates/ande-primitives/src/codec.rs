@@ -59,9 +59,14 @@ pub trait Canonical: Encodable + Decodable + Sized {
         Ok(())
     }
 
+    /// How many the canonical bytes are.
+    fn canonical_length(&self) -> usize {
+        1 + self.length()
+    }
+
     /// The canonical bytes.
     fn to_canonical(&self) -> Vec<u8> {
-        let mut out = Vec::with_capacity(1 + self.length());
+        let mut out = Vec::with_capacity(self.canonical_length());
         out.push(Self::VERSION);
         self.encode(&mut out);
         out

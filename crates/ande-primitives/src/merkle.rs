@@ -41,37 +41,30 @@ fn parents(level: &[B256]) -> Vec<B256> {
 /// Root of the tree; zero without transactions.
 #[must_use]
 pub fn inclusion_root(tx_hashes: &[B256]) -> B256 {
-    if tx_hashes.is_empty() {
-        return B256::ZERO;
-    }
-    let mut level = leaves(tx_hashes);
-    while level.len() > 1 {
-        level = parents(&level);
-    }
-    level[0]
+    tree(tx_hashes).0
 }
 
 /// Sibling hashes from the leaf at `index` up to the root; none when there is no such leaf.
 #[must_use]
 pub fn inclusion_proof(tx_hashes: &[B256], index: usize) -> Option<Vec<B256>> {
-    (index < tx_hashes.len()).then(|| siblings(&levels(tx_hashes), index))
+    (index < tx_hashes.len()).then(|| siblings(&tree(tx_hashes).1, index))
 }
 
-/// What [`inclusion_proof`] gives for each leaf, from one tree.
+/// The root and what [`inclusion_proof`] gives for each leaf, from one tree.
 #[must_use]
-pub fn inclusion_proofs(tx_hashes: &[B256]) -> Vec<Vec<B256>> {
-    let levels = levels(tx_hashes);
-    (0..tx_hashes.len()).map(|index| siblings(&levels, index)).collect()
+pub fn inclusion_proofs(tx_hashes: &[B256]) -> (B256, Vec<Vec<B256>>) {
+    let (root, levels) = tree(tx_hashes);
+    (root, (0..tx_hashes.len()).map(|index| siblings(&levels, index)).collect())
 }
 
-/// From the leaves up, without the root.
-fn levels(tx_hashes: &[B256]) -> Vec<Vec<B256>> {
+/// The root, and the levels below it from the leaves up. No leaves are filled up to one zero word.
+fn tree(tx_hashes: &[B256]) -> (B256, Vec<Vec<B256>>) {
     let (mut levels, mut level) = (Vec::new(), leaves(tx_hashes));
     while level.len() > 1 {
         let above = parents(&level);
         levels.push(std::mem::replace(&mut level, above));
     }
-    levels
+    (level[0], levels)
 }
 
 fn siblings(levels: &[Vec<B256>], index: usize) -> Vec<B256> {

@@ -15,7 +15,7 @@ pub(crate) const TABLE: &str = "batches";
 /// What [`decode`] reads.
 pub(crate) const COLUMNS: &str =
     "SELECT batch_index, content_hash, start_height, end_height, state, record, data FROM batches ";
-/// What [`decode_header`] reads.
+/// What [`decode_summary`] reads.
 pub(crate) const WITHOUT_DATA: &str =
     "SELECT batch_index, content_hash, start_height, end_height, state, record FROM batches ";
 /// Largest data of a batch: a full set of blobs with room to spare.
@@ -97,6 +97,17 @@ pub struct BatchRow {
     pub updated_at_ms: u64,
     /// Why the last attempt failed.
     pub error: Option<String>,
+}
+
+/// What is read of a batch to see where it stands: not its data, which has up to a megabyte.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BatchSummary {
+    /// Its header.
+    pub header: BatchHeader,
+    /// How far it is.
+    pub state: BatchState,
+    /// When it was cut, milliseconds since the Unix epoch.
+    pub created_at_ms: u64,
 }
 
 impl BatchRow {
@@ -219,11 +230,12 @@ impl Record {
     }
 }
 
-pub(crate) fn decode_header(row: &SqliteRow) -> Result<BatchHeader, StoreError> {
-    Ok(decode_record(&RowReader { table: TABLE, row })?.1.header)
+pub(crate) fn decode_summary(row: &SqliteRow) -> Result<BatchSummary, StoreError> {
+    let (_, state, record) = decode_record(&RowReader { table: TABLE, row })?;
+    Ok(BatchSummary { header: record.header, state, created_at_ms: record.created_at_ms })
 }
 
-fn decode_record(row: &RowReader<'_>) -> Result<(Columns, Record), StoreError> {
+fn decode_record(row: &RowReader<'_>) -> Result<(Columns, BatchState, Record), StoreError> {
     let columns = Columns {
         index: row.int("batch_index")?,
         content: row.hash("content_hash")?,
@@ -239,17 +251,15 @@ fn decode_record(row: &RowReader<'_>) -> Result<(Columns, Record), StoreError> {
     if record.header.content_hash() != columns.content {
         return Err(checksum.corrupt(index, "the header is not the one the row names"));
     }
-    Ok((columns, record))
+    let state = BatchState::from_sql(columns.state)
+        .ok_or_else(|| checksum.corrupt(index, format!("unknown state {}", columns.state)))?;
+    Ok((columns, state, record))
 }
 
 pub(crate) fn decode(row: &SqliteRow) -> Result<BatchRow, StoreError> {
     let row = RowReader { table: TABLE, row };
-    let (columns, record) = decode_record(&row)?;
-    let key = columns.key();
-    let (checksum, index) = (key.at(TABLE), columns.index);
-    let data = checksum.unseal(index, row.blob("data")?)?;
-    let state = BatchState::from_sql(columns.state)
-        .ok_or_else(|| checksum.corrupt(index, format!("unknown state {}", columns.state)))?;
+    let (columns, state, record) = decode_record(&row)?;
+    let data = columns.key().at(TABLE).unseal(columns.index, row.blob("data")?)?;
     Ok(BatchRow {
         header: record.header,
         da: record.da,

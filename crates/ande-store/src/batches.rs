@@ -1,12 +1,12 @@
 //! The stored batches: which may follow, replace or leave which.
 
 use alloy_primitives::B256;
-use ande_primitives::{BatchHeader, Height};
+use ande_primitives::Height;
 use sqlx::{SqliteConnection, sqlite::SqliteRow};
 
 use crate::{
-    BatchRow, BatchState, Store, StoreError,
-    batch_row::{COLUMNS, TABLE, WITHOUT_DATA, decode, decode_header, write},
+    BatchRow, BatchState, BatchSummary, Store, StoreError,
+    batch_row::{COLUMNS, TABLE, WITHOUT_DATA, decode, decode_summary, write},
     sql::{self, RowReader, to_sql},
 };
 
@@ -114,21 +114,21 @@ impl Store {
         self.one_batch("WHERE batch_index = ?", |query| query.bind(index)).await
     }
 
-    /// The header of the batch with a number. Its data, up to a megabyte, is not read.
+    /// The summary of the batch with a number.
     ///
     /// # Errors
     /// The database cannot be read or the row is damaged.
-    pub async fn batch_header(&self, index: u64) -> Result<Option<BatchHeader>, StoreError> {
+    pub async fn batch_summary(&self, index: u64) -> Result<Option<BatchSummary>, StoreError> {
         let index = to_sql("batch index", index)?;
-        self.one_header("WHERE batch_index = ?", |query| query.bind(index)).await
+        self.one_summary("WHERE batch_index = ?", |query| query.bind(index)).await
     }
 
-    /// The [header](Self::batch_header) of the batch with the highest number.
+    /// The summary of the batch with the highest number.
     ///
     /// # Errors
     /// The database cannot be read or the row is damaged.
-    pub async fn last_batch_header(&self) -> Result<Option<BatchHeader>, StoreError> {
-        self.one_header(LAST, |query| query).await
+    pub async fn last_batch_summary(&self) -> Result<Option<BatchSummary>, StoreError> {
+        self.one_summary(LAST, |query| query).await
     }
 
     /// The batch with a content hash.
@@ -191,15 +191,15 @@ impl Store {
         self.one_batch(LAST, |query| query).await
     }
 
-    /// The batch with the highest number in a state.
+    /// The summary of the batch with the highest number in a state.
     ///
     /// # Errors
     /// The database cannot be read or the row is damaged.
     pub async fn last_batch_in_state(
         &self,
         state: BatchState,
-    ) -> Result<Option<BatchRow>, StoreError> {
-        self.one_batch("WHERE state = ? ORDER BY batch_index DESC LIMIT 1", |query| {
+    ) -> Result<Option<BatchSummary>, StoreError> {
+        self.one_summary("WHERE state = ? ORDER BY batch_index DESC LIMIT 1", |query| {
             query.bind(i64::from(state as u8))
         })
         .await
@@ -230,12 +230,12 @@ impl Store {
         self.one_row(COLUMNS, clause, bind).await?.as_ref().map(decode).transpose()
     }
 
-    async fn one_header(
+    async fn one_summary(
         &self,
         clause: &'static str,
         bind: impl FnOnce(Query) -> Query + Send,
-    ) -> Result<Option<BatchHeader>, StoreError> {
-        self.one_row(WITHOUT_DATA, clause, bind).await?.as_ref().map(decode_header).transpose()
+    ) -> Result<Option<BatchSummary>, StoreError> {
+        self.one_row(WITHOUT_DATA, clause, bind).await?.as_ref().map(decode_summary).transpose()
     }
 
     async fn one_row(
@@ -251,13 +251,13 @@ impl Store {
 
 type Query = sqlx::query::Query<'static, sqlx::Sqlite, sqlx::sqlite::SqliteArguments>;
 
-async fn read(tx: &mut SqliteConnection, index: i64) -> Result<Option<BatchRow>, StoreError> {
-    let row = sqlx::query(sqlx::AssertSqlSafe(format!("{COLUMNS} WHERE batch_index = ?")))
+async fn read(tx: &mut SqliteConnection, index: i64) -> Result<Option<BatchSummary>, StoreError> {
+    let row = sqlx::query(sqlx::AssertSqlSafe(format!("{WITHOUT_DATA} WHERE batch_index = ?")))
         .bind(index)
         .fetch_optional(tx)
         .await
         .map_err(StoreError::sql("read a batch"))?;
-    row.as_ref().map(decode).transpose()
+    row.as_ref().map(decode_summary).transpose()
 }
 
 async fn has_after(tx: &mut SqliteConnection, index: i64) -> Result<bool, StoreError> {

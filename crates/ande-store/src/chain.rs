@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use alloy_primitives::B256;
-use alloy_rlp::Encodable as _;
 use ande_failpoint::failpoint;
 use ande_primitives::{Block, Canonical as _, Commit, Height};
 use sqlx::{Row as _, SqliteConnection, SqlitePool};
@@ -144,7 +143,7 @@ impl Store {
     async fn write_commit(&self, commit: &Commit, hash: B256) -> Result<usize, StoreError> {
         let failed = || StoreError::sql("commit a block");
         let height = sql::height_to_sql(&commit.block)?;
-        let bytes = 1 + commit.block.length();
+        let bytes = commit.block.canonical_length();
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
         if self.inner.written.lock().take().is_none_or(|written| written != commit.block) {
             put_body(&mut tx, &commit.block, hash, height).await?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use alloy_primitives::{B256, Bytes};
-use ande_primitives::{Height, Signature, inclusion_proofs, inclusion_root};
+use ande_primitives::{Height, Signature, inclusion_proofs};
 
 use super::{MANIFEST_TAG, Manifest, Plan, Share, digest, share_bytes};
 use crate::signing::EngineSigner;
@@ -26,9 +26,10 @@ impl Unsigned {
         shares.extend(reed_solomon_simd::encode(needed, total - needed, &shares).ok()?);
         let digests: Vec<B256> = shares.iter().map(|share| digest(share)).collect();
         let length = block.len().try_into().ok()?;
-        let (root, signature) = (inclusion_root(&digests), Signature::from_bytes([0; 65]));
+        let (root, proofs) = inclusion_proofs(&digests);
+        let signature = Signature::from_bytes([0; 65]);
         let manifest = Manifest { height, block_hash, length, needed, total, root, signature };
-        Some(Self { manifest, shares, proofs: inclusion_proofs(&digests) })
+        Some(Self { manifest, shares, proofs })
     }
 
     /// The shares in order; none when the signer refuses.

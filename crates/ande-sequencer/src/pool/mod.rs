@@ -167,23 +167,16 @@ impl TransactionPool {
         Ok(())
     }
 
-    /// The next transactions as the pool chooses them, RLP-encoded at most `max_bytes` together.
-    #[must_use]
-    pub fn best(&self, max_transactions: usize, max_bytes: usize) -> Vec<Bytes> {
-        let bytes = max_bytes.saturating_sub(RLP_LIST_HEADER);
-        let chosen =
-            self.best_for(BlockRoom { transactions: max_transactions, bytes, ..self.room });
-        chosen.iter().map(|transaction| transaction.raw().clone()).collect()
-    }
-
     /// Room of a block whose RLP-encoded transactions may have at most `max_bytes`.
-    pub(crate) fn room_within(&self, max_bytes: usize) -> BlockRoom {
+    #[must_use]
+    pub fn room_within(&self, max_bytes: usize) -> BlockRoom {
         let bytes = self.room.bytes.min(max_bytes.saturating_sub(RLP_LIST_HEADER));
         BlockRoom { bytes, ..self.room }
     }
 
     /// The next transactions as the pool chooses them.
-    pub(crate) fn best_for(&self, room: BlockRoom) -> Vec<Arc<PooledTransaction>> {
+    #[must_use]
+    pub fn best_for(&self, room: BlockRoom) -> Vec<Arc<PooledTransaction>> {
         let mut chosen = self.held.lock().pool.best(room);
         // The pool counts bytes without their length prefixes. What is beyond goes into a later
         // block, and with it what follows: a gap in nonces is worse than some room.

@@ -5,7 +5,7 @@ use std::{num::NonZeroUsize, sync::Arc, time::Duration};
 use alloy_primitives::{B256, Bytes, keccak256};
 use ande_consensus::{SubmitError, TransactionIngress as _};
 use ande_execution::SenderSource as _;
-use ande_pool::{Pool, PoolLimits, UnknownAccounts};
+use ande_pool::{BlockRoom, Pool, PoolLimits, UnknownAccounts};
 use ande_primitives::{NodeId, NodeKey};
 use ande_sequencer::{SenderCache, SequencerConfig, TransactionPool};
 
@@ -152,6 +152,7 @@ async fn the_executor_knows_who_signed_what_is_chosen_however_much_came_since() 
     }
     let hashes = [keccak256(&first)];
     assert_eq!(senders.senders(&hashes), [None]);
-    assert_eq!(pool.best(1, usize::MAX), [first]);
+    let chosen = pool.best_for(BlockRoom { transactions: 1, ..pool.room_within(usize::MAX) });
+    assert_eq!(chosen.iter().map(|chosen| chosen.raw()).collect::<Vec<_>>(), [&first]);
     assert_eq!(senders.senders(&hashes), [Some(wallet(0).address())]);
 }

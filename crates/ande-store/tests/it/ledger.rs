@@ -2,7 +2,7 @@
 
 use alloy_primitives::{Address, B256, keccak256};
 use ande_primitives::{Epoch, Era, Height, NodeId};
-use ande_store::{BatchRow, BatchState, EraStart, L1TxRow, L1TxState, StoreError};
+use ande_store::{BatchRow, BatchState, BatchSummary, EraStart, L1TxRow, L1TxState, StoreError};
 
 use crate::common::{batch, block, chain, commit, evidence, open, set};
 
@@ -56,7 +56,9 @@ async fn final_batches_stay() {
     use BatchState::{Created, Failed, Finalized, Included, Submitted};
     for state in [Submitted, Failed, Created, Submitted, Included, Submitted, Included] {
         store.update_batch(&step(state)).await.unwrap();
-        assert_eq!(store.last_batch_in_state(state).await.unwrap(), Some(step(state)));
+        assert_eq!(store.batch(1).await.unwrap(), Some(step(state)));
+        let summary = BatchSummary { header: one.header, state, created_at_ms: one.created_at_ms };
+        assert_eq!(store.last_batch_in_state(state).await.unwrap(), Some(summary));
         assert_eq!(store.outbox().await.unwrap().blocks, 15);
     }
     let end = BatchRow {
