@@ -1,10 +1,10 @@
-//! Eight sponges of FIPS 202, one in each lane of a vector. A lane that is done takes the next input.
+//! Sponges of FIPS 202, one in each lane of a vector. A lane that is done takes the next input.
 
 use alloy_primitives::B256;
-use core::arch::x86_64::{__m512i, __mmask8};
-use pulp::{NullaryFnOnce, cast};
+use pulp::{NullaryFnOnce, cast, x86::V3};
 
-const LANES: usize = 8;
+use crate::simd::{Avx512, Simd};
+
 /// Fewer inputs than this take less time one by one.
 const FEWEST: usize = 3;
 /// Bytes that Keccak-256 absorbs between two permutations.
@@ -16,43 +16,40 @@ const ROUND_CONSTANTS: [u64; 24] = round_constants();
 const ROTATIONS: [u64; 25] =
     [0, 1, 62, 28, 27, 36, 44, 6, 55, 20, 3, 10, 43, 25, 39, 41, 45, 15, 21, 8, 18, 2, 61, 56, 14];
 
-/// Truth tables of `a ^ b ^ c` and `a ^ (!b & c)`.
-const PARITY: i32 = 0x96;
-const CHI: i32 = 0xd2;
-
-pulp::simd_type! {
-    struct Simd {
-        avx512f: "avx512f",
-    }
-}
-
 /// The hash of each, in order; none on other processors, and for a few inputs.
 pub(crate) fn hash_all(inputs: &[&[u8]]) -> Option<Vec<B256>> {
-    let simd = Simd::try_new().filter(|_| inputs.len() >= FEWEST)?;
-    Some(simd.vectorize(Sponges { simd, inputs }))
+    if inputs.len() < FEWEST {
+        return None;
+    }
+    let eight = Avx512::try_new().map(|simd| hash_with(simd, inputs));
+    eight.or_else(|| V3::try_new().map(|simd| hash_with(simd, inputs)))
 }
 
-struct Sponges<'a> {
-    simd: Simd,
+fn hash_with<const LANES: usize>(simd: impl Simd<LANES>, inputs: &[&[u8]]) -> Vec<B256> {
+    simd.vectorize(Sponges { simd, inputs })
+}
+
+struct Sponges<'a, S, const LANES: usize> {
+    simd: S,
     inputs: &'a [&'a [u8]],
 }
 
-impl NullaryFnOnce for Sponges<'_> {
+impl<S: Simd<LANES>, const LANES: usize> NullaryFnOnce for Sponges<'_, S, LANES> {
     type Output = Vec<B256>;
 
     #[inline(always)]
     fn call(self) -> Self::Output {
-        let avx = self.simd.avx512f;
+        let simd = self.simd;
         let mut hashes = vec![B256::ZERO; self.inputs.len()];
         let mut waiting = self.inputs.iter().copied().enumerate();
         // Of each lane the place of its input, and what is left of it.
         let mut busy: [Option<(usize, &[u8])>; LANES] = [None; LANES];
-        let mut state = [avx._mm512_setzero_si512(); 25];
+        let mut state = [[simd.words([0; LANES]); 5]; 5];
         let mut blocks = [[0; LANES]; RATE / WORD];
         loop {
-            let (mut goes_on, mut ends): (__mmask8, _) = (0, [None; LANES]);
+            let goes_on = simd.words(busy.map(|it| if it.is_some() { u64::MAX } else { 0 }));
+            let mut ends = [None; LANES];
             for lane in 0..LANES {
-                goes_on |= __mmask8::from(busy[lane].is_some()) << lane;
                 let Some((place, input)) = busy[lane].take().or_else(|| waiting.next()) else {
                     continue;
                 };
@@ -67,14 +64,15 @@ impl NullaryFnOnce for Sponges<'_> {
                     }
                 }
             }
-            for word in &mut state {
-                *word = avx._mm512_maskz_mov_epi64(goes_on, *word);
+            for word in state.as_flattened_mut() {
+                *word = simd.and(*word, goes_on);
             }
-            for (word, block) in state.iter_mut().zip(blocks) {
-                *word = avx._mm512_xor_si512(*word, cast(block));
+            for (word, block) in state.as_flattened_mut().iter_mut().zip(blocks) {
+                *word = simd.xor(*word, simd.words(block));
             }
-            state = permute(self.simd, state);
-            let squeezed: [[u64; LANES]; 4] = cast([state[0], state[1], state[2], state[3]]);
+            state = permute(simd, state);
+            let [squeezed @ .., _] = state[0];
+            let squeezed = squeezed.map(|words| simd.lanes(words));
             for (lane, place) in ends.into_iter().enumerate() {
                 if let Some(place) = place {
                     hashes[place] = B256::new(cast(squeezed.map(|words| words[lane])));
@@ -88,7 +86,11 @@ impl NullaryFnOnce for Sponges<'_> {
 }
 
 #[inline(always)]
-fn put(blocks: &mut [[u64; LANES]; RATE / WORD], lane: usize, block: &[u8; RATE]) {
+fn put<const LANES: usize>(
+    blocks: &mut [[u64; LANES]; RATE / WORD],
+    lane: usize,
+    block: &[u8; RATE],
+) {
     for (words, bytes) in blocks.iter_mut().zip(block.as_chunks::<WORD>().0) {
         words[lane] = u64::from_le_bytes(*bytes);
     }
@@ -116,30 +118,28 @@ macro_rules! five {
 
 /// Keccak-f[1600].
 #[inline(always)]
-fn permute(simd: Simd, state: [__m512i; 25]) -> [__m512i; 25] {
-    let avx = simd.avx512f;
-    let mut rows: [[__m512i; 5]; 5] = cast(state);
+fn permute<S: Simd<LANES>, const LANES: usize>(
+    simd: S,
+    mut rows: [[S::Words; 5]; 5],
+) -> [[S::Words; 5]; 5] {
     for constant in ROUND_CONSTANTS {
         let columns = five!(|x| {
-            let three = avx._mm512_ternarylogic_epi64::<PARITY>(rows[0][x], rows[1][x], rows[2][x]);
-            avx._mm512_ternarylogic_epi64::<PARITY>(three, rows[3][x], rows[4][x])
+            simd.parity(simd.parity(rows[0][x], rows[1][x], rows[2][x]), rows[3][x], rows[4][x])
         });
-        let rotated = five!(|x| avx._mm512_rol_epi64::<1>(columns[x]));
+        let rotated = five!(|x| simd.rotate_left(columns[x], 1));
         rows = five!(|y| {
             // θ and ρ of the words that π brings into this row.
             let row = five!(|x| {
                 let from = (x + 3 * y) % 5;
-                let (left, right) = (columns[(from + 4) % 5], rotated[(from + 1) % 5]);
-                let word = avx._mm512_ternarylogic_epi64::<PARITY>(rows[x][from], left, right);
-                avx._mm512_rolv_epi64(word, cast([ROTATIONS[from + 5 * x]; LANES]))
+                let word =
+                    simd.parity(rows[x][from], columns[(from + 4) % 5], rotated[(from + 1) % 5]);
+                simd.rotate_left(word, ROTATIONS[from + 5 * x])
             });
-            five!(|x| {
-                avx._mm512_ternarylogic_epi64::<CHI>(row[x], row[(x + 1) % 5], row[(x + 2) % 5])
-            })
+            five!(|x| simd.chi(row[x], row[(x + 1) % 5], row[(x + 2) % 5]))
         });
-        rows[0][0] = avx._mm512_xor_si512(rows[0][0], cast([constant; LANES]));
+        rows[0][0] = simd.xor(rows[0][0], simd.words([constant; LANES]));
     }
-    cast(rows)
+    rows
 }
 
 /// Those of the step ι, from the shift register of the standard.
@@ -151,4 +151,20 @@ const fn round_constants() -> [u64; 24] {
         step += 1;
     }
     constants
+}
+
+#[cfg(test)]
+mod tests {
+    use alloy_primitives::keccak256;
+
+    use super::*;
+
+    /// The tests of lists reach only the widest vectors.
+    #[test]
+    fn four_at_once_have_alloys_hashes() {
+        let Some(simd) = V3::try_new() else { return };
+        let bytes: Vec<u8> = (0..=u8::MAX).cycle().take(3 * RATE).collect();
+        let inputs: Vec<&[u8]> = (0..=bytes.len()).map(|start| &bytes[start..]).collect();
+        assert_eq!(hash_with(simd, &inputs), inputs.iter().map(keccak256).collect::<Vec<_>>());
+    }
 }
