@@ -9,4 +9,5 @@ mod forced;
 mod forks;
 mod hostile;
 mod lists;
+mod lost_gossip;
 mod none;

@@ -1,0 +1,92 @@
+//! Two nodes whose gossip got lost find together again.
+
+use std::{sync::Arc, time::Duration};
+
+use alloy_primitives::Bytes;
+use ande_consensus::TransactionIngress as _;
+use ande_peer::{
+    CheckpointRequest, Hello, PeerAuth, PeerClient, PeerHandler, PeerRefusal, PeerTarget,
+    PeerTimeouts, router,
+};
+use ande_pool::PoolLimits;
+use ande_primitives::{NodeId, NodeKey, Signature};
+use ande_sequencer::{Gossip, Ingress};
+use async_trait::async_trait;
+use tokio::{net::TcpListener, sync::watch};
+use tokio_util::sync::CancellationToken;
+
+use crate::fixture::{Admit as _, L2_CHAIN, Node, wallet};
+
+/// Each node gets half of them, fewer than a sender may have behind a gap.
+const NONCES: u64 = 120;
+/// Less than it takes to send them one by one, with a look each second.
+const DEADLINE: Duration = Duration::from_secs(60);
+
+struct Service(Arc<Ingress>);
+
+#[async_trait]
+impl PeerHandler for Service {
+    async fn hello(&self) -> Hello {
+        panic!("nobody asks")
+    }
+
+    async fn transactions(&self, from: NodeId, list: Vec<Bytes>) -> Result<(), PeerRefusal> {
+        self.0.submit_from(from, list.into_iter().map(|raw| raw.0).collect()).await;
+        Ok(())
+    }
+
+    async fn checkpoint(&self, _: NodeId, _: CheckpointRequest) -> Result<Signature, PeerRefusal> {
+        panic!("nobody asks")
+    }
+}
+
+/// Has a node serve the other one, and send to it.
+fn connect(
+    node: &Node,
+    key: NodeKey,
+    listener: TcpListener,
+    other: PeerTarget,
+) -> impl Sized + use<> {
+    let (allowing, allowed) = watch::channel(Arc::new([other.node_id].into()));
+    let (targeting, targets) = watch::channel(vec![other]);
+    let client = PeerClient::new(key.clone(), L2_CHAIN, PeerTimeouts::default()).unwrap();
+    let stop = CancellationToken::new();
+    let gossip = Gossip::spawn(Arc::new(client), targets, stop.clone());
+    let ingress = Arc::new(Ingress::new(node.pool.clone(), gossip));
+    tokio::spawn(ingress.clone().regossip(Duration::ZERO, stop.clone()));
+    let app = router(PeerAuth::new(key, L2_CHAIN, allowed), Arc::new(Service(ingress)));
+    tokio::spawn(async move { axum::serve(listener, app).await });
+    (allowing, targeting, stop.drop_guard())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn transactions_of_one_sender_that_were_dealt_to_two_nodes_get_to_both() {
+    let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let limits = PoolLimits { max_per_sender: NONCES as usize, ..PoolLimits::default() };
+    let open = async |node: usize| Node::limited_with_sets(dirs[node].path(), limits.clone()).await;
+    let nodes = [open(0).await, open(1).await];
+    // Past the ingress, so nobody hears of them.
+    for (nonce, node) in (0..NONCES).zip(nodes.iter().cycle()) {
+        node.pool.admit(wallet(1).tip(nonce, 1)).await.unwrap();
+    }
+    let ready = || nodes.each_ref().map(|node| node.pool.status().pending as u64);
+    assert_eq!(ready(), [1, 0]);
+
+    let listen = async |seed| {
+        let (key, listener) =
+            (NodeKey::from_seed(&[seed; 32]), TcpListener::bind("127.0.0.1:0").await.unwrap());
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        (PeerTarget::new(key.id(), &url).unwrap(), key, listener)
+    };
+    let (first, second) = (listen(1).await, listen(2).await);
+    let _connected = [
+        connect(&nodes[0], first.1, first.2, second.0),
+        connect(&nodes[1], second.1, second.2, first.0),
+    ];
+    let together = async {
+        while ready() != [NONCES; 2] {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    assert!(tokio::time::timeout(DEADLINE, together).await.is_ok(), "{:?} are ready", ready());
+}
