@@ -72,7 +72,7 @@ pub trait TransactionIngress: Send + Sync + 'static {
     /// here. A duplicate is success. What has begun goes on when the caller stops waiting.
     async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError>;
 
-    /// Checks and journals transactions that another validator acknowledged to its clients; one
+    /// Checks and takes transactions that another validator acknowledged to its clients; one
     /// outcome for each, in order.
     async fn submit_from(&self, peer: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>>;
 

@@ -9,6 +9,7 @@ use ande_consensus::SubmitError;
 use ande_failpoint::failpoint;
 use ande_keccak::hash_all;
 use ande_pool::{InsertKind, Inserted, PoolError, PooledTransaction};
+use ande_store::StoreError;
 use ande_telemetry::PoolRefusalLabels;
 use tokio::sync::watch;
 use tracing::warn;
@@ -65,6 +66,15 @@ impl From<Refusal> for SubmitError {
     }
 }
 
+/// Who brings transactions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// They are in the journal before the answer.
+    Client,
+    /// They are in the journal of the peer, and get into ours [later](super::copies), if at all.
+    Peer,
+}
+
 /// A transaction on its way into the pool.
 #[derive(Clone, Debug)]
 struct Arrival {
@@ -80,7 +90,7 @@ struct Arrival {
 struct Journaling<'a> {
     service: &'a TransactionPool,
     hashes: Vec<B256>,
-    durable: bool,
+    stay: bool,
     _open: watch::Sender<()>,
 }
 
@@ -90,10 +100,8 @@ impl Drop for Journaling<'_> {
         for hash in &self.hashes {
             held.journaling.remove(hash);
         }
-        if self.durable {
-            // What left while it was written told the journal too early.
-            let gone = self.hashes.iter().filter(|hash| !held.pool.contains(hash)).copied();
-            self.service.pruner.forget(gone);
+        if self.stay {
+            self.service.forget_gone(&held, self.hashes.iter());
         } else {
             held.pool.remove_included(&self.hashes);
         }
@@ -126,8 +134,12 @@ impl Held {
 }
 
 impl TransactionPool {
-    /// Checks transactions, takes them and makes them durable; one outcome for each, in order.
+    /// Checks transactions of clients, takes them and makes them durable; one outcome for each, in order.
     pub async fn take(&self, raws: Vec<Bytes>) -> Vec<Taken> {
+        self.take_from(Origin::Client, raws).await
+    }
+
+    pub(super) async fn take_from(&self, origin: Origin, raws: Vec<Bytes>) -> Vec<Taken> {
         let limit = self.room.bytes;
         let mut outcomes = Vec::with_capacity(raws.len());
         let mut waiting = Vec::with_capacity(raws.len());
@@ -142,7 +154,10 @@ impl TransactionPool {
         }
         // What somebody else was bringing at the same time, without success, is tried again.
         while !waiting.is_empty() {
-            waiting = self.round(waiting, &mut outcomes).await;
+            waiting = self.round(origin, waiting, &mut outcomes).await;
+        }
+        if origin == Origin::Client {
+            self.journal_known(&mut outcomes).await;
         }
         for refusal in outcomes.iter().filter_map(|outcome| outcome.as_ref().err()) {
             let reason = match refusal {
@@ -156,7 +171,12 @@ impl TransactionPool {
 
     /// Tries all that wait, notes the outcomes other than "held already", and returns those that
     /// somebody else brings at this moment.
-    async fn round(&self, waiting: Vec<Arrival>, outcomes: &mut [Taken]) -> Vec<Arrival> {
+    async fn round(
+        &self,
+        origin: Origin,
+        waiting: Vec<Arrival>,
+        outcomes: &mut [Taken],
+    ) -> Vec<Arrival> {
         let mut fresh = Vec::with_capacity(waiting.len());
         for arrival in waiting {
             if !self.is_held(arrival.hash).await {
@@ -192,19 +212,17 @@ impl TransactionPool {
         if self.knows_accounts && !refused.is_empty() {
             self.forgive_included(refused, outcomes).await;
         }
-        if !new.is_empty() {
+        if origin == Origin::Client && !new.is_empty() {
             failpoint("ingress-before-journal").await;
             let entries: Vec<_> =
                 new.iter().map(|arrival| (arrival.hash, arrival.raw.clone())).collect();
             if let Err(error) = self.store.journal_append(&entries).await {
-                warn!(%error, "the pool journal cannot be written");
-                let reason = Refusal::Node("the pool journal cannot be written".into());
-                refuse(&new, &reason, outcomes);
+                refuse(&new, &unwritten(&error), outcomes);
                 return Vec::new();
             }
             failpoint("ingress-after-journal").await;
         }
-        journaling.durable = true;
+        journaling.stay = true;
         drop(journaling);
         self.pruner.forget(left);
         if !new.is_empty() {
@@ -220,7 +238,27 @@ impl TransactionPool {
         duplicates
     }
 
-    /// Whether the transaction is in the pool and in the journal; waits for an entry being written.
+    /// Of transactions that were just written, those that left the pool meanwhile told the journal too early.
+    pub(super) fn forget_gone<'a>(&self, held: &Held, written: impl Iterator<Item = &'a B256>) {
+        self.pruner.forget(written.filter(|hash| !held.pool.contains(hash)).copied());
+    }
+
+    /// What was here already may be a peer's copy.
+    async fn journal_known(&self, outcomes: &mut [Taken]) {
+        let known = |outcome: &Taken| match outcome {
+            Ok((hash, Novelty::Known)) => Some(*hash),
+            _ => None,
+        };
+        let hashes: Vec<B256> = outcomes.iter().filter_map(known).collect();
+        if let Err(error) = self.journal_pooled(&hashes).await {
+            let refusal = unwritten(&error);
+            for outcome in outcomes.iter_mut().filter(|outcome| known(outcome).is_some()) {
+                *outcome = Err(refusal.clone());
+            }
+        }
+    }
+
+    /// Whether the transaction is in the pool to stay; waits for an entry being written.
     async fn is_held(&self, hash: B256) -> bool {
         loop {
             let mut written = {
@@ -243,12 +281,7 @@ impl TransactionPool {
             duplicates: Vec::new(),
             refused: Vec::new(),
             left: Vec::new(),
-            journaling: Journaling {
-                service: self,
-                hashes: Vec::new(),
-                durable: false,
-                _open: open,
-            },
+            journaling: Journaling { service: self, hashes: Vec::new(), stay: false, _open: open },
         };
         let (mut evicted, mut replaced) = (0, 0);
         let mut checked = checked.into_iter().peekable();
@@ -312,6 +345,11 @@ impl TransactionPool {
             Refusal::Node("the transaction index cannot be read".into())
         })
     }
+}
+
+fn unwritten(error: &StoreError) -> Refusal {
+    warn!(%error, "the pool journal cannot be written");
+    Refusal::Node("the pool journal cannot be written".into())
 }
 
 fn refuse(arrivals: &[Arrival], refusal: &Refusal, outcomes: &mut [Taken]) {

@@ -90,7 +90,8 @@ impl TransactionIngress for Ingress {
         let mut outcomes = Vec::with_capacity(raws.len());
         for chunk in raws.chunks(AT_ONCE) {
             let allowed = &chunk[..chunk.len().min(self.quotas.room(peer, Instant::now()))];
-            let taken = self.pool.take(allowed.iter().cloned().map(Into::into).collect()).await;
+            let taken =
+                self.pool.take_copies(allowed.iter().cloned().map(Into::into).collect()).await;
             self.quotas.charge(peer, taken.iter().map(worth));
             outcomes.extend(taken.into_iter().map(|taken| match taken {
                 Ok((hash, _)) => Ok(hash),

@@ -1,10 +1,11 @@
 //! The durable pool: transactions are in its journal on disk before they are acknowledged.
 //!
 //! They enter by [`ingress`]: those of clients through the [`submit_queue`], those of peers within
-//! their quotas. [`admission`] checks and journals them; [`pool_maintenance`] takes them out as the
+//! their quotas, as [`copies`]. [`admission`] checks them; [`pool_maintenance`] takes them out as the
 //! chain goes on. Signatures are recovered once per node ([`signer_recovery`], [`sender_cache`]).
 
 mod admission;
+mod copies;
 mod evm_accounts;
 mod inclusion;
 mod ingress;

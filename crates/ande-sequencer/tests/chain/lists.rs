@@ -49,12 +49,29 @@ async fn every_transaction_of_a_list_has_its_own_outcome_in_order() {
     let status = node.pool.status();
     assert_eq!((status.pending, status.queued), (3, 0), "first, later and second, once each");
     assert_eq!(ingress.submit_from(peer(2), Vec::new()).await, []);
+}
 
-    // All of it is durable: another pool over the same journal finds it.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_copy_gets_into_the_journal_when_a_client_brings_it_too_or_when_it_stays() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::evm_with_sets(dir.path()).await;
+    let ingress = ingress_of(&node);
+    let (repeated, staying) = (wallet(1).tip(0, 1), wallet(2).tip(0, 1));
+    let journal = async || node.store.journal_load().await.unwrap();
+    ingress.submit_from(peer(2), bytes_of(&[&staying, &repeated])).await;
+    assert_eq!(ingress.submit(repeated.0.clone()).await, Ok(keccak256(&repeated)));
+    assert!(journal().await.contains(&repeated));
+
+    let written = async {
+        while journal().await.len() < 2 {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), written).await.unwrap();
     drop(ingress);
     node.close().await;
     let node = Node::evm_with_sets(dir.path()).await;
-    assert_eq!(node.pool.status().pending, 3);
+    assert_eq!([&repeated, &staying].map(|raw| node.pool.get(keccak256(raw)).is_some()), [true; 2]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

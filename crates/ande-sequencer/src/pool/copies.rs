@@ -1,0 +1,51 @@
+//! Copies of transactions that other validators have acknowledged.
+//!
+//! Those have them on disk, and most are in a block a moment later. Writing each list at once would have every validator
+//! wait for its disk for every other one, on the connection to the database that blocks need too. So only the copies
+//! that stay get into the journal.
+
+use std::{sync::Arc, time::Duration};
+
+use alloy_primitives::{B256, Bytes};
+use ande_store::StoreError;
+use tracing::debug;
+
+use super::{Novelty, Taken, TransactionPool, admission::Origin};
+
+/// A copy that is still in the pool after so long gets into the journal.
+const JOURNAL_AFTER: Duration = Duration::from_secs(5);
+
+impl TransactionPool {
+    /// Checks and takes transactions of a peer; one outcome for each, in order.
+    pub(super) async fn take_copies(self: &Arc<Self>, raws: Vec<Bytes>) -> Vec<Taken> {
+        let taken = self.take_from(Origin::Peer, raws).await;
+        let new = taken.iter().flatten().filter(|(_, novelty)| *novelty != Novelty::Known);
+        let new: Vec<B256> = new.map(|(hash, _)| *hash).collect();
+        if !new.is_empty() {
+            let pool = Arc::downgrade(self);
+            tokio::spawn(async move {
+                tokio::time::sleep(JOURNAL_AFTER).await;
+                if let Some(pool) = pool.upgrade()
+                    && let Err(error) = pool.journal_pooled(&new).await
+                {
+                    debug!(%error, "transactions of a peer stay in memory only");
+                }
+            });
+        }
+        taken
+    }
+
+    /// Makes those of the transactions durable that are in the pool. What the journal has already costs no write.
+    pub(super) async fn journal_pooled(&self, hashes: &[B256]) -> Result<(), StoreError> {
+        let pooled: Vec<(B256, Bytes)> = {
+            let held = self.held.lock();
+            let entry = |hash: &B256| Some((*hash, held.pool.get(hash)?.raw().clone()));
+            hashes.iter().filter_map(entry).collect()
+        };
+        if !pooled.is_empty() {
+            self.store.journal_append(&pooled).await?;
+            self.forget_gone(&self.held.lock(), pooled.iter().map(|(hash, _)| hash));
+        }
+        Ok(())
+    }
+}
