@@ -1,7 +1,8 @@
 //! Keccak-256 of many inputs.
 //!
 //! A transfer is hashed many times on its way into a block: for its hash, its signature and three tries.
-//! Processors with AVX-512 do eight at once, those with AVX2 four. On others every function here calls alloy's, one input after the other.
+//! Processors with AVX-512 do eight at once, those with AVX2 four. On others every function here calls alloy's,
+//! one input after the other.
 
 #[cfg(target_arch = "x86_64")]
 mod lanes;

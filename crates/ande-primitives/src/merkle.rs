@@ -57,7 +57,7 @@ pub fn inclusion_proofs(tx_hashes: &[B256]) -> (B256, Vec<Vec<B256>>) {
     (root, (0..tx_hashes.len()).map(|index| siblings(&levels, index)).collect())
 }
 
-/// The root, and the levels below it from the leaves up. No leaves are filled up to one zero word.
+/// The root, and the levels below it from the leaves up. Without leaves the root is zero.
 fn tree(tx_hashes: &[B256]) -> (B256, Vec<Vec<B256>>) {
     let (mut levels, mut level) = (Vec::new(), leaves(tx_hashes));
     while level.len() > 1 {
