@@ -2,25 +2,33 @@
 //!
 //!     cargo run --release --package ande-ecdsa --example signatures
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use alloy_primitives::{Address, Signature, keccak256};
 use ande_ecdsa::{Signed, recover_all};
 use secp256k1::{Message, SECP256K1, SecretKey};
 
+/// The fastest of so many runs counts.
+const RUNS: usize = 9;
+
 fn main() -> Result<(), secp256k1::Error> {
     let list = (1..=1024).map(signed).collect::<Result<Vec<Signed>, _>>()?;
-    let per_signature = |start: Instant| start.elapsed().as_secs_f64() * 1e6 / list.len() as f64;
-    for _ in 0..3 {
-        let start = Instant::now();
-        let signers: Vec<Option<Address>> = list.iter().map(Signed::recover).collect();
-        println!("one by one   {:5.1} us", per_signature(start));
-        for size in [2, 8, 64, 512] {
+    let one_by_one = || list.iter().map(Signed::recover).collect::<Vec<Option<Address>>>();
+    let (signers, sizes) = (one_by_one(), [1, 2, 8, 16, 64, 512]);
+    let mut least = sizes.map(|_| Duration::MAX);
+    for _ in 0..RUNS {
+        for (size, least) in sizes.into_iter().zip(&mut least) {
             let start = Instant::now();
-            let found: Vec<_> = list.chunks(size).flat_map(recover_all).collect();
-            println!("{size:4} at once {:5.1} us", per_signature(start));
+            let found = match size {
+                1 => one_by_one(),
+                _ => list.chunks(size).flat_map(recover_all).collect(),
+            };
+            *least = start.elapsed().min(*least);
             assert_eq!(found, signers);
         }
+    }
+    for (size, least) in sizes.into_iter().zip(least) {
+        println!("{size:4} at once {:5.1} us", least.as_secs_f64() * 1e6 / list.len() as f64);
     }
     Ok(())
 }

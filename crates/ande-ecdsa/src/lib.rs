@@ -1,8 +1,8 @@
 //! Who signed what with ECDSA on secp256k1.
 //!
 //! To find that out takes tens of microseconds, more than all else that a node does with a simple
-//! transaction. Processors with AVX-512 do it for eight signatures at once in a third of the time
-//! each, those with IFMA in a fifth, those with only AVX2 in two thirds: see [`recover_all`].
+//! transaction. Processors with AVX2 do it for eight signatures at once in half of the time each,
+//! those with AVX-512 in less: see [`recover_all`].
 
 #[cfg(target_arch = "x86_64")]
 mod lanes;
@@ -52,4 +52,13 @@ pub fn recover_all(signed: &[Signed]) -> Vec<Option<Address>> {
     // What was not found is rare, or wrong, or left to this.
     let found = signed.iter().zip(found);
     found.map(|(signed, found)| found.or_else(|| signed.recover())).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    /// The reason stands beside the setting, in the `Cargo.toml` of the workspace.
+    #[test]
+    fn development_builds_have_no_debug_assertions_here() {
+        assert!(!std::hint::black_box(cfg!(debug_assertions)));
+    }
 }

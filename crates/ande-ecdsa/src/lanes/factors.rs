@@ -1,20 +1,21 @@
 //! Factors of points, cut into digits.
+//!
+//! All digits are odd, so that there is always a point to add (Joye and Tunstall, AFRICACRYPT 2009). That takes an odd
+//! factor: the one asked for, or another that gives the same point.
 
 use alloy_primitives::U256;
-use core::arch::x86_64::__m512i;
+use core::arch::x86_64::__mmask8;
 use k256::{
     Scalar, U256 as Number,
-    elliptic_curve::{Curve as _, PrimeField as _, ops::Reduce},
+    elliptic_curve::{PrimeField as _, ops::Reduce, scalar::IsHigh as _},
 };
 
 use super::LANES;
 
 /// Bits of a digit of a half.
-pub(crate) const HALF_BITS: usize = 4;
-/// Digits of a half, which has 128 bits; the last is a carry.
-pub(crate) const HALF_DIGITS: usize = 128 / HALF_BITS + 1;
-/// Sizes of digits of a half other than zero.
-pub(crate) const MULTIPLES: usize = 1 << (HALF_BITS - 1);
+pub(crate) const HALF_BITS: usize = 5;
+/// Digits of a half. It has at most half of both short vectors, and both once more to be odd: below 2¹²⁹.
+pub(crate) const HALF_DIGITS: usize = 130 / HALF_BITS;
 /// Digits of a factor that are bytes.
 pub(crate) const BYTES: usize = 32;
 
@@ -34,26 +35,39 @@ const SHARES: [Number; 2] = [
     Number::from_be_hex("e4437ed6010e88286f547fa90abfe4c4221208ac9df506c61571b4ae8ac47f71"),
 ];
 
-/// Digits from lowest to highest, in each lane those of another factor.
-#[derive(Debug)]
-pub(crate) struct Digits<const COUNT: usize>([[i64; LANES]; COUNT]);
-
-impl<const COUNT: usize> Default for Digits<COUNT> {
-    fn default() -> Self {
-        Self([[0; LANES]; COUNT])
-    }
+/// An odd digit for each lane.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Digit {
+    /// 0 for 1 and -1, 1 for 3 and -3, and so on.
+    pub(crate) sizes: [u8; LANES],
+    pub(crate) negative: __mmask8,
 }
 
-impl<const COUNT: usize> Digits<COUNT> {
-    pub(crate) fn put(&mut self, lane: usize, digits: [i64; COUNT]) {
-        for (lanes, digit) in self.0.iter_mut().zip(digits) {
-            lanes[lane] = digit;
-        }
+/// An odd number.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Odd {
+    size: Scalar,
+    is_negative: bool,
+}
+
+impl Odd {
+    /// A factor or, if it is even, the same less the order.
+    pub(crate) fn of(factor: Scalar) -> Self {
+        let is_negative = factor.is_even().into();
+        Self { size: if is_negative { -factor } else { factor }, is_negative }
     }
 
-    #[inline(always)]
-    pub(crate) fn at(&self, place: usize) -> __m512i {
-        pulp::cast(self.0[place])
+    /// Writes it into a lane that has no digits yet, lowest first. It has no more bits than they.
+    pub(crate) fn put<const BITS: usize>(self, digits: &mut [Digit], lane: usize) {
+        // With these bits as 1 and -1 in place of 1 and 0.
+        let bits: U256 = U256::from_limbs(Number::from(self.size).to_words()) >> 1
+            | U256::ONE << (BITS * digits.len() - 1);
+        for (place, digit) in digits.iter_mut().enumerate() {
+            let here = (bits >> (BITS * place)).byte(0);
+            let is_low = here >> (BITS - 1) & 1 == 0;
+            digit.sizes[lane] = (if is_low { !here } else { here }) & ((1 << (BITS - 1)) - 1);
+            digit.negative |= __mmask8::from(is_low != self.is_negative) << lane;
+        }
     }
 }
 
@@ -63,13 +77,8 @@ pub(crate) fn scalar(number: U256) -> Option<Scalar> {
     (!bool::from(scalar.is_zero())).then_some(scalar)
 }
 
-/// The digits of a factor, from -127 to 128 and the opposite.
-pub(crate) fn bytes(factor: Scalar) -> [i64; BYTES] {
-    digits::<8, BYTES>(factor)
-}
-
-/// The digits of two factors `a` and `b` with `a + b * LAMBDA = factor`.
-pub(crate) fn halves(factor: Scalar) -> [[i64; HALF_DIGITS]; 2] {
+/// Two short factors `a` and `b` with `a + b * LAMBDA = factor`.
+pub(crate) fn halves(factor: Scalar) -> [Odd; 2] {
     let reduce = |number| <Scalar as Reduce<Number>>::reduce(number);
     let number = Number::from(factor);
     let [one, other] = std::array::from_fn(|vector| {
@@ -77,22 +86,55 @@ pub(crate) fn halves(factor: Scalar) -> [[i64; HALF_DIGITS]; 2] {
         let share = high.shr_vartime(127).wrapping_add(&Number::ONE).shr_vartime(1);
         reduce(share) * reduce(MINUS_B[vector])
     });
-    let b = one + other;
-    [factor - b * reduce(LAMBDA), b].map(digits::<HALF_BITS, HALF_DIGITS>)
+    let a = |b: Scalar| factor - b * reduce(LAMBDA);
+    // The order is odd, and the upper half stands for negative numbers.
+    let is_even = |short: Scalar| bool::from(short.is_even() ^ short.is_high());
+    let mut b = one + other;
+    // Both numbers of the first vector are odd, of the second only `b`.
+    if is_even(a(b)) {
+        b += reduce(MINUS_B[0]);
+    }
+    if is_even(b) {
+        b += reduce(MINUS_B[1]);
+    }
+    [a(b), b].map(Odd::of)
 }
 
-/// The digits of a factor or, negated, of its opposite if that is smaller.
-fn digits<const BITS: usize, const COUNT: usize>(factor: Scalar) -> [i64; COUNT] {
-    let number = Number::from(factor);
-    let opposite = k256::Secp256k1::ORDER.wrapping_sub(&number);
-    let (rest, sign) = if number < opposite { (number, 1) } else { (opposite, -1) };
-    let words = rest.to_words();
-    let mut carry = 0;
-    std::array::from_fn(|place| {
-        let bit = place * BITS;
-        let word = words.get(bit / 64).copied().unwrap_or_default();
-        let digit = (word >> (bit % 64) & ((1 << BITS) - 1)) as i64 + carry;
-        carry = i64::from(digit > 1 << (BITS - 1));
-        sign * (digit - (carry << BITS))
-    })
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    /// What the digits of a number add up to.
+    fn sum<const BITS: usize, const COUNT: usize>(number: Odd) -> Scalar {
+        let mut digits = [Digit::default(); COUNT];
+        number.put::<BITS>(&mut digits, 3);
+        digits.iter().rev().fold(Scalar::ZERO, |sum, digit| {
+            let size = Scalar::from(2 * u64::from(digit.sizes[3]) + 1);
+            sum * Scalar::from(1_u64 << BITS) + if digit.negative == 1 << 3 { -size } else { size }
+        })
+    }
+
+    /// Any, small ones, and those next to a power of two; and the opposites.
+    fn factors() -> impl Strategy<Value = Scalar> {
+        let numbers = prop_oneof![
+            any::<[u64; 4]>().prop_map(U256::from_limbs),
+            (1..1000_u64).prop_map(U256::from),
+            (2..256_usize, 0..3_u64).prop_map(|(bit, less)| (U256::ONE << bit) - U256::from(less)),
+        ];
+        (numbers.prop_filter_map("no factor", scalar), any::<bool>())
+            .prop_map(|(factor, opposite)| if opposite { -factor } else { factor })
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(4096))]
+
+        #[test]
+        fn digits_add_up_to_their_factor(factor in factors()) {
+            assert_eq!(sum::<8, BYTES>(Odd::of(factor)), factor);
+            let [a, b] = halves(factor).map(sum::<HALF_BITS, HALF_DIGITS>);
+            assert_eq!(a + b * <Scalar as Reduce<Number>>::reduce(LAMBDA), factor);
+        }
+    }
 }

@@ -3,25 +3,23 @@
 use std::sync::LazyLock;
 
 use alloy_primitives::U256;
-use core::arch::x86_64::__m512i;
 use k256::{
     AffinePoint, ProjectivePoint,
     elliptic_curve::{group::Curve as _, sec1::ToEncodedPoint as _},
 };
 
 use super::{
-    LANES,
     curve::Affine,
-    factors::BYTES,
-    field::{Element, limbs},
+    factors::{BYTES, Digit},
+    field::{Limbs, limbs},
     simd::Simd,
 };
 
-/// Sizes of a digit other than zero.
+/// Sizes of a digit.
 const SIZES: usize = 128;
 
-/// One to 128 times each power of 256, times the generator: the limbs of both coordinates. 330 kB.
-pub(crate) struct Generator(Vec<[[u64; 5]; 2]>);
+/// 1, 3 and so on to 255 times each power of 256, times the generator: both coordinates. 330 kB.
+pub(crate) struct Generator(Vec<[Limbs; 2]>);
 
 /// Made when first needed, in a few milliseconds.
 pub(crate) fn table() -> &'static Generator {
@@ -34,7 +32,8 @@ impl Generator {
         let mut points = Vec::with_capacity(BYTES * SIZES);
         let mut step = ProjectivePoint::GENERATOR;
         for _ in 0..BYTES {
-            let multiples = std::iter::successors(Some(step), |point| Some(point + &step));
+            let twice = step.double();
+            let multiples = std::iter::successors(Some(step), |point| Some(point + &twice));
             points.extend(multiples.take(SIZES));
             step = (0..8).fold(step, |point, _| point.double());
         }
@@ -49,18 +48,10 @@ impl Generator {
         Self(affine.into_iter().map(coordinates).collect())
     }
 
-    /// The multiples for the sizes of digits at this place; any for zero.
+    /// The generator times a digit at this place.
     #[inline(always)]
-    pub(crate) fn choose<S: Simd>(&self, simd: S, place: usize, digits: __m512i) -> Affine<S> {
-        let digits: [i64; LANES] = pulp::cast(digits);
-        let points = digits.map(|digit| {
-            let size = digit.unsigned_abs().max(1) as usize;
-            &self.0[place * SIZES + size - 1]
-        });
-        let [x, y] = std::array::from_fn(|coordinate| {
-            let limbs = std::array::from_fn(|limb| points.map(|point| point[coordinate][limb]));
-            Element::from_limbs(simd, limbs)
-        });
-        Affine { x, y }
+    pub(crate) fn choose<S: Simd>(&self, simd: S, place: usize, digit: Digit) -> Affine<S> {
+        let points = digit.sizes.map(|size| self.0[place * SIZES + usize::from(size)]);
+        Affine::gathered(simd, points, digit.negative)
     }
 }

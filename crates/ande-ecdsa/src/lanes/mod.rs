@@ -6,13 +6,16 @@
 //! points are multiplied at the price of one product of coordinates (Gallant, Lambert and Vanstone,
 //! CRYPTO 2001).
 //!
-//! Additions use the formula for different points. Where it does not hold, `z` becomes zero and stays
-//! so: such a key counts as not found.
+//! Sums that do not depend on each other are made for the whole list at once, which takes half of the products. No signature
+//! can bring two points with the same `x` together there. In the other sums one can: then `z` becomes zero and stays so,
+//! and the key counts as not found.
 
 mod curve;
 mod factors;
 mod field;
 mod generator;
+mod inversion;
+mod multiples;
 mod simd;
 mod words;
 
@@ -26,16 +29,19 @@ use k256::{
 use pulp::x86::V3;
 
 use self::{
-    curve::{Affine, Jacobian, Multiples, Sum},
-    factors::{BYTES, Digits, HALF_DIGITS, bytes, halves, scalar},
+    curve::{Affine, Jacobian, add_each, to_affine},
+    factors::{BYTES, Digit, HALF_BITS, HALF_DIGITS, Odd, halves, scalar},
     field::Element,
     generator::Generator,
+    multiples::Multiples,
     simd::{Float, Ifma, Simd},
 };
 use crate::{HALF_ORDER, Signed};
 
 /// Signatures that are worked on at the same time.
 const LANES: usize = 8;
+/// Signatures that share their inversions. The points of more would not stay in the processor's cache.
+const TOGETHER: usize = 64;
 
 /// A signature of numbers that are in order.
 struct Equation {
@@ -53,17 +59,12 @@ struct Equation {
 impl Equation {
     fn of(place: usize, Signed { digest, signature }: &Signed) -> Option<Self> {
         let x = signature.r();
-        if signature.s() > HALF_ORDER {
+        // A digest that is zero modulo the order has no odd factor.
+        let z = <Scalar as Reduce<k256::U256>>::reduce_bytes(&digest.0.into());
+        if signature.s() > HALF_ORDER || z.is_zero().into() {
             return None;
         }
-        Some(Self {
-            place,
-            x,
-            odd: signature.v(),
-            r: scalar(x)?,
-            s: scalar(signature.s())?,
-            z: <Scalar as Reduce<k256::U256>>::reduce_bytes(&digest.0.into()),
-        })
+        Some(Self { place, x, odd: signature.v(), r: scalar(x)?, s: scalar(signature.s())?, z })
     }
 }
 
@@ -73,9 +74,9 @@ struct Eight {
     x: [U256; LANES],
     odd: __mmask8,
     /// Digits of the factor of `G`.
-    generator: Digits<BYTES>,
+    generator: [Digit; BYTES],
     /// Digits of the halves of the factor of `R`.
-    halves: [Digits<HALF_DIGITS>; 2],
+    halves: [[Digit; HALF_DIGITS]; 2],
 }
 
 impl Eight {
@@ -85,9 +86,9 @@ impl Eight {
         for (lane, (equation, inverse)) in equations.iter().zip(inverses).enumerate() {
             eight.x[lane] = equation.x;
             eight.odd |= __mmask8::from(equation.odd) << lane;
-            eight.generator.put(lane, bytes(-(equation.z * inverse)));
+            Odd::of(-(equation.z * inverse)).put::<8>(&mut eight.generator, lane);
             for (digits, half) in eight.halves.iter_mut().zip(halves(equation.s * inverse)) {
-                digits.put(lane, half);
+                half.put::<HALF_BITS>(digits, lane);
             }
         }
         eight
@@ -115,13 +116,13 @@ fn recover_with<S: Simd>(simd: S, signed: &[Signed]) -> Vec<Option<Address>> {
     let equations = signed[..count].iter().enumerate();
     let equations: Vec<Equation> =
         equations.filter_map(|(place, signed)| Equation::of(place, signed)).collect();
-    if equations.is_empty() {
-        return found;
-    }
-    let keys = simd.vectorize(Keys { simd, equations: &equations, generator: generator::table() });
-    let mut hashes = hash_all(keys.iter().flatten().map(|key| &key[..])).into_iter();
-    for (Equation { place, .. }, key) in equations.iter().zip(&keys) {
-        found[*place] = key.and_then(|_| hashes.next()).map(Address::from_word);
+    for equations in equations.chunks(TOGETHER) {
+        let keys = simd.vectorize(Keys { simd, equations, generator: generator::table() });
+        let keys = keys.unwrap_or_default();
+        let mut hashes = hash_all(keys.iter().flatten().map(|key| &key[..])).into_iter();
+        for (Equation { place, .. }, key) in equations.iter().zip(&keys) {
+            found[*place] = key.and_then(|_| hashes.next()).map(Address::from_word);
+        }
     }
     found
 }
@@ -134,41 +135,91 @@ struct Keys<'a, S> {
 }
 
 impl<S: Simd> pulp::NullaryFnOnce for Keys<'_, S> {
-    type Output = Vec<Option<[u8; 64]>>;
+    type Output = Option<Vec<Option<[u8; 64]>>>;
 
     #[inline(always)]
     fn call(self) -> Self::Output {
         let inverses: Vec<Scalar> = self.equations.iter().map(|equation| equation.r).collect();
-        let inverses = Scalar::batch_invert(&inverses[..]).into_option().unwrap_or_default();
-        let mut keys = Vec::with_capacity(self.equations.len().div_ceil(LANES));
-        for (equations, inverses) in self.equations.chunks(LANES).zip(inverses.chunks(LANES)) {
-            keys.push(self.keys(&Eight::of(equations, inverses)));
+        let inverses = Scalar::batch_invert(&inverses[..]).into_option()?;
+        let eights = self.equations.chunks(LANES).zip(inverses.chunks(LANES));
+        let eights: Vec<_> = eights.map(|(some, inverses)| Eight::of(some, inverses)).collect();
+        let (points, on_curve) = self.points(&eights);
+        let mut sums = self.point_products(&eights, &points)?;
+        for parts in self.generator_products(&eights)?.chunks(eights.len()) {
+            for (sum, part) in sums.iter_mut().zip(parts) {
+                *sum = sum.plus(*part);
+            }
         }
-        curve::to_affine(self.simd, &keys).into_iter().flatten().collect()
+        let mut keys = Vec::with_capacity(eights.len() * LANES);
+        for ((key, sum), on_curve) in to_affine(&sums)?.into_iter().zip(&sums).zip(on_curve) {
+            let found = on_curve & sum.lanes();
+            let lanes = key.to_bytes().into_iter().enumerate();
+            keys.extend(lanes.map(|(lane, key)| (found >> lane & 1 == 1).then_some(key)));
+        }
+        Some(keys)
     }
 }
 
 impl<S: Simd> Keys<'_, S> {
+    /// `R`, and the lanes in which there is one. The others get the generator: a point of another curve may have a small
+    /// order.
     #[inline(always)]
-    fn keys(&self, eight: &Eight) -> Jacobian<S> {
-        let (point, on_curve) = Affine::with_x(Element::of(self.simd, eight.x), eight.odd);
-        let multiples = Multiples::of(point);
-        let mut sum = Sum::empty(self.simd);
-        for place in (0..HALF_DIGITS).rev() {
-            sum.shift();
-            for (half, digits) in eight.halves.iter().enumerate() {
-                let digits = digits.at(place);
-                sum.add(multiples.choose(half, digits), digits);
+    fn points(&self, eights: &[Eight]) -> (Vec<Affine<S>>, Vec<__mmask8>) {
+        let generator = self.generator.choose(self.simd, 0, Digit::default());
+        let (mut points, mut lanes) = (Vec::new(), Vec::new());
+        for eight in eights {
+            let (point, on_curve) = Affine::with_x(Element::of(self.simd, eight.x), eight.odd);
+            points.push(point.or(on_curve, generator));
+            lanes.push(on_curve);
+        }
+        (points, lanes)
+    }
+
+    /// `R` times its factor. The points of both halves at one place have different `x`, since the root of one is no
+    /// quotient of digits.
+    #[inline(always)]
+    fn point_products(&self, eights: &[Eight], points: &[Affine<S>]) -> Option<Vec<Jacobian<S>>> {
+        let (multiples, beta) = (Multiples::of(points)?, Element::beta(self.simd));
+        let (mut ones, mut others) = (Vec::new(), Vec::new());
+        let mut products = Vec::with_capacity(eights.len());
+        for (place, Eight { halves: [one, other], .. }) in eights.iter().enumerate() {
+            ones.clear();
+            others.clear();
+            for (one, other) in one.iter().zip(other).rev() {
+                ones.push(multiples.choose(place, *one));
+                let other = multiples.choose(place, *other);
+                others.push(Affine { x: other.x * beta, ..other });
+            }
+            add_each(&mut ones, &others)?;
+            let mut product = Jacobian::of(ones[0]);
+            for next in &ones[1..] {
+                for _ in 0..HALF_BITS {
+                    product = product.double();
+                }
+                product = product.plus(*next);
+            }
+            products.push(product);
+        }
+        Some(products)
+    }
+
+    /// `G` times the digits at even places for all, then times those at odd places. Some digits of one kind, with any
+    /// signs, give a power of 256 times an odd number below the order: never zero.
+    #[inline(always)]
+    fn generator_products(&self, eights: &[Eight]) -> Option<Vec<Affine<S>>> {
+        let mut points = Vec::with_capacity(BYTES * eights.len());
+        for place in 0..BYTES {
+            for eight in eights {
+                points.push(self.generator.choose(self.simd, place, eight.generator[place]));
             }
         }
-        let signed = multiples.scale_back(sum.total());
-
-        let mut sum = Sum::empty(self.simd);
-        for place in 0..BYTES {
-            let digits = eight.generator.at(place);
-            sum.add(self.generator.choose(self.simd, place, digits), digits);
+        while points.len() > 2 * eights.len() {
+            let half = points.len() / 2;
+            let (lower, upper) = points.split_at_mut(half);
+            add_each(lower, upper)?;
+            points.truncate(half);
         }
-        (signed + sum.total()).only(on_curve)
+        Some(points)
     }
 }
 
@@ -182,7 +233,7 @@ mod tests {
     /// The result would be right without, but not the time that it takes.
     #[test]
     fn ordinary_signatures_need_no_second_look() {
-        let list: Vec<Signed> = (0..1000_u32)
+        let mut list: Vec<Signed> = (0..1000_u32)
             .map(|number| {
                 let digest = keccak256(number.to_be_bytes());
                 let secret = SecretKey::from_slice(digest.as_slice()).unwrap();
@@ -193,6 +244,10 @@ mod tests {
                 Signed { digest, signature }
             })
             .collect();
+        // Nor do those beside one whose `r` stands for no point, as half of these do not.
+        for (number, Signed { signature, .. }) in list.iter_mut().step_by(7).enumerate() {
+            *signature = Signature::new(U256::from(number), signature.s(), signature.v());
+        }
         let signers: Vec<Option<Address>> = list.iter().map(Signed::recover).collect();
         if let Some(simd) = Ifma::try_new() {
             assert_eq!(recover_with(simd, &list), signers);

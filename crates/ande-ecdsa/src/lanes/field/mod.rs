@@ -24,6 +24,7 @@ const TOP_BITS: usize = 48;
 const TOP: i64 = (1 << TOP_BITS) - 1;
 /// `2²⁵⁶ - p`.
 const FOLD: i64 = 0x1_0000_03d1;
+pub(crate) const P: U256 = U256::ZERO.wrapping_sub(U256::from_limbs([FOLD as u64, 0, 0, 0]));
 const MODULUS: [i64; LIMBS] = [LIMB + 1 - FOLD, LIMB, LIMB, LIMB, TOP];
 /// A third root of one: `(x, y)` times some number is `(x * BETA, y)`.
 const BETA: U256 = uint!(0x7ae96a2b657c07106e64479eac3434e99cf0497512f58995c1396c28719501ee_U256);
@@ -36,8 +37,10 @@ pub(crate) struct Element<S: Simd> {
     simd: S,
 }
 
-/// The limbs of a number, for [`Element::from_limbs`].
-pub(crate) fn limbs(number: U256) -> [u64; LIMBS] {
+/// One number as it is in a lane.
+pub(crate) type Limbs = [u64; LIMBS];
+
+pub(crate) fn limbs(number: U256) -> Limbs {
     std::array::from_fn(|limb| {
         let rest: U256 = number >> (LIMB_BITS * limb);
         rest.as_limbs()[0] & LIMB as u64
@@ -47,19 +50,30 @@ pub(crate) fn limbs(number: U256) -> [u64; LIMBS] {
 impl<S: Simd> Element<S> {
     #[inline(always)]
     pub(crate) fn of(simd: S, numbers: [U256; LANES]) -> Self {
-        let numbers = numbers.map(limbs);
-        Self::from_limbs(simd, std::array::from_fn(|limb| numbers.map(|number| number[limb])))
+        Self::from_lanes(simd, numbers.map(limbs))
     }
 
     #[inline(always)]
-    pub(crate) fn from_limbs(simd: S, limbs: [[u64; LANES]; LIMBS]) -> Self {
-        Self { limbs: limbs.map(pulp::cast), simd }
+    pub(crate) fn from_lanes(simd: S, lanes: [Limbs; LANES]) -> Self {
+        Self { limbs: std::array::from_fn(|limb| pulp::cast(lanes.map(|lane| lane[limb]))), simd }
+    }
+
+    #[inline(always)]
+    pub(crate) fn lane(&self, lane: usize) -> Limbs {
+        let limbs: &[[u64; LANES]; LIMBS] = pulp::bytemuck::cast_ref(&self.limbs);
+        std::array::from_fn(|limb| limbs[limb][lane])
+    }
+
+    /// With lanes exchanged that are so far apart: 1, 2 or 4.
+    #[inline(always)]
+    pub(crate) fn exchanged(self, distance: usize) -> Self {
+        Self::from_lanes(self.simd, std::array::from_fn(|lane| self.lane(lane ^ distance)))
     }
 
     /// The same number in all lanes.
     #[inline(always)]
     pub(crate) fn splat(simd: S, number: U256) -> Self {
-        Self::of(simd, [number; LANES])
+        Self::from_lanes(simd, [limbs(number); LANES])
     }
 
     #[inline(always)]
@@ -138,7 +152,7 @@ impl<S: Simd> Element<S> {
 
     #[inline(always)]
     pub(crate) fn negated(self) -> Self {
-        Self::from_limbs(self.simd, [[0; LANES]; LIMBS]) - self
+        Self { limbs: [splat(0); LIMBS], ..self } - self
     }
 
     /// Of the limbs of a product.
@@ -188,9 +202,9 @@ impl<S: Simd> Element<S> {
         self
     }
 
-    /// To the powers of 3, 2²² - 1 and 2²²³ - 1.
+    /// To the power of `(p + 1) / 4`: a root, if there is one.
     #[inline(always)]
-    fn powers(self) -> [Self; 3] {
+    pub(crate) fn root(self) -> Self {
         let ones_2 = self.square() * self;
         let ones_3 = ones_2.square() * self;
         let ones_6 = ones_3.squares(3) * ones_3;
@@ -201,22 +215,8 @@ impl<S: Simd> Element<S> {
         let ones_88 = ones_44.squares(44) * ones_44;
         let ones_176 = ones_88.squares(88) * ones_88;
         let ones_220 = ones_176.squares(44) * ones_44;
-        [ones_2, ones_22, ones_220.squares(3) * ones_3]
-    }
-
-    /// To the power of `(p + 1) / 4`: a root, if there is one.
-    #[inline(always)]
-    pub(crate) fn root(self) -> Self {
-        let [ones_2, ones_22, ones_223] = self.powers();
+        let ones_223 = ones_220.squares(3) * ones_3;
         ((ones_223.squares(23) * ones_22).squares(6) * ones_2).squares(2)
-    }
-
-    /// To the power of `p - 2`.
-    #[inline(always)]
-    pub(crate) fn inverse(self) -> Self {
-        let [ones_2, ones_22, ones_223] = self.powers();
-        let high = (ones_223.squares(23) * ones_22).squares(5) * self;
-        (high.squares(3) * ones_2).squares(2) * self
     }
 
     /// Below the modulus.
@@ -314,104 +314,20 @@ impl<S: Simd> NullaryFnOnce for Square<S> {
     fn call(self) -> Element<S> {
         let Self(element) = self;
         let mut product = [splat(0); 2 * LIMBS];
-        for one in 0..LIMBS {
-            for other in one + 1..LIMBS {
-                element.add_product(&mut product, one, element, other);
-            }
+        // As a loop in a loop the sums stay in memory, and a recovery takes a twentieth longer.
+        macro_rules! add {
+            ($($one:literal * $other:literal),+) => {
+                $(element.add_product(&mut product, $one, element, $other);)+
+            };
         }
+        add!(0 * 1, 0 * 2, 0 * 3, 1 * 2, 0 * 4, 1 * 3, 1 * 4, 2 * 3, 2 * 4, 3 * 4);
         for limb in &mut product {
             *limb = element.simd.words().add(*limb, *limb);
         }
-        for limb in 0..LIMBS {
-            element.add_product(&mut product, limb, element, limb);
-        }
+        add!(0 * 0, 1 * 1, 2 * 2, 3 * 3, 4 * 4);
         Element::from_product(element.simd, product)
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-    use pulp::x86::V3;
-
-    use super::*;
-    use crate::lanes::simd::{Float, Ifma};
-
-    const P: U256 = uint!(0xfffffffffffffffffffffffffffffffffffffffffffffffffffffffefffffc2f_U256);
-
-    /// Limbs as they may be inside, often the largest, the smallest, or such that products are rounded at a tie.
-    fn inside() -> impl Strategy<Value = [u64; LIMBS]> {
-        let limb = |most: u64| {
-            prop_oneof![Just(0), Just(most), 0..=most, (0..=most).prop_map(|it| it >> 26 << 26)]
-        };
-        let low = || limb(LIMB as u64);
-        (low(), low(), low(), low(), limb(TOP as u64 + (1 << 8)))
-            .prop_map(|(a, b, c, d, top)| [a, b, c, d, top])
-    }
-
-    fn value(limbs: [u64; LIMBS]) -> U256 {
-        let limbs = limbs.into_iter().rev();
-        limbs.fold(U256::ZERO, |number, limb| {
-            number.mul_mod(U256::from(1_u64 << LIMB_BITS), P).add_mod(U256::from(limb), P)
-        })
-    }
-
-    fn element<S: Simd>(simd: S, numbers: &[[u64; LIMBS]]) -> Element<S> {
-        let lanes = std::array::from_fn(|limb| std::array::from_fn(|lane| numbers[lane][limb]));
-        Element::from_limbs(simd, lanes)
-    }
-
-    fn counts_modulo_p<S: Simd>(simd: Option<S>, lanes: &[([u64; LIMBS], [u64; LIMBS])]) {
-        let Some(simd) = simd else { return };
-        let (one, other): (Vec<_>, Vec<_>) = lanes.iter().copied().unzip();
-        let (one, other) = (element(simd, &one), element(simd, &other));
-        let check = |found: Element<S>, expected: fn(U256, U256) -> U256| {
-            let lanes = lanes.iter();
-            let expected: Vec<U256> =
-                lanes.map(|(one, other)| expected(value(*one), value(*other))).collect();
-            assert_eq!(found.to_numbers().to_vec(), expected);
-            let zeros = expected.iter().rev().fold(0, |mask, n| mask << 1 | u8::from(n.is_zero()));
-            assert_eq!(found.is_zero(), zeros);
-            let odd = expected.iter().rev().fold(0, |mask, n| mask << 1 | u8::from(n.bit(0)));
-            assert_eq!(found.is_odd(), odd);
-        };
-        check(one, |one, _| one);
-        check(one + other, |one, other| one.add_mod(other, P));
-        check(one - other, |one, other| one.add_mod(P - other, P));
-        check(one + one.negated(), |_, _| U256::ZERO);
-        check(one.negated(), |one, _| (P - one) % P);
-        check(one * other, |one, other| one.mul_mod(other, P));
-        check(one.square(), |one, _| one.mul_mod(one, P));
-        check(one.times::<8>(), |one, _| one.mul_mod(U256::from(8), P));
-        check(one.minus::<3>(other), |one, other| {
-            one.add_mod((P - other).mul_mod(U256::from(8), P), P)
-        });
-    }
-
-    fn has_roots_and_inverses<S: Simd>(simd: Option<S>, limbs: [u64; LIMBS]) {
-        let Some(simd) = simd else { return };
-        let one = element(simd, &[limbs; LANES]);
-        let expected = [if value(limbs).is_zero() { U256::ZERO } else { U256::ONE }; LANES];
-        assert_eq!((one * one.inverse()).to_numbers(), expected);
-        let root = one.square().root();
-        assert_eq!((root.square() - one.square()).is_zero(), __mmask8::MAX);
-    }
-
-    proptest! {
-        #![proptest_config(ProptestConfig::with_cases(4096))]
-
-        #[test]
-        fn every_lane_counts_modulo_p(lanes in prop::collection::vec((inside(), inside()), LANES)) {
-            counts_modulo_p(Ifma::try_new(), &lanes);
-            counts_modulo_p(Float::try_new(), &lanes);
-            counts_modulo_p(V3::try_new(), &lanes);
-        }
-
-        #[test]
-        fn roots_and_inverses(limbs in inside()) {
-            has_roots_and_inverses(Ifma::try_new(), limbs);
-            has_roots_and_inverses(Float::try_new(), limbs);
-            has_roots_and_inverses(V3::try_new(), limbs);
-        }
-    }
-}
+mod tests;
