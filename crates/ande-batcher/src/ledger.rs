@@ -205,7 +205,7 @@ impl Ledger {
 
     /// Era of the last stored batch: an escape batch begins one before that is final.
     async fn last_era(&self) -> Result<Era, BatcherError> {
-        let last = self.inner.store.last_batch_summary().await?;
+        let last = self.inner.store.last_batch().await?;
         Ok(last.map_or(Era(0), |last| last.header.era))
     }
 
@@ -280,7 +280,7 @@ pub(crate) fn before_first(store: &Store, l2_chain_id: u64, l2_genesis_hash: B25
 
 /// The last stored batch, which the next one extends.
 pub(crate) async fn last_tip(store: &Store, genesis: &BatchTip) -> Result<BatchTip, BatcherError> {
-    match store.last_batch_summary().await? {
+    match store.last_batch().await? {
         Some(last) => tip_of(store, genesis, &last.header).await,
         None => Ok(*genesis),
     }

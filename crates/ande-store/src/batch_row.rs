@@ -7,7 +7,7 @@ use sqlx::{SqliteConnection, sqlite::SqliteRow};
 
 use crate::{
     StoreError,
-    checksum::KeyBytes,
+    checksum::{Checksum, KeyBytes, SUM_BYTES},
     sql::{RowReader, to_sql},
 };
 
@@ -17,7 +17,8 @@ pub(crate) const COLUMNS: &str =
     "SELECT batch_index, content_hash, start_height, end_height, state, record, data FROM batches ";
 /// What [`decode_summary`] reads.
 pub(crate) const WITHOUT_DATA: &str =
-    "SELECT batch_index, content_hash, start_height, end_height, state, record FROM batches ";
+    "SELECT batch_index, content_hash, start_height, end_height, state, record,
+     length(data) AS sealed_bytes FROM batches ";
 /// Largest data of a batch: a full set of blobs with room to spare.
 const MAX_DATA_BYTES: usize = 4 << 20;
 
@@ -72,7 +73,7 @@ impl std::fmt::Display for BatchState {
 
 /// A batch with everything needed to post it again.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BatchRow {
+pub struct BatchRow<Data = Bytes> {
     /// Its header.
     pub header: BatchHeader,
     /// Where its data is.
@@ -84,7 +85,7 @@ pub struct BatchRow {
     /// Encoded skip records.
     pub skips: Bytes,
     /// Encoded blocks.
-    pub data: Bytes,
+    pub data: Data,
     /// Signatures of the committee over the checkpoint.
     pub qc: Option<QuorumCertificate>,
     /// Hash of the settlement transaction that carries it.
@@ -99,16 +100,12 @@ pub struct BatchRow {
     pub error: Option<String>,
 }
 
-/// What is read of a batch to see where it stands: not its data, which has up to a megabyte.
+/// A batch without its data, which has up to a megabyte.
+pub type BatchSummary = BatchRow<DataSize>;
+
+/// Bytes of data that was not read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct BatchSummary {
-    /// Its header.
-    pub header: BatchHeader,
-    /// How far it is.
-    pub state: BatchState,
-    /// When it was cut, milliseconds since the Unix epoch.
-    pub created_at_ms: u64,
-}
+pub struct DataSize(pub usize);
 
 impl BatchRow {
     /// What validators sign for it.
@@ -230,12 +227,22 @@ impl Record {
     }
 }
 
-pub(crate) fn decode_summary(row: &SqliteRow) -> Result<BatchSummary, StoreError> {
-    let (_, state, record) = decode_record(&RowReader { table: TABLE, row })?;
-    Ok(BatchSummary { header: record.header, state, created_at_ms: record.created_at_ms })
+pub(crate) fn decode(row: &SqliteRow) -> Result<BatchRow, StoreError> {
+    let row = RowReader { table: TABLE, row };
+    decode_with(&row, |checksum, index| Ok(checksum.unseal(index, row.blob("data")?)?.into()))
 }
 
-fn decode_record(row: &RowReader<'_>) -> Result<(Columns, BatchState, Record), StoreError> {
+pub(crate) fn decode_summary(row: &SqliteRow) -> Result<BatchSummary, StoreError> {
+    let row = RowReader { table: TABLE, row };
+    let sealed = row.unsigned32("sealed_bytes")? as usize;
+    decode_with(&row, |_, _| Ok(DataSize(sealed.saturating_sub(SUM_BYTES))))
+}
+
+/// `data` gets the checksum and the number of the row.
+fn decode_with<Data>(
+    row: &RowReader<'_>,
+    data: impl FnOnce(Checksum<'_>, i64) -> Result<Data, StoreError>,
+) -> Result<BatchRow<Data>, StoreError> {
     let columns = Columns {
         index: row.int("batch_index")?,
         content: row.hash("content_hash")?,
@@ -253,20 +260,13 @@ fn decode_record(row: &RowReader<'_>) -> Result<(Columns, BatchState, Record), S
     }
     let state = BatchState::from_sql(columns.state)
         .ok_or_else(|| checksum.corrupt(index, format!("unknown state {}", columns.state)))?;
-    Ok((columns, state, record))
-}
-
-pub(crate) fn decode(row: &SqliteRow) -> Result<BatchRow, StoreError> {
-    let row = RowReader { table: TABLE, row };
-    let (columns, state, record) = decode_record(&row)?;
-    let data = columns.key().at(TABLE).unseal(columns.index, row.blob("data")?)?;
     Ok(BatchRow {
         header: record.header,
         da: record.da,
         attempt: record.attempt,
         state,
         skips: record.skips,
-        data: data.into(),
+        data: data(checksum, index)?,
         qc: record.qc.into_iter().next(),
         l1_tx: record.l1_tx.into_iter().next(),
         l1_block: record.l1_block.into_iter().next(),

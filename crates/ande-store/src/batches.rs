@@ -12,7 +12,6 @@ use crate::{
 
 /// Most batches that one call returns.
 const MAX_LISTED: usize = 1024;
-const LAST: &str = "ORDER BY batch_index DESC LIMIT 1";
 
 impl Store {
     /// Stores a new batch; durable on return. A batch of the same number that is not final is
@@ -105,13 +104,14 @@ impl Store {
         tx.commit().await.map_err(failed())
     }
 
-    /// The batch with a number.
+    /// The batch with a number. Nothing else reads the data of a batch.
     ///
     /// # Errors
     /// The database cannot be read or the row is damaged.
     pub async fn batch(&self, index: u64) -> Result<Option<BatchRow>, StoreError> {
         let index = to_sql("batch index", index)?;
-        self.one_batch("WHERE batch_index = ?", |query| query.bind(index)).await
+        let row = self.one_row(COLUMNS, "WHERE batch_index = ?", |query| query.bind(index)).await?;
+        row.as_ref().map(decode).transpose()
     }
 
     /// The summary of the batch with a number.
@@ -123,20 +123,15 @@ impl Store {
         self.one_summary("WHERE batch_index = ?", |query| query.bind(index)).await
     }
 
-    /// The summary of the batch with the highest number.
-    ///
-    /// # Errors
-    /// The database cannot be read or the row is damaged.
-    pub async fn last_batch_summary(&self) -> Result<Option<BatchSummary>, StoreError> {
-        self.one_summary(LAST, |query| query).await
-    }
-
     /// The batch with a content hash.
     ///
     /// # Errors
     /// The database cannot be read or the row is damaged.
-    pub async fn batch_by_content_hash(&self, hash: B256) -> Result<Option<BatchRow>, StoreError> {
-        self.one_batch("WHERE content_hash = ? ORDER BY batch_index DESC LIMIT 1", |query| {
+    pub async fn batch_by_content_hash(
+        &self,
+        hash: B256,
+    ) -> Result<Option<BatchSummary>, StoreError> {
+        self.one_summary("WHERE content_hash = ? ORDER BY batch_index DESC LIMIT 1", |query| {
             query.bind(hash.to_vec())
         })
         .await
@@ -146,18 +141,18 @@ impl Store {
     ///
     /// # Errors
     /// The database cannot be read or a row is damaged.
-    pub async fn batches(&self, from: u64, limit: usize) -> Result<Vec<BatchRow>, StoreError> {
+    pub async fn batches(&self, from: u64, limit: usize) -> Result<Vec<BatchSummary>, StoreError> {
         let from = to_sql("batch index", from)?;
         let limit = sql::size_to_sql(limit.min(MAX_LISTED));
         let rows = sqlx::query(sqlx::AssertSqlSafe(format!(
-            "{COLUMNS} WHERE batch_index >= ? ORDER BY batch_index LIMIT ?"
+            "{WITHOUT_DATA} WHERE batch_index >= ? ORDER BY batch_index LIMIT ?"
         )))
         .bind(from)
         .bind(limit)
         .fetch_all(&self.inner.readers)
         .await
         .map_err(StoreError::sql("read batches"))?;
-        rows.iter().map(decode).collect()
+        rows.iter().map(decode_summary).collect()
     }
 
     /// How many batches from a number upwards are in each state, in the order of the states.
@@ -187,11 +182,11 @@ impl Store {
     ///
     /// # Errors
     /// The database cannot be read or the row is damaged.
-    pub async fn last_batch(&self) -> Result<Option<BatchRow>, StoreError> {
-        self.one_batch(LAST, |query| query).await
+    pub async fn last_batch(&self) -> Result<Option<BatchSummary>, StoreError> {
+        self.one_summary("ORDER BY batch_index DESC LIMIT 1", |query| query).await
     }
 
-    /// The summary of the batch with the highest number in a state.
+    /// The batch with the highest number in a state.
     ///
     /// # Errors
     /// The database cannot be read or the row is damaged.
@@ -209,10 +204,13 @@ impl Store {
     ///
     /// # Errors
     /// The database cannot be read or the row is damaged.
-    pub async fn batch_of_height(&self, height: Height) -> Result<Option<BatchRow>, StoreError> {
+    pub async fn batch_of_height(
+        &self,
+        height: Height,
+    ) -> Result<Option<BatchSummary>, StoreError> {
         let at = to_sql("block height", height.0)?;
         let row = self
-            .one_batch(
+            .one_summary(
                 // Not an escape batch, which has none.
                 "WHERE start_height <= ? AND start_height <= end_height
                  ORDER BY start_height DESC LIMIT 1",
@@ -220,14 +218,6 @@ impl Store {
             )
             .await?;
         Ok(row.filter(|row| row.header.end_height >= height))
-    }
-
-    async fn one_batch(
-        &self,
-        clause: &'static str,
-        bind: impl FnOnce(Query) -> Query + Send,
-    ) -> Result<Option<BatchRow>, StoreError> {
-        self.one_row(COLUMNS, clause, bind).await?.as_ref().map(decode).transpose()
     }
 
     async fn one_summary(

@@ -2,7 +2,7 @@
 
 use crate::StoreError;
 
-const SUM_BYTES: usize = 4;
+pub(crate) const SUM_BYTES: usize = 4;
 
 /// Adds the checksum to a stored value, and checks it. It covers table and row too, so that a value in
 /// the wrong row is noticed.

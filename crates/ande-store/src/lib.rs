@@ -40,7 +40,7 @@ mod sets;
 mod sql;
 mod store;
 
-pub use batch_row::{BatchRow, BatchState, BatchSummary};
+pub use batch_row::{BatchRow, BatchState, BatchSummary, DataSize};
 pub use contract_start::{ContractStart, begin_contract, end_contract};
 pub use eras::EraStart;
 pub use error::StoreError;

@@ -105,7 +105,7 @@ pub(crate) async fn get_batch(
     let row = match args.required_reference(0)? {
         Reference::Hash(hash) => store.batch_by_content_hash(hash).await?,
         Reference::Block(BlockNumberOrTag::Number(index)) if index > MAX_STORED => None,
-        Reference::Block(BlockNumberOrTag::Number(index)) => store.batch(index).await?,
+        Reference::Block(BlockNumberOrTag::Number(index)) => store.batch_summary(index).await?,
         Reference::Block(BlockNumberOrTag::Latest) => store.last_batch().await?,
         Reference::Block(tag) => {
             return Err(RpcError::InvalidParams(format!(

@@ -2,7 +2,7 @@
 
 use alloy_primitives::{B256, Bytes, U256};
 use ande_primitives::{BatchHeader, DaPointer};
-use ande_store::{BatchRow, BatchState};
+use ande_store::{BatchState, BatchSummary};
 use serde::Serialize;
 
 /// A batch as this node knows it.
@@ -51,8 +51,8 @@ pub(crate) const fn state_name(state: BatchState) -> &'static str {
     }
 }
 
-impl From<BatchRow> for BatchView {
-    fn from(row: BatchRow) -> Self {
+impl From<BatchSummary> for BatchView {
+    fn from(row: BatchSummary) -> Self {
         let (signers, signatures) = row.qc.map(|qc| (qc.bitmap, qc.signatures)).unzip();
         Self {
             index: row.header.batch_index,
@@ -62,7 +62,7 @@ impl From<BatchRow> for BatchView {
             da: row.da,
             attempt: row.attempt,
             skips: row.skips,
-            data_bytes: row.data.len(),
+            data_bytes: row.data.0,
             signers,
             signatures,
             l1_tx: row.l1_tx,

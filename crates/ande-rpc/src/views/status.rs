@@ -5,7 +5,7 @@ use ande_consensus::{EnginePhase, View};
 use ande_execution::ClientHealth;
 use ande_l1::ForcedBacklog;
 use ande_primitives::{EpochSet, Term};
-use ande_store::{BatchRow, BatchState};
+use ande_store::{BatchState, BatchSummary};
 use serde_json::{Value, json};
 
 use super::{Readiness, state_name, turn::Turn};
@@ -179,7 +179,7 @@ async fn batches(context: &Context) -> Batches {
     };
     let posted = tip.map_or(0, |tip| tip.index);
     let is_out = |state| !matches!(state, BatchState::Created | BatchState::Failed);
-    let next = store.batch(posted + 1).await.ok().flatten();
+    let next = store.batch_summary(posted + 1).await.ok().flatten();
     let submitted_hash =
         rows.iter().rev().find(|row| is_out(row.state)).map(|row| row.header.content_hash());
     let accepted_hash = tip.filter(|tip| tip.index > 0).map(|tip| tip.hash);
@@ -214,7 +214,7 @@ async fn batches(context: &Context) -> Batches {
 }
 
 /// A batch in a line.
-fn batch(row: &BatchRow) -> Value {
+fn batch(row: &BatchSummary) -> Value {
     json!({
         "index": row.header.batch_index,
         "start_height": row.header.start_height,

@@ -2,9 +2,33 @@
 
 use alloy_primitives::{Address, B256, keccak256};
 use ande_primitives::{Epoch, Era, Height, NodeId};
-use ande_store::{BatchRow, BatchState, BatchSummary, EraStart, L1TxRow, L1TxState, StoreError};
+use ande_store::{
+    BatchRow, BatchState, BatchSummary, DataSize, EraStart, L1TxRow, L1TxState, StoreError,
+};
 
 use crate::common::{batch, block, chain, commit, evidence, open, set};
+
+fn summary(row: &BatchRow) -> BatchSummary {
+    let BatchRow {
+        header, da, attempt, state, l1_tx, l1_block, created_at_ms, updated_at_ms, ..
+    } = *row;
+    let (skips, data) = (row.skips.clone(), DataSize(row.data.len()));
+    let (qc, error) = (row.qc.clone(), row.error.clone());
+    BatchRow {
+        header,
+        da,
+        attempt,
+        state,
+        skips,
+        data,
+        qc,
+        l1_tx,
+        l1_block,
+        created_at_ms,
+        updated_at_ms,
+        error,
+    }
+}
 
 #[tokio::test]
 async fn batches_follow_each_other() {
@@ -18,11 +42,11 @@ async fn batches_follow_each_other() {
         store.put_batch(row).await.unwrap();
     }
     assert_eq!(store.batch(2).await.unwrap().as_ref(), Some(&two));
-    assert_eq!(store.batches(2, 10).await.unwrap(), vec![two.clone(), three.clone()]);
-    assert_eq!(store.batches(1, 1).await.unwrap(), vec![one.clone()]);
-    assert_eq!(store.last_batch().await.unwrap().as_ref(), Some(&three));
+    assert_eq!(store.batches(2, 10).await.unwrap(), [&two, &three].map(summary));
+    assert_eq!(store.batches(1, 1).await.unwrap(), [summary(&one)]);
+    assert_eq!(store.last_batch().await.unwrap(), Some(summary(&three)));
     let found = store.batch_by_content_hash(two.header.content_hash()).await.unwrap();
-    assert_eq!(found.as_ref(), Some(&two));
+    assert_eq!(found, Some(summary(&two)));
     for (height, index) in [(1, 1), (10, 1), (11, 2), (30, 3)] {
         let found = store.batch_of_height(Height(height)).await.unwrap().unwrap();
         assert_eq!(found.header.batch_index, index);
@@ -39,7 +63,7 @@ async fn batches_follow_each_other() {
     // Another content for batch 2: batch 3 extended the old one and is dropped.
     let other = batch(Some(&one), 7);
     store.put_batch(&other).await.unwrap();
-    assert_eq!(store.last_batch().await.unwrap(), Some(other));
+    assert_eq!(store.last_batch().await.unwrap(), Some(summary(&other)));
     store.close().await;
 }
 
@@ -57,8 +81,7 @@ async fn final_batches_stay() {
     for state in [Submitted, Failed, Created, Submitted, Included, Submitted, Included] {
         store.update_batch(&step(state)).await.unwrap();
         assert_eq!(store.batch(1).await.unwrap(), Some(step(state)));
-        let summary = BatchSummary { header: one.header, state, created_at_ms: one.created_at_ms };
-        assert_eq!(store.last_batch_in_state(state).await.unwrap(), Some(summary));
+        assert_eq!(store.last_batch_in_state(state).await.unwrap(), Some(summary(&step(state))));
         assert_eq!(store.outbox().await.unwrap().blocks, 15);
     }
     let end = BatchRow {
@@ -93,7 +116,7 @@ async fn a_final_batch_shields_those_it_extends() {
     store.put_batch(&one).await.unwrap();
     store.put_batch(&two).await.unwrap();
     assert!(store.put_batch(&batch(None, 5)).await.is_err());
-    assert_eq!(store.batches(0, 9).await.unwrap(), vec![one, two]);
+    assert_eq!(store.batches(0, 9).await.unwrap(), [&one, &two].map(summary));
     store.close().await;
 }
 
