@@ -90,7 +90,7 @@ struct Arrival {
 struct Journaling<'a> {
     service: &'a TransactionPool,
     hashes: Vec<B256>,
-    stay: bool,
+    durable: bool,
     _open: watch::Sender<()>,
 }
 
@@ -100,7 +100,7 @@ impl Drop for Journaling<'_> {
         for hash in &self.hashes {
             held.journaling.remove(hash);
         }
-        if self.stay {
+        if self.durable {
             self.service.forget_gone(&held, self.hashes.iter());
         } else {
             held.pool.remove_included(&self.hashes);
@@ -110,14 +110,15 @@ impl Drop for Journaling<'_> {
 
 /// What became of arrivals in the pool.
 struct Placed<'a> {
-    /// New there, and not to be acknowledged before they are in the journal.
+    /// New there.
     new: Vec<Arrival>,
     /// There already.
     duplicates: Vec<Arrival>,
     refused: Vec<(Arrival, PoolError)>,
     /// What had to leave.
     left: Vec<B256>,
-    journaling: Journaling<'a>,
+    /// The new ones of clients, which are not acknowledged before they are in the journal.
+    journaling: Option<Journaling<'a>>,
 }
 
 impl Held {
@@ -205,25 +206,37 @@ impl TransactionPool {
                 Err(error) => outcomes[arrival.place] = Err(error.into()),
             }
         }
-        let Placed { new, duplicates, refused, left, mut journaling } = self.insert(checked);
+        let Placed { new, duplicates, refused, left, journaling } = self.insert(origin, checked);
+        match self.journal_new(&new, journaling).await {
+            Ok(()) => self.announce(new, left, outcomes),
+            Err(error) => refuse(&new, &unwritten(&error), outcomes),
+        }
         for (arrival, error) in &refused {
             outcomes[arrival.place] = Err(error.clone().into());
         }
         if self.knows_accounts && !refused.is_empty() {
             self.forgive_included(refused, outcomes).await;
         }
-        if origin == Origin::Client && !new.is_empty() {
-            failpoint("ingress-before-journal").await;
-            let entries: Vec<_> =
-                new.iter().map(|arrival| (arrival.hash, arrival.raw.clone())).collect();
-            if let Err(error) = self.store.journal_append(&entries).await {
-                refuse(&new, &unwritten(&error), outcomes);
-                return Vec::new();
-            }
-            failpoint("ingress-after-journal").await;
-        }
-        journaling.stay = true;
-        drop(journaling);
+        duplicates
+    }
+
+    /// Writes what is new, if it was marked for that.
+    async fn journal_new(
+        &self,
+        new: &[Arrival],
+        journaling: Option<Journaling<'_>>,
+    ) -> Result<(), StoreError> {
+        let Some(mut journaling) = journaling.filter(|_| !new.is_empty()) else { return Ok(()) };
+        failpoint("ingress-before-journal").await;
+        let entries: Vec<_> = new.iter().map(|it| (it.hash, it.raw.clone())).collect();
+        self.store.journal_append(&entries).await?;
+        failpoint("ingress-after-journal").await;
+        journaling.durable = true;
+        Ok(())
+    }
+
+    /// Tells of transactions that stay, for which others have `left`.
+    fn announce(&self, new: Vec<Arrival>, left: Vec<B256>, outcomes: &mut [Taken]) {
         self.pruner.forget(left);
         if !new.is_empty() {
             self.arrived.notify_waiters();
@@ -235,7 +248,6 @@ impl TransactionPool {
                 let _ = self.arrivals.send(hash);
             }
         }
-        duplicates
     }
 
     /// Of transactions that were just written, those that left the pool meanwhile told the journal too early.
@@ -273,15 +285,20 @@ impl TransactionPool {
         }
     }
 
-    /// Puts transactions into the pool and marks the new ones as not yet in the journal.
-    fn insert(&self, checked: Vec<(Arrival, PooledTransaction)>) -> Placed<'_> {
+    /// Puts transactions into the pool and marks the new ones of clients as not yet in the journal.
+    fn insert(&self, origin: Origin, checked: Vec<(Arrival, PooledTransaction)>) -> Placed<'_> {
         let (open, written) = watch::channel(());
         let mut placed = Placed {
             new: Vec::with_capacity(checked.len()),
             duplicates: Vec::new(),
             refused: Vec::new(),
             left: Vec::new(),
-            journaling: Journaling { service: self, hashes: Vec::new(), stay: false, _open: open },
+            journaling: (origin == Origin::Client).then(|| Journaling {
+                service: self,
+                hashes: Vec::new(),
+                durable: false,
+                _open: open,
+            }),
         };
         let (mut evicted, mut replaced) = (0, 0);
         let mut checked = checked.into_iter().peekable();
@@ -294,8 +311,10 @@ impl TransactionPool {
                         placed.duplicates.push(arrival);
                     }
                     Ok(inserted) => {
-                        held.journaling.insert(arrival.hash, written.clone());
-                        placed.journaling.hashes.push(arrival.hash);
+                        if let Some(journaling) = &mut placed.journaling {
+                            held.journaling.insert(arrival.hash, written.clone());
+                            journaling.hashes.push(arrival.hash);
+                        }
                         evicted += inserted.evicted.len();
                         replaced += usize::from(matches!(inserted.kind, InsertKind::Replaced(_)));
                         placed.left.extend(left_for(inserted));

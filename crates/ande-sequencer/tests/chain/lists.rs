@@ -75,6 +75,17 @@ async fn a_copy_gets_into_the_journal_when_a_client_brings_it_too_or_when_it_sta
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn what_cannot_be_written_is_not_acknowledged_when_it_is_twice_in_a_list() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::evm_with_sets(dir.path()).await;
+    node.store.close().await;
+    let raw = wallet(1).tip(0, 1);
+    let outcomes = node.pool.take(vec![raw.clone(), raw]).await;
+    assert!(outcomes.iter().all(Result::is_err), "{outcomes:?}");
+    assert_eq!(node.pool.status().pending, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_list_that_comes_from_all_peers_at_once_is_taken_once() {
     let dir = tempfile::tempdir().unwrap();
     let node = Node::evm_with_sets(dir.path()).await;
