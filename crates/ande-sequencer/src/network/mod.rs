@@ -7,7 +7,7 @@ mod peer_directory;
 mod peer_quota;
 mod regossip;
 #[cfg(test)]
-mod test_support;
+pub(crate) mod test_support;
 
 pub use gossip::Gossip;
 pub(crate) use gossip_horizon::GossipHorizon;

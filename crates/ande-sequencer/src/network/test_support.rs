@@ -8,7 +8,7 @@ use alloy_primitives::{Address, Bytes, Signature, U256, keccak256};
 use ande_pool::{PooledTransaction, UnrecoveredTransaction};
 
 /// Of this sender as far as the pool is told, whoever the signature belongs to.
-pub(super) fn transaction(sender: u8, nonce: u64) -> PooledTransaction {
+pub(crate) fn transaction(sender: u8, nonce: u64) -> PooledTransaction {
     let signature = Signature::new(U256::from(sender) + U256::ONE, U256::ONE, false);
     let tx = TxEip1559 { chain_id: 1, nonce, gas_limit: 60_000, ..Default::default() };
     let raw: Bytes = TxEnvelope::from(tx.into_signed(signature)).encoded_2718().into();

@@ -122,18 +122,12 @@ impl SignerRecovery {
 
     /// Decodes and checks transactions with these hashes, in order.
     pub(crate) async fn recover(&self, raws: Vec<(B256, Bytes)>) -> Result<Vec<Recovered>, Busy> {
-        let known = self.senders.get_all(raws.iter().map(|(hash, _)| hash));
-        // Who signed authorizations is not remembered.
-        let all_known =
-            known.iter().all(Option::is_some) && !raws.iter().any(|(_, raw)| is_set_code(raw));
-        let arrived = raws.into_iter().zip(known).map(|((hash, raw), known)| Arrived {
-            hash,
-            raw,
-            sender: known.map(|summary| summary.sender),
-        });
-        let arrived: Vec<Arrived> = arrived.collect();
+        let arrived = raws.into_iter().map(|(hash, raw)| Arrived { hash, raw, sender: None });
+        let mut arrived: Vec<Arrived> = arrived.collect();
+        name_known(&mut arrived, &self.senders);
         let chain = self.chain;
-        if all_known {
+        // Who signed authorizations is not remembered.
+        if arrived.iter().all(|it| it.sender.is_some() && !is_set_code(&it.raw)) {
             return Ok(without_courier(find(arrived, chain), chain));
         }
         let mut recovered = Vec::with_capacity(arrived.len());
@@ -145,19 +139,15 @@ impl SignerRecovery {
             waiting.push(arrived)
         };
         for _ in &pieces {
-            let waiting = self.waiting.clone();
+            let (waiting, senders) = (self.waiting.clone(), self.senders.clone());
             self.threads.spawn(move || {
                 let jobs = waiting.lock().next();
-                work(jobs, chain);
+                work(jobs, &senders, chain);
             });
         }
         for piece in pieces {
             recovered.extend(piece.await.map_err(|_| Busy)?);
         }
-        self.senders.put_all(recovered.iter().filter_map(|recovered| {
-            let transaction = recovered.as_ref().ok()?;
-            Some((transaction.hash(), transaction.summary()))
-        }));
         Ok(without_courier(recovered, chain))
     }
 
@@ -202,7 +192,15 @@ fn without_courier(mut recovered: Vec<Recovered>, chain: SigningChain) -> Vec<Re
     recovered
 }
 
-fn work(mut jobs: Vec<Job>, chain: SigningChain) {
+/// Notes the senders that are remembered.
+fn name_known(arrived: &mut [Arrived], senders: &SenderCache) {
+    let known = senders.get_all(arrived.iter().map(|it| &it.hash));
+    for (arrived, known) in arrived.iter_mut().zip(known) {
+        arrived.sender = known.map(|summary| summary.sender).or(arrived.sender);
+    }
+}
+
+fn work(mut jobs: Vec<Job>, senders: &SenderCache, chain: SigningChain) {
     // Nobody may be waiting any more.
     jobs.retain(|job| !job.reply.is_closed());
     let (lists, replies): (Vec<_>, Vec<_>) = jobs
@@ -212,8 +210,13 @@ fn work(mut jobs: Vec<Job>, chain: SigningChain) {
             (arrived, (length, reply))
         })
         .unzip();
+    let mut arrived: Vec<Arrived> = lists.into_iter().flatten().collect();
+    // On a busy node their block may have come while they waited, or may come before anybody reads the answer.
+    name_known(&mut arrived, senders);
     // Nothing here may wait for other threads of the pool: it would take up further jobs meanwhile.
-    let mut recovered = find(lists.into_iter().flatten().collect(), chain).into_iter();
+    let recovered = find(arrived, chain);
+    senders.put_all(recovered.iter().flatten().map(|it| (it.hash(), it.summary())));
+    let mut recovered = recovered.into_iter();
     for (length, reply) in replies {
         let _ = reply.send(recovered.by_ref().take(length).collect());
     }
@@ -266,6 +269,7 @@ fn fill(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::network::test_support::transaction;
 
     fn list(name: u8, length: usize) -> Vec<Arrived> {
         let one = |_| Arrived { hash: B256::repeat_byte(name), raw: Bytes::new(), sender: None };
@@ -291,6 +295,25 @@ mod tests {
         assert_eq!(next(&mut waiting), [(2, AT_ONCE)]);
         assert_eq!(next(&mut waiting), [(1, 1)]);
         assert_eq!((next(&mut waiting), waiting.len()), (vec![], 0));
+    }
+
+    /// The sender that the cache is told is not the one that signed.
+    #[test]
+    fn a_signer_is_found_once_when_its_block_overtakes_the_list() {
+        let (senders, mut waiting) = (SenderCache::new(), Waiting::default());
+        let (in_block, new) = (transaction(0, 0), transaction(0, 1));
+        let arrived = |it: &PooledTransaction| Arrived {
+            hash: it.hash(),
+            raw: it.raw().clone(),
+            sender: None,
+        };
+        let mut answer = waiting.push(vec![arrived(&in_block), arrived(&new)]).remove(0);
+        senders.put_all([(in_block.hash(), in_block.summary())].into_iter());
+        work(waiting.next(), &senders, 1.into());
+        let remembered = senders.get_all([new.hash()].iter())[0].map(|it| it.sender);
+        let answer = answer.try_recv().unwrap();
+        let found: Vec<_> = answer.iter().flatten().map(|it| Some(it.sender())).collect();
+        assert_eq!(found, [Some(in_block.sender()), remembered]);
     }
 
     #[test]
