@@ -152,25 +152,18 @@ pub(crate) fn run(
         BlockExecutionError::Validation(error) => RunError::Requests(error.to_string()),
         error => fault(error),
     })?;
-    let changes = state.changes();
-
-    let receipts = result
-        .receipts
-        .into_iter()
-        .zip(gas)
-        .zip(&included)
-        .map(|((receipt, gas_used), index)| {
-            let tx = &candidates[*index].tx;
-            let sender = tx.signer();
-            ExecutedReceipt {
-                sender,
-                receipt,
-                gas_used,
-                contract_address: tx.is_create().then(|| sender.create(tx.nonce())),
-            }
-        })
-        .collect();
-    let receipts = BlockReceipts::new(receipts, result.requests.take());
+    let executed = result.receipts.into_iter().zip(gas).zip(&included);
+    let executed = executed.map(|((receipt, gas_used), index)| {
+        let tx = &candidates[*index].tx;
+        let sender = tx.signer();
+        let contract_address = tx.is_create().then(|| sender.create(tx.nonce()));
+        ExecutedReceipt { sender, receipt, gas_used, contract_address }
+    });
+    let mut receipts = BlockReceipts::default();
+    let changes = rayon::in_place_scope(|scope| {
+        scope.spawn(|_| receipts = BlockReceipts::new(executed.collect(), result.requests.take()));
+        state.changes()
+    });
     Ok(Outcome { included, forced: outcomes, gas_used: result.gas_used, receipts, changes })
 }
 
@@ -230,5 +223,19 @@ impl BlockReceipts {
     /// Root of the receipts trie, as in an Ethereum header.
     pub(crate) fn root(&self) -> B256 {
         ordered_root(&self.receipts, |one, out| one.receipt.encode_2718(out))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::StateError;
+
+    #[test]
+    fn only_what_the_evm_says_of_one_transaction_is_no_fault_of_the_state() {
+        let of_evm = |error: EVMError<DatabaseError>| BlockExecutionError::evm(error, B256::ZERO);
+        assert!(!is_of_the_state(&of_evm(EVMError::Custom("a precompile gave up".into()))));
+        assert!(is_of_the_state(&of_evm(EVMError::Database(StateError::NoGenesis.into()))));
+        assert!(is_of_the_state(&BlockExecutionError::msg("unknown")));
     }
 }

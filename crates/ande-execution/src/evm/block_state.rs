@@ -106,14 +106,17 @@ impl<'a, D: DatabaseRef> BlockState<'a, D> {
     /// Every account and slot whose value after the block is another than before it.
     pub(crate) fn changes(&self) -> BlockChanges {
         let mut codes = BTreeMap::new();
-        let changed = self.accounts.iter().filter_map(|(address, held)| {
+        // The map would sort them too, but whole.
+        let mut sorted: Vec<_> = self.accounts.iter().map(|(key, held)| (*key, held)).collect();
+        sorted.sort_unstable_by_key(|(address, _)| *address);
+        let changed = sorted.into_iter().filter_map(|(address, held)| {
             if let Value { before, now: Some(now) } = held.account
                 && before.unwrap_or_default().code_hash != now.code_hash
                 && let Some(code) = self.codes.get(&now.code_hash).filter(|_| now.has_code())
             {
                 codes.insert(now.code_hash, code.original_bytes());
             }
-            Some((*address, held.change()?))
+            Some((address, held.change()?))
         });
         BlockChanges { accounts: changed.collect(), codes }
     }

@@ -57,7 +57,7 @@ impl EmbeddedExecutor {
         if header.requests_hash.is_none_or(|hash| hash == EMPTY_REQUESTS_HASH) {
             return Some(Vec::new());
         }
-        self.blocking(move |processor| Ok(processor.requests(&header))).await.ok().flatten()
+        self.blocking(move |processor| Ok(processor.rivals.requests(&header))).await.ok().flatten()
     }
 
     async fn blocking<T: Send + 'static>(
@@ -120,11 +120,11 @@ impl Executor for EmbeddedExecutor {
     }
 
     async fn commit(&self, hash: B256) -> Result<(), ExecutionError> {
-        self.blocking(move |processor| processor.commit(hash)).await
+        self.blocking(move |processor| processor.rivals.commit(hash)).await
     }
 
     async fn recover(&self, tip: Option<&Payload>) -> Result<Recovery, ExecutionError> {
-        self.processor.clear();
+        self.processor.rivals.clear();
         let head = self.processor.chain.head();
         let (number, hash) = match tip {
             None => (0, self.processor.chain.genesis.hash()),

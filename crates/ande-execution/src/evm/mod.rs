@@ -2,7 +2,7 @@
 //!
 //! A block is run on an immutable view of the state ([`block`]); what it changed becomes a new trie
 //! beside the others ([`block_state`]), and its header and receipts a record ([`record`]).
-//! [`EmbeddedExecutor`] keeps the candidates of one number until one is committed; [`EvmReader`]
+//! [`EmbeddedExecutor`] keeps the candidates of one number until one is committed ([`rivals`]); [`EvmReader`]
 //! answers questions on any state that is still kept.
 
 mod access_list;
@@ -25,6 +25,7 @@ mod processor;
 mod reader;
 mod record;
 mod request;
+mod rivals;
 mod senders;
 mod simulate;
 mod spec;

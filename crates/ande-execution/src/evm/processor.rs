@@ -1,13 +1,11 @@
-//! Blocks executed on the head: built here or by others, rivals of each other until one is committed.
+//! Executes blocks on the head: builds them, and checks those of others.
 
-use std::{num::NonZeroUsize, sync::Arc};
+use std::sync::Arc;
 
 use alloy_consensus::Header;
 use alloy_primitives::{B256, Bytes, U256, map::B256Set};
 use ande_failpoint::{corrupts, failpoint_blocking};
 use ande_primitives::Transactions;
-use lru::LruCache;
-use parking_lot::Mutex;
 
 use super::{
     ReadError, SenderSource,
@@ -16,7 +14,7 @@ use super::{
     database::StateDatabase,
     forced::Forced,
     gate::{COURIER, Courier},
-    record::Record,
+    rivals::Rivals,
     senders::{Candidate, candidates},
     spec::Spec,
 };
@@ -26,12 +24,8 @@ use crate::{
         before_parent, check_clock, difference, is_on, moved, not_judged, not_on_head,
         requests_hash,
     },
-    state::{BlockChanges, BlockMeta, Prepared, StateView},
+    state::{BlockChanges, BlockMeta, StateView},
 };
-
-/// Most executed rivals kept for one number; the one that was not asked for longest goes first and
-/// is executed again when it is decided nevertheless.
-const MAX_KEPT: NonZeroUsize = NonZeroUsize::new(32).unwrap();
 
 /// Most changed accounts that a log entry about a wrong root names.
 const MAX_LOGGED_ACCOUNTS: usize = 64;
@@ -40,8 +34,7 @@ const MAX_LOGGED_ACCOUNTS: usize = 64;
 pub(super) struct BlockProcessor {
     pub(super) chain: Arc<Chain>,
     senders: Arc<dyn SenderSource>,
-    /// Executed blocks on the head.
-    kept: Mutex<LruCache<B256, Kept>>,
+    pub(super) rivals: Rivals,
 }
 
 /// A block to execute.
@@ -52,13 +45,6 @@ struct Block {
     transactions: Transactions,
 }
 
-/// An executed block.
-struct Kept {
-    meta: BlockMeta,
-    record: Record,
-    prepared: Prepared,
-}
-
 impl std::fmt::Debug for BlockProcessor {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("BlockProcessor").field("chain", &self.chain).finish_non_exhaustive()
@@ -67,12 +53,7 @@ impl std::fmt::Debug for BlockProcessor {
 
 impl BlockProcessor {
     pub(super) fn new(chain: Arc<Chain>, senders: Arc<dyn SenderSource>) -> Self {
-        Self { chain, senders, kept: Mutex::new(LruCache::new(MAX_KEPT)) }
-    }
-
-    /// Forgets all results.
-    pub(super) fn clear(&self) {
-        self.kept.lock().clear();
+        Self { rivals: Rivals::on(chain.clone()), chain, senders }
     }
 
     /// The head, with what the bridge gives the next block.
@@ -183,7 +164,7 @@ impl BlockProcessor {
         let prepared = prepared.map_err(fault)?;
         fill(&mut header, &outcome, receipts_root, prepared.root());
         let payload = Payload::new(&header, transactions);
-        if self.keep(header, outcome, prepared) {
+        if self.rivals.keep(header, outcome.receipts, prepared) {
             Ok(payload)
         } else {
             Err(not_on_head(&self.chain.head().into(), attributes))
@@ -238,8 +219,7 @@ impl BlockProcessor {
         if let Some(reason) = before_parent(parent.timestamp, &header) {
             return Ok(PayloadStatus::Invalid(reason));
         }
-        let hash = payload.hash();
-        if self.kept.lock().get(&hash).is_some() {
+        if self.rivals.has(&payload.hash()) {
             return Ok(PayloadStatus::Valid);
         }
         let forced =
@@ -329,49 +309,11 @@ impl BlockProcessor {
             );
             return Ok(PayloadStatus::Invalid(difference));
         }
-        if self.keep(header, outcome, prepared) { Ok(PayloadStatus::Valid) } else { Ok(moved()) }
-    }
-
-    /// See [`Executor::commit`](crate::Executor::commit).
-    pub(super) fn commit(&self, hash: B256) -> Result<(), ExecutionError> {
-        // Held until the head has moved, so that nothing built on the old head is kept after it.
-        let mut kept = self.kept.lock();
-        let head = self.chain.head();
-        if head.hash == hash {
-            return Ok(());
+        if self.rivals.keep(header, outcome.receipts, prepared) {
+            Ok(PayloadStatus::Valid)
+        } else {
+            Ok(moved())
         }
-        let Some(block) = kept.pop(&hash) else {
-            return Err(ExecutionError::NotValidated { hash, head: head.hash });
-        };
-        let record = block.record.encode();
-        self.chain.store.apply(block.meta, block.prepared, record).map_err(fault)?;
-        self.chain.advance(block.record);
-        kept.clear();
-        Ok(())
-    }
-
-    /// The requests of a block that was executed here, committed or not.
-    pub(super) fn requests(&self, header: &Header) -> Option<Vec<Bytes>> {
-        let kept = self.kept.lock().peek(&header.hash_slow()).map(|it| it.record.receipts.clone());
-        let receipts = kept.or_else(|| self.chain.receipts(header.number).ok().flatten())?;
-        let is_its = header.requests_hash == Some(requests_hash(&receipts.requests));
-        is_its.then(|| receipts.requests.clone())
-    }
-
-    /// Keeps a result if its parent still is the head.
-    fn keep(&self, header: Header, outcome: Outcome, prepared: Prepared) -> bool {
-        let meta = BlockMeta::of(&header);
-        let mut kept = self.kept.lock();
-        let head = self.chain.head();
-        if head.hash == meta.hash {
-            return true;
-        }
-        if head.hash != header.parent_hash {
-            return false;
-        }
-        let record = Record { header: Arc::new(header), receipts: Arc::new(outcome.receipts) };
-        kept.put(meta.hash, Kept { meta, record, prepared });
-        true
     }
 }
 
