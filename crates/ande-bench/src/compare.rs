@@ -67,21 +67,21 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
     if let (Some(&batch), true) = (options.batch.last(), options.sustained > 0) {
         let kind = Kind::Nodes(options.validators);
         let name = kind.name();
-        say(&format!(
-            "{name}: {} tx/s for {} s, {batch} per request",
-            options.rate, options.sustained
-        ));
+        let rate = match options.percent {
+            Some(percent) => report.part_of_burst(&name, percent).wrap_err("no burst")?,
+            None => options.rate,
+        };
+        say(&format!("{name}: {rate} tx/s for {} s, {batch} per request", options.sustained));
         let dir = dir.join("sustained");
         std::fs::create_dir_all(&dir)?;
         let target = kind.start(&dir, block_time).await?;
-        let plan = options.drive(&target, batch, Some(options.rate))?;
-        let count = usize::try_from(u64::from(options.rate) * options.sustained)?;
+        let plan = options.drive(&target, batch, Some(rate))?;
+        let count = usize::try_from(u64::from(rate) * options.sustained)?;
         let outcome = measure(&target, &plan, options, false, count).await;
         let settled = target.settled().await;
         target.stop().await?;
         report.settled_after_ms = Some(settled?.as_millis());
-        let rate = Some(options.rate);
-        report.rows.push(Row::new(&name, "transfer", batch, rate, bound()?, &outcome?)?);
+        report.rows.push(Row::new(&name, "transfer", batch, Some(rate), bound()?, &outcome?)?);
     }
     report.block_time = block_time;
     report.load_after = load_average()?;

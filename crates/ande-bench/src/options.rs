@@ -16,6 +16,7 @@ const BATCH_CONNECTIONS: usize = 64;
 #[command(
     name = "cargo xtask bench",
     after_help = "Examples:\n  cargo xtask bench\n  cargo xtask bench --transactions 20000 --sustained 10\n  \
+                  cargo xtask bench --percent 80 --block-time-ms 1000\n  \
                   cargo xtask bench --json > bench.json\n  cargo xtask bench --soak 10 --rate 1000\n  \
                   cargo xtask bench --start\n  cargo xtask bench --start --blocks 100000,1000000\n  \
                   cargo xtask bench --followers 0,5,50 --block-time-ms 1000\n  \
@@ -40,6 +41,9 @@ pub(crate) struct Options {
     /// Transactions per second of the steady load.
     #[arg(long, default_value_t = 5_000)]
     pub(crate) rate: u32,
+    /// In place of --rate: so many percent of the transfers per second that the cluster took in its last burst.
+    #[arg(long, value_parser = clap::value_parser!(u8).range(1..=100), conflicts_with_all = ["rate", "soak", "blobs"])]
+    pub(crate) percent: Option<u8>,
     /// Accounts that send.
     #[arg(long, default_value_t = 1_000)]
     pub(crate) senders: usize,

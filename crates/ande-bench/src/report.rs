@@ -175,6 +175,12 @@ impl fmt::Display for Report {
 }
 
 impl Report {
+    /// So many percent of the transfers per second that a target took in its last burst.
+    pub(crate) fn part_of_burst(&self, target: &str, percent: u8) -> Option<u32> {
+        let burst = self.rows.iter().rfind(|row| row.target == target && row.work == "transfer")?;
+        Some((burst.per_second * f64::from(percent) / 100.0).ceil() as u32)
+    }
+
     fn write_steps(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let names = STEPS.map(|step| format!(" {step:>9}")).concat();
         writeln!(
