@@ -4,7 +4,13 @@ use proptest::prelude::*;
 use pulp::x86::V3;
 
 use super::*;
-use crate::lanes::simd::{Float, Ifma};
+use crate::lanes::{
+    inversion::invert_all,
+    simd::{Float, Ifma},
+};
+
+/// As SEC 2 has it, and not as the code derives it.
+const P: U256 = uint!(0xfffffffffffffffffffffffffffffffffffffffffffffffffffffffefffffc2f_U256);
 
 /// Limbs as they may be inside, often the largest, the smallest, or such that products are rounded at a tie.
 fn inside() -> impl Strategy<Value = Limbs> {
@@ -54,9 +60,12 @@ fn counts_modulo_p<S: Simd>(simd: Option<S>, lanes: &[(Limbs, Limbs)]) {
     });
 }
 
-fn has_roots<S: Simd>(simd: Option<S>, limbs: Limbs) {
+fn has_roots_and_inverses<S: Simd>(simd: Option<S>, limbs: Limbs) {
     let Some(simd) = simd else { return };
     let one = element(simd, &[limbs; LANES]);
+    let mut inverse = [one];
+    let product = invert_all(&mut inverse).map(|()| (one * inverse[0]).to_numbers());
+    assert_eq!(product, (!value(limbs).is_zero()).then_some([U256::ONE; LANES]));
     let root = one.square().root();
     assert_eq!((root.square() - one.square()).is_zero(), __mmask8::MAX);
 }
@@ -72,9 +81,9 @@ proptest! {
     }
 
     #[test]
-    fn squares_have_roots(limbs in inside()) {
-        has_roots(Ifma::try_new(), limbs);
-        has_roots(Float::try_new(), limbs);
-        has_roots(V3::try_new(), limbs);
+    fn roots_and_inverses(limbs in inside()) {
+        has_roots_and_inverses(Ifma::try_new(), limbs);
+        has_roots_and_inverses(Float::try_new(), limbs);
+        has_roots_and_inverses(V3::try_new(), limbs);
     }
 }
