@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
+import {IAndeBlobStaging} from "../interfaces/IAndeBlobStaging.sol";
 import {IAndeConsensus} from "../interfaces/IAndeConsensus.sol";
 import {IAndeForcedInclusion} from "../interfaces/IAndeForcedInclusion.sol";
 import {IAndeSequencerCoordinator} from "../interfaces/IAndeSequencerCoordinator.sol";
@@ -8,6 +9,7 @@ import {IQuorumVerifier} from "../interfaces/IQuorumVerifier.sol";
 import {BatchLib} from "../libraries/BatchLib.sol";
 import {InclusionLib} from "../libraries/InclusionLib.sol";
 import {PartLib} from "../libraries/PartLib.sol";
+import {StagingLib} from "../libraries/StagingLib.sol";
 import {TypedDataLib} from "../libraries/TypedDataLib.sol";
 import {
     BadDa,
@@ -62,6 +64,8 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
 
     BatchTip internal _tip;
     mapping(uint64 batchIndex => bytes32) private _batchHashes;
+    /// @inheritdoc IAndeBlobStaging
+    mapping(bytes32 commitment => uint64) public stagedUntil;
 
     /// @param consensus_ Consensus contract; its chain id, genesis and window sizes are fixed here.
     constructor(address consensus_) {
@@ -84,13 +88,17 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         bytes calldata data
     ) external {
         // Nodes look for the data in the input of the transaction, so it must not hide in an inner call.
-        // slither-disable-next-line tx-origin
-        require(msg.sender == tx.origin && msg.sender.code.length == 0, NotTopLevelCall());
-        (BatchHeader memory h, DaPointer memory pointer) = BatchLib.load(header, da);
-        bool matches = BatchLib.isWellFormed(pointer) && pointer.kind == BatchLib.DA_CALLDATA
-            && data.length == pointer.size && keccak256(data) == pointer.commitment;
-        require(matches, BadDa(pointer.kind));
+        require(_isTopLevelCall(), NotTopLevelCall());
+        BatchHeader memory h = BatchLib.loadHeader(header);
+        DaPointer memory pointer = BatchLib.loadPointer(da);
+        _checkKind(pointer, BatchLib.DA_CALLDATA);
+        require(data.length == pointer.size && keccak256(data) == pointer.commitment, BadDa(BatchLib.DA_CALLDATA));
         _submit(h, pointer, qc, skips);
+    }
+
+    /// @inheritdoc IAndeBlobStaging
+    function stageBlobs(bytes32[] calldata versionedHashes) external {
+        StagingLib.stage(stagedUntil, versionedHashes);
     }
 
     /// @inheritdoc IAndeSequencerCoordinator
@@ -101,11 +109,13 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         QuorumCert calldata qc,
         bytes calldata skips
     ) external {
-        (BatchHeader memory h, DaPointer memory pointer) = BatchLib.load(header, da);
-        bool matches = BatchLib.isWellFormed(pointer) && pointer.kind == BatchLib.DA_BLOBS
-            && BatchLib.areTransactionBlobs(versionedHashes)
+        BatchHeader memory h = BatchLib.loadHeader(header);
+        DaPointer memory pointer = BatchLib.loadPointer(da);
+        _checkKind(pointer, BatchLib.DA_BLOBS);
+        bool matches = StagingLib.arePublished(stagedUntil, versionedHashes)
             && BatchLib.blobCommitment(versionedHashes) == pointer.commitment;
-        require(matches, BadDa(pointer.kind));
+        require(matches, BadDa(BatchLib.DA_BLOBS));
+        _showInnerCall(h);
         _submit(h, pointer, qc, skips);
     }
 
@@ -116,8 +126,10 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         QuorumCert calldata qc,
         bytes calldata skips
     ) external {
-        (BatchHeader memory h, DaPointer memory pointer) = BatchLib.load(header, da);
-        require(BatchLib.isWellFormed(pointer) && pointer.kind == BatchLib.DA_CELESTIA, BadDa(pointer.kind));
+        BatchHeader memory h = BatchLib.loadHeader(header);
+        DaPointer memory pointer = BatchLib.loadPointer(da);
+        _checkKind(pointer, BatchLib.DA_CELESTIA);
+        _showInnerCall(h);
         _submit(h, pointer, qc, skips);
     }
 
@@ -178,7 +190,7 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         _storeTip(header, last.acceptedAt);
         _consume(queue, header);
         _recordEscape(queue.openedTerm);
-        emit EscapeBatch(header.batchIndex, hash, header);
+        _emitEscape(header, hash);
     }
 
     /// @inheritdoc IAndeForcedInclusion
@@ -198,8 +210,9 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         QuorumCert calldata qc,
         bytes calldata skips
     ) external view {
-        (BatchHeader memory h, DaPointer memory pointer) = BatchLib.load(header, da);
-        require(BatchLib.isWellFormed(pointer), BadDa(pointer.kind));
+        BatchHeader memory h = BatchLib.loadHeader(header);
+        DaPointer memory pointer = BatchLib.loadPointer(da);
+        _checkKind(pointer, pointer.kind);
         (uint8 mask, uint64 until) = CONSENSUS.paused();
         require(mask & PAUSE_SUBMIT == 0, PausedFor(PAUSE_SUBMIT, until));
         _checkContent(_loadTip(), h, skips);
@@ -212,8 +225,10 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         view
         returns (bool)
     {
-        if (header.batchIndex == 0 || _batchHashes[header.batchIndex] != BatchLib.contentHash(header)) return false;
-        return InclusionLib.verify(header.txRoot, header.txCount, index, txHash, proof);
+        if (header.batchIndex == 0) return false;
+        BatchHeader memory h = BatchLib.loadHeader(header);
+        if (_batchHashes[h.batchIndex] != BatchLib.contentHash(h)) return false;
+        return InclusionLib.verify(h.txRoot, h.txCount, index, txHash, proof);
     }
 
     /// @inheritdoc IAndeSequencerCoordinator
@@ -240,12 +255,12 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
 
     /// @inheritdoc IAndeSequencerCoordinator
     function contentHash(BatchHeader calldata header) external pure returns (bytes32) {
-        return BatchLib.contentHash(header);
+        return BatchLib.contentHash(BatchLib.loadHeader(header));
     }
 
     /// @inheritdoc IAndeSequencerCoordinator
     function daHash(DaPointer calldata da) external pure returns (bytes32) {
-        return BatchLib.daHash(da);
+        return BatchLib.daHash(BatchLib.loadPointer(da));
     }
 
     /// @inheritdoc IAndeSequencerCoordinator
@@ -287,6 +302,21 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         return CONSENSUS.batchPauseEnd();
     }
 
+    function _checkKind(DaPointer memory pointer, uint8 kind) private pure {
+        require(BatchLib.isWellFormed(pointer) && pointer.kind == kind, BadDa(pointer.kind));
+    }
+
+    /// @dev Whether the input of this call is that of the transaction. An account with delegated code can call itself.
+    function _isTopLevelCall() private view returns (bool) {
+        // slither-disable-next-line tx-origin
+        return msg.sender == tx.origin && msg.sender.code.length == 0;
+    }
+
+    /// @dev Nodes need header and certificate, and only a trace would show them the input of an inner call.
+    function _showInnerCall(BatchHeader memory header) private {
+        if (!_isTopLevelCall()) emit BatchRelayed(header.batchIndex, msg.data);
+    }
+
     /// @dev Accepts a batch. State is written before the certificate is judged, which is safe: the consensus contract
     ///      calls nobody, the verifier is called statically, and a bad certificate reverts all of it.
     function _submit(BatchHeader memory header, DaPointer memory da, QuorumCert calldata qc, bytes calldata skips)
@@ -322,6 +352,15 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         }
     }
 
+    /// @dev emit EscapeBatch(batchIndex, hash, header) in the same way: there is no room for an encoder of the header.
+    function _emitEscape(BatchHeader memory header, bytes32 hash) private {
+        (bytes32 topic, uint256 batchIndex, uint256 size) =
+            (EscapeBatch.selector, header.batchIndex, BatchLib.HEADER_BYTES);
+        assembly ("memory-safe") {
+            log3(header, size, topic, batchIndex, hash)
+        }
+    }
+
     /// @dev All rules that need neither the certificate nor the data.
     function _checkContent(BatchTip memory last, BatchHeader memory header, bytes calldata skips)
         private
@@ -332,8 +371,11 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         queue = _loadQueue();
         _checkPosition(last, queue, header);
         _checkForced(last, queue, header);
-        uint64 firstWindow = header.startHeight / ROTATION_INTERVAL;
-        BatchLib.checkSkips(skips, header.skipsHash, firstWindow, last.term, header.term);
+        unchecked {
+            // A division cannot overflow, and is cheaper here.
+            uint64 firstWindow = header.startHeight / ROTATION_INTERVAL;
+            BatchLib.checkSkips(skips, header.skipsHash, firstWindow, last.term, header.term);
+        }
     }
 
     /// @dev Era, and a quorum of the epoch's set over the checkpoint of this batch.

@@ -2,11 +2,12 @@
 pragma solidity >=0.8.28;
 
 import {BatchHeader, BatchTip, DaPointer, QuorumCert} from "../consensus/AndeTypes.sol";
+import {IAndeBlobStaging} from "./IAndeBlobStaging.sol";
 import {IAndeForcedInclusion} from "./IAndeForcedInclusion.sol";
 
 /// @title IAndeSequencerCoordinator
 /// @notice Accepts batches that a quorum of the epoch's validator set certified. Anyone may relay a certificate.
-interface IAndeSequencerCoordinator is IAndeForcedInclusion {
+interface IAndeSequencerCoordinator is IAndeForcedInclusion, IAndeBlobStaging {
     event BatchAccepted(
         uint64 indexed batchIndex,
         bytes32 indexed contentHash,
@@ -18,6 +19,8 @@ interface IAndeSequencerCoordinator is IAndeForcedInclusion {
         uint256 signers,
         DaPointer da
     );
+    /// @notice The input with which a batch was submitted, where it may not be the input of the transaction.
+    event BatchRelayed(uint64 indexed batchIndex, bytes input);
     event TermOpened(uint64 indexed term, uint64 epoch);
     event TermCleared(uint64 indexed term);
     event LeaderRotated(uint64 indexed window, uint32 indexed id, address leader, uint32 skip);
@@ -49,8 +52,8 @@ interface IAndeSequencerCoordinator is IAndeForcedInclusion {
     /// @param header Header of the batch.
     /// @param da kind 1, height 0, commitment = keccak256(abi.encode(versionedHashes)), size = bytes of batch data, which
     ///           only the quorum attests.
-    /// @param versionedHashes All blobs of the transaction in order; at least one, at most what the settlement chain
-    ///                        lets one transaction carry.
+    /// @param versionedHashes The groups that were staged for the batch, if any, and then all blobs of the transaction in
+    ///                        order: at least one, at most what the settlement chain lets one transaction carry.
     /// @param qc As in submitBatchWithCalldata.
     /// @param skips As in submitBatchWithCalldata.
     /// @custom:reverts Those of submitBatchWithCalldata but NotTopLevelCall

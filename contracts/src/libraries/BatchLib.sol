@@ -61,29 +61,32 @@ library BatchLib {
         return true;
     }
 
-    /// @notice Copies a header and a pointer to memory: what `header_ = header` does, at a tenth of the gas.
+    /// @notice Copies a header to memory: what `copy = header` does, at a tenth of the gas and in less code.
     /// @dev Reverts without data when a word has bits outside of its field, as the ABI decoder does.
-    function load(BatchHeader calldata header, DaPointer calldata da)
-        internal
-        pure
-        returns (BatchHeader memory header_, DaPointer memory da_)
-    {
+    function loadHeader(BatchHeader calldata header) internal pure returns (BatchHeader memory copy) {
         assembly ("memory-safe") {
-            // Both were allocated (and zeroed) by the declaration of the return values.
-            calldatacopy(header_, header, HEADER_BYTES)
-            calldatacopy(da_, da, DA_POINTER_BYTES)
-            let wide :=  // epoch, batchIndex, startHeight, endHeight, term, forcedUpTo; height
+            // It was allocated (and zeroed) by the declaration of the return value.
+            calldatacopy(copy, header, HEADER_BYTES)
+            let wide :=  // epoch, batchIndex, startHeight, endHeight, term, forcedUpTo
                 or(
-                    or(or(mload(add(header_, 0x40)), mload(add(header_, 0x60))), mload(add(header_, 0x80))),
-                    or(or(mload(add(header_, 0xa0)), mload(add(header_, 0xc0))), mload(add(header_, 0xe0)))
+                    or(or(mload(add(copy, 0x40)), mload(add(copy, 0x60))), mload(add(copy, 0x80))),
+                    or(or(mload(add(copy, 0xa0)), mload(add(copy, 0xc0))), mload(add(copy, 0xe0)))
                 )
-            wide := shr(64, or(wide, mload(add(da_, 0x20))))
-            // era, txCount; size
-            let middle := or(or(mload(add(header_, 0x20)), mload(add(header_, 0x100))), mload(add(da_, 0x60)))
-            // version; kind
-            let narrow := or(mload(header_), mload(da_))
-            let dirty := or(or(wide, shr(32, middle)), or(shr(8, narrow), shr(160, mload(add(header_, 0x1e0)))))
-            if dirty { revert(0, 0) }
+            // era, txCount
+            let middle := or(mload(add(copy, 0x20)), mload(add(copy, 0x100)))
+            // version, feeRecipient
+            let others := or(shr(8, mload(copy)), shr(160, mload(add(copy, 0x1e0))))
+            if or(or(shr(64, wide), shr(32, middle)), others) { revert(0, 0) }
+        }
+    }
+
+    /// @notice The same for a pointer.
+    function loadPointer(DaPointer calldata da) internal pure returns (DaPointer memory copy) {
+        assembly ("memory-safe") {
+            calldatacopy(copy, da, DA_POINTER_BYTES)
+            // height, size
+            let numbers := or(shr(64, mload(add(copy, 0x20))), shr(32, mload(add(copy, 0x60))))
+            if or(shr(8, mload(copy)), numbers) { revert(0, 0) }
         }
     }
 

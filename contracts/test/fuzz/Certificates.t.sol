@@ -223,7 +223,7 @@ contract CertificatesFuzz is ConsensusFixture {
     }
 
     function compareLoad(BatchHeader calldata header, DaPointer calldata da) external pure {
-        (BatchHeader memory h, DaPointer memory d) = BatchLib.load(header, da);
+        (BatchHeader memory h, DaPointer memory d) = (BatchLib.loadHeader(header), BatchLib.loadPointer(da));
         assertEq(keccak256(abi.encode(h)), keccak256(abi.encode(header)), "header");
         assertEq(keccak256(abi.encode(d)), keccak256(abi.encode(da)), "pointer");
         assertEq(BatchLib.contentHash(h), keccak256(abi.encode(header)), "content hash");

@@ -56,6 +56,21 @@ contract DataBindingFuzz is ConsensusFixture {
         assertTrue(!_accepted(s, hashes, other), "another order than carried");
     }
 
+    /// R126.
+    /// @notice Whichever groups are staged and wherever the blobs of the transaction begin: accepted if and only if that
+    ///         leaves no blob out.
+    function testFuzz_B6_stagedBlobs(uint256 count, uint8 staged, uint256 from) external {
+        count = bound(count, 1, 24);
+        from = from % 2 == 0 ? bound(from, 0, (count - 1) / 6) * 6 : bound(from, 0, count - 1);
+        bytes32[] memory hashes = blobHashes(count);
+        bool complete = from % 6 == 0;
+        for (uint256 first = 0; first + 6 <= count; first += 6) {
+            if ((staged >> (first / 6)) % 2 == 1) stage(slice(hashes, first, first + 6));
+            else if (first < from) complete = false;
+        }
+        assertTrue(_accepted(_blobBatch(hashes), slice(hashes, from, count), hashes) == complete, "all blobs");
+    }
+
     /// R41.
     /// @notice Any change of kind, height, commitment, size or attempt voids the certificate for all three entries.
     function testFuzz_B6_pointerChanged_reverts(uint256 kind, uint256 what, uint256 flip) external {

@@ -29,6 +29,11 @@ contract DataAvailabilityTest is ConsensusFixture {
         VM.expectRevert(abi.encodeWithSelector(BadDa.selector, kind));
     }
 
+    function _expectRelayed(bytes memory input) private {
+        VM.expectEmit(true, true, true, true, address(coordinator));
+        emit IAndeSequencerCoordinator.BatchRelayed(1, input);
+    }
+
     // Blobs ---------------------------------------------------------------------------------------
 
     function test_submitBatchWithBlobs_storesAndAnnounces() external {
@@ -172,14 +177,26 @@ contract DataAvailabilityTest is ConsensusFixture {
         submitBlobs(s, hashes);
     }
 
+    /// R127.
     /// @notice Blobs belong to the whole transaction, so unlike calldata they may be posted through a contract.
     function test_submitBatchWithBlobs_throughContract() external {
         (Submission memory s, bytes32[] memory hashes) = nextBlobBatch(10, 2);
         certify(s, quorum(0));
         BlobForwarder forwarder = new BlobForwarder();
         bytes memory input = abi.encodeCall(coordinator.submitBatchWithBlobs, (s.header, s.da, hashes, s.qc, s.skips));
+        _expectRelayed(input);
         forwarder.forward(address(coordinator), input);
         assertEq(coordinator.tip().batchIndex, 1, "accepted");
+    }
+
+    /// R127.
+    /// @notice The code of an account may call with another input than its transaction has.
+    function test_submitBatchWithBlobs_byAccountWithCode_showsTheInput() external {
+        (Submission memory s, bytes32[] memory hashes) = nextBlobBatch(10, 2);
+        certify(s, quorum(0));
+        VM.etch(RELAY, hex"00");
+        _expectRelayed(abi.encodeCall(coordinator.submitBatchWithBlobs, (s.header, s.da, hashes, s.qc, s.skips)));
+        submitBlobs(s, hashes);
     }
 
     /// R46.
@@ -215,6 +232,16 @@ contract DataAvailabilityTest is ConsensusFixture {
         emit IAndeSequencerCoordinator.BatchAccepted(1, hash, 0, 1, 150, 1 << 16, 0, s.qc.signers, s.da);
         submitCelestia(s);
         assertEq(coordinator.batchHash(1), hash, "hash");
+    }
+
+    /// R127.
+    function test_submitBatch_throughContract_showsTheInput() external {
+        Submission memory s = nextCelestiaBatch(150);
+        certify(s, quorum(0));
+        BlobForwarder forwarder = new BlobForwarder();
+        bytes memory input = abi.encodeCall(coordinator.submitBatch, (s.header, s.da, s.qc, s.skips));
+        _expectRelayed(input);
+        forwarder.forward(address(coordinator), input);
     }
 
     /// R45.

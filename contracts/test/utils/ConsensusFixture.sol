@@ -211,6 +211,19 @@ abstract contract ConsensusFixture is TestBase {
         }
     }
 
+    function slice(bytes32[] memory hashes, uint256 from, uint256 to) internal pure returns (bytes32[] memory part) {
+        part = new bytes32[](to - from);
+        for (uint256 i = from; i < to; ++i) {
+            part[i - from] = hashes[i];
+        }
+    }
+
+    /// @notice Stages blobs in a transaction that carries them.
+    function stage(bytes32[] memory hashes) internal {
+        VM.blobhashes(hashes);
+        coordinator.stageBlobs(hashes);
+    }
+
     /// @notice The next batch with its data on Celestia.
     function nextCelestiaBatch(uint64 endHeight) internal view returns (Submission memory s) {
         s = nextBatch(endHeight, "");

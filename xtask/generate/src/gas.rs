@@ -13,11 +13,12 @@ const AZTEC_PROPOSE: u64 = 324_449;
 const AZTEC_COMMITTEE: u32 = 48;
 
 /// Transactions whose gas depends on the set, with what was measured.
-const BY_SIZE: [(&str, &str); 16] = [
+const BY_SIZE: [(&str, &str); 17] = [
     ("submitBatch", "`submitBatchWithCalldata`, 4 bytes"),
     ("submitBatch_first", "the same, first batch of a chain"),
     ("submitBatch_1blob", "`submitBatchWithBlobs`, 1 blob"),
     ("submitBatch_6blobs", "`submitBatchWithBlobs`, 6 blobs"),
+    ("submitBatch_16blobs", "the same, 16 blobs, with two `stageBlobs`"),
     ("submitBatch_celestia", "`submitBatch`, Celestia"),
     ("openTerm", "`openTerm`"),
     ("freezeEpoch", "`freezeEpoch`, changed set"),
