@@ -7,15 +7,19 @@
 
 use alloy_primitives::FixedBytes;
 
-use crate::BlobError;
+use crate::{BlobError, MAX_DATA_BYTES};
 
 /// Bytes of a blob.
 pub const BLOB_BYTES: usize = 131_072;
 /// Data bytes in a blob.
 pub const BLOB_DATA_BYTES: usize = GROUPS * GROUP_DATA;
 /// Most blobs in one transaction (EIP-7594).
-pub const MAX_BLOBS: usize = 6;
+pub const TRANSACTION_BLOBS: usize = 6;
 /// Most data bytes in the blobs of one transaction.
+pub const TRANSACTION_DATA_BYTES: usize = TRANSACTION_BLOBS * BLOB_DATA_BYTES;
+/// Most blobs of one batch.
+pub const MAX_BLOBS: usize = MAX_DATA_BYTES / BLOB_DATA_BYTES;
+/// Most data bytes in the blobs of one batch.
 pub const MAX_BLOB_DATA_BYTES: usize = MAX_BLOBS * BLOB_DATA_BYTES;
 
 /// A blob: 4,096 field elements of 32 bytes, big-endian.

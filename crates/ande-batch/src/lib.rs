@@ -22,8 +22,8 @@ mod tip;
 mod verify;
 
 pub use blob::{
-    BLOB_BYTES, BLOB_DATA_BYTES, Blob, MAX_BLOB_DATA_BYTES, MAX_BLOBS, blobs_for, from_blobs,
-    to_blobs,
+    BLOB_BYTES, BLOB_DATA_BYTES, Blob, MAX_BLOB_DATA_BYTES, MAX_BLOBS, TRANSACTION_BLOBS,
+    TRANSACTION_DATA_BYTES, blobs_for, from_blobs, to_blobs,
 };
 pub use build::{BatchLimits, Built, build};
 pub use codec::{BATCH_FORMAT_VERSION, CODEC_ZSTD, MAX_BODY_BYTES, MAX_DATA_BYTES, decode, encode};

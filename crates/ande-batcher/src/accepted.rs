@@ -5,21 +5,23 @@ use std::{collections::BTreeMap, sync::Arc};
 use alloy::{
     consensus::Transaction as _,
     eips::BlockId,
-    primitives::{B256, Bytes},
-    rpc::types::{Filter, Log},
-    sol_types::{SolCall as _, SolEvent as _},
+    primitives::{B256, Bytes, U256},
+    rpc::types::{Filter, Log, Transaction},
+    sol_types::SolEvent,
 };
+use ande_batch::TRANSACTION_BLOBS;
 use ande_clock::now_ms;
 use ande_consensus::DataLayer;
-use ande_contracts::{
-    AndeSequencerCoordinator as Coordinator, batch_header_from_sol, da_pointer_from_sol,
-    quorum_certificate_from_sol,
-};
-use ande_l1::{BlobSource, Coordinators, L1Block, L1Client, LogSpan};
+use ande_contracts::{AndeSequencerCoordinator as Coordinator, batch_header_from_sol};
+use ande_l1::{BlobSource, Coordinators, L1Block, L1Client, LogSpan, find_staging, inner_calls};
 use ande_primitives::{DaKind, DaPointer};
 use ande_store::{BatchRow, BatchState};
 
-use crate::{BatcherError, HistorySource, blobs::read_blobs};
+use crate::{
+    BatcherError, HistorySource,
+    blobs::read_blobs,
+    submission::{Submission, SubmittedData},
+};
 
 /// Where a batch was accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -128,26 +130,20 @@ impl Accepted {
             .transaction(acceptance.transaction)
             .await?
             .ok_or_else(|| unreadable("its transaction is not known".to_owned()))?;
-        let posted = Posted::decode(transaction.input())
-            .map_err(|error| unreadable(error.to_string()))?
-            .ok_or_else(|| unreadable("its transaction is no posting of a batch".to_owned()))?;
-        let header =
-            batch_header_from_sol(&posted.header).map_err(|error| unreadable(error.to_string()))?;
-        if header.content_hash() != acceptance.content || header.batch_index != index {
-            return Err(unreadable("its transaction carries another batch".to_owned()));
-        }
-        let da = da_pointer_from_sol(&posted.da).map_err(|error| unreadable(error.to_string()))?;
-        let read = match posted.data {
-            PostedData::Calldata(data) => Ok(data),
-            PostedData::Blobs(hashes) => {
+        let Submission { header, da, qc, skips, data } =
+            self.submission(index, acceptance, &transaction).await?;
+        let read = match data {
+            SubmittedData::Calldata(data) => Ok(data),
+            SubmittedData::Blobs(hashes) => {
                 let carried = transaction.blob_versioned_hashes().unwrap_or_default();
-                if carried != hashes || da != DaPointer::blobs(&hashes, da.size) {
-                    return Err(unreadable("its transaction carries other blobs".to_owned()));
-                }
-                self.read_blobs(index, acceptance, &hashes, &da).await?
+                let staged = hashes.strip_suffix(carried);
+                let staged = staged
+                    .filter(|_| da == DaPointer::blobs(&hashes, da.size))
+                    .ok_or_else(|| unreadable("its transaction carries other blobs".to_owned()))?;
+                self.read_blobs(index, acceptance, (staged, carried), &da).await?
             }
-            PostedData::Layer if da.kind == DaKind::Celestia => self.read_layer(&da).await,
-            PostedData::Layer => return Err(unreadable("its data is nowhere".to_owned())),
+            SubmittedData::Layer if da.kind == DaKind::Celestia => self.read_layer(&da).await,
+            SubmittedData::Layer => return Err(unreadable("its data is nowhere".to_owned())),
         };
         let (data, missing) = match read {
             Ok(data) => (data, None),
@@ -157,11 +153,11 @@ impl Accepted {
         let row = BatchRow {
             header,
             da,
-            attempt: posted.qc.attempt,
+            attempt: qc.attempt,
             state: BatchState::Included,
-            skips: posted.skips,
+            skips,
             data,
-            qc: Some(quorum_certificate_from_sol(&posted.qc)),
+            qc: Some(qc),
             l1_tx: Some(acceptance.transaction),
             l1_block: Some(acceptance.block),
             created_at_ms: now,
@@ -171,6 +167,55 @@ impl Accepted {
         Ok(AcceptedBatch { row, missing })
     }
 
+    /// What the contract was called with. Anybody may submit a batch through a contract of their own. Then the
+    /// coordinator has the input in an event; with one of the first releases only a trace shows it.
+    async fn submission(
+        &self,
+        index: u64,
+        acceptance: &Acceptance,
+        transaction: &Transaction,
+    ) -> Result<Submission, BatcherError> {
+        let unreadable = |reason: String| BatcherError::Unreadable { index, reason };
+        let of_batch = |input: &Bytes| {
+            Submission::decode(input).filter(|it| it.header.content_hash() == acceptance.content)
+        };
+        let coordinators = self.coordinators.all();
+        if transaction.to().is_some_and(|to| coordinators.contains(&to))
+            && let Some(submission) = of_batch(transaction.input())
+        {
+            return Ok(submission);
+        }
+        let events = self.events::<Coordinator::BatchRelayed>(index, acceptance).await?;
+        if let Some(submission) = events.iter().find_map(|event| of_batch(&event.input)) {
+            return Ok(submission);
+        }
+        let traced = inner_calls(&self.client, acceptance.transaction, &coordinators).await;
+        let inputs = traced.map_err(|error| {
+            unreadable(format!(
+                "it was submitted through a contract; add an endpoint to l1.rpc_urls that answers debug_traceTransaction for settlement block {}: {error}",
+                acceptance.block
+            ))
+        })?;
+        let found = inputs.iter().find_map(of_batch);
+        found.ok_or_else(|| unreadable("its transaction does not submit it".to_owned()))
+    }
+
+    /// Events about a batch in the block that accepted it.
+    async fn events<E: SolEvent>(
+        &self,
+        index: u64,
+        acceptance: &Acceptance,
+    ) -> Result<Vec<E>, BatcherError> {
+        let filter = Filter::new()
+            .address(self.coordinators.all())
+            .event_signature(E::SIGNATURE_HASH)
+            .topic1(U256::from(index))
+            .from_block(acceptance.block)
+            .to_block(acceptance.block);
+        let logs = self.client.logs(&filter).await?;
+        Ok(logs.iter().filter_map(|log| Some(E::decode_log(&log.inner).ok()?.data)).collect())
+    }
+
     /// An escape batch, which is its header alone.
     async fn read_escape(
         &self,
@@ -178,17 +223,8 @@ impl Accepted {
         acceptance: &Acceptance,
     ) -> Result<BatchRow, BatcherError> {
         let unreadable = |reason: &str| BatcherError::Unreadable { index, reason: reason.into() };
-        let filter = Filter::new()
-            .address(self.coordinators.all())
-            .event_signature(Coordinator::EscapeBatch::SIGNATURE_HASH)
-            .topic2(acceptance.content)
-            .from_block(acceptance.block)
-            .to_block(acceptance.block);
-        let logs = self.client.logs(&filter).await?;
-        let event = logs
-            .iter()
-            .find_map(|log| Coordinator::EscapeBatch::decode_log(&log.inner).ok())
-            .ok_or_else(|| unreadable("its event is not known"))?;
+        let events = self.events::<Coordinator::EscapeBatch>(index, acceptance).await?;
+        let event = events.first().ok_or_else(|| unreadable("its event is not known"))?;
         let header =
             batch_header_from_sol(&event.header).map_err(|error| unreadable(&error.to_string()))?;
         if header.content_hash() != acceptance.content || header.batch_index != index {
@@ -211,20 +247,34 @@ impl Accepted {
         })
     }
 
-    /// Data in blobs, or why they cannot be read.
+    /// Data in the blobs that were staged and those that the accepting transaction carried, or why they cannot be read.
     async fn read_blobs(
         &self,
         index: u64,
         acceptance: &Acceptance,
-        hashes: &[B256],
+        (staged, carried): (&[B256], &[B256]),
         da: &DaPointer,
     ) -> Result<Result<Bytes, String>, BatcherError> {
-        match self.blobs.read(acceptance.transaction, acceptance.block, hashes).await {
-            Ok(blobs) => read_blobs(&blobs, da)
-                .map(|data| Ok(data.into()))
-                .map_err(|error| BatcherError::Unreadable { index, reason: error.to_string() }),
-            Err(error) => Ok(Err(error.to_string())),
+        let unreadable = |reason: String| BatcherError::Unreadable { index, reason };
+        let mut places = Vec::new();
+        for group in staged.chunks(TRANSACTION_BLOBS) {
+            let found = find_staging(&self.client, &self.coordinators, group, acceptance.block);
+            let place = found.await?;
+            places.push((
+                place.ok_or_else(|| unreadable("its first blobs are not staged".to_owned()))?,
+                group,
+            ));
         }
+        places.push(((acceptance.transaction, acceptance.block), carried));
+        let mut blobs = Vec::new();
+        for ((transaction, block), hashes) in places {
+            match self.blobs.read(transaction, block, hashes).await {
+                Ok(read) => blobs.extend_from_slice(&read),
+                Err(error) => return Ok(Err(error.to_string())),
+            }
+        }
+        let data = read_blobs(&blobs, da).map_err(|error| unreadable(error.to_string()))?;
+        Ok(Ok(data.into()))
     }
 
     /// Data on the data layer, or why it cannot be read.
@@ -243,44 +293,4 @@ fn accepted_in(log: &Log) -> Option<(u64, B256, bool)> {
     }
     let event = Coordinator::EscapeBatch::decode_log(&log.inner).ok()?;
     Some((event.batchIndex, event.contentHash, true))
-}
-
-/// A batch in the calldata of its posting.
-struct Posted {
-    header: Coordinator::BatchHeader,
-    da: Coordinator::DaPointer,
-    qc: Coordinator::QuorumCert,
-    skips: Bytes,
-    data: PostedData,
-}
-
-enum PostedData {
-    Calldata(Bytes),
-    /// Versioned hashes that the contract compared.
-    Blobs(Vec<B256>),
-    /// Where the pointer says.
-    Layer,
-}
-
-impl Posted {
-    fn decode(input: &[u8]) -> alloy::sol_types::Result<Option<Self>> {
-        use Coordinator::{submitBatchCall, submitBatchWithBlobsCall, submitBatchWithCalldataCall};
-        Ok(match input.get(..4) {
-            Some(selector) if selector == submitBatchWithCalldataCall::SELECTOR => {
-                let call = submitBatchWithCalldataCall::abi_decode(input)?;
-                let submitBatchWithCalldataCall { header, da, qc, skips, data } = call;
-                Some(Self { header, da, qc, skips, data: PostedData::Calldata(data) })
-            }
-            Some(selector) if selector == submitBatchWithBlobsCall::SELECTOR => {
-                let call = submitBatchWithBlobsCall::abi_decode(input)?;
-                let submitBatchWithBlobsCall { header, da, versionedHashes, qc, skips } = call;
-                Some(Self { header, da, qc, skips, data: PostedData::Blobs(versionedHashes) })
-            }
-            Some(selector) if selector == submitBatchCall::SELECTOR => {
-                let submitBatchCall { header, da, qc, skips } = submitBatchCall::abi_decode(input)?;
-                Some(Self { header, da, qc, skips, data: PostedData::Layer })
-            }
-            _ => None,
-        })
-    }
 }

@@ -104,7 +104,8 @@ impl Batcher {
             "batcher started"
         );
         let Self { config, parts } = self;
-        parts.metrics.batcher_interval.set((config.interval + config.takeover).as_secs_f64());
+        let takeover = config.takeover * config.transactions(config.max_data_bytes);
+        parts.metrics.batcher_interval.set((config.interval + takeover).as_secs_f64());
         let followed = follow(parts.clone(), config.enabled, shutdown.clone());
         if !config.enabled {
             // There is nothing to warn of where no key pays.

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use ande_batch::{BatchLimits, MAX_BLOB_DATA_BYTES, MAX_BLOBS};
+use ande_batch::{BatchLimits, TRANSACTION_BLOBS, TRANSACTION_DATA_BYTES};
 use ande_l1::BlobForm;
 use ande_primitives::DaKind;
 
 /// Most bytes of data that go into calldata: pools take no transaction above 128 KiB.
 pub const MAX_CALLDATA_BYTES: usize = 120_000;
 
-/// Most batches under way: half of what pools keep of one account.
+/// Most transactions under way: half of what pools keep of one account.
 pub const MAX_IN_FLIGHT: usize = 8;
 
 /// How the place of data is chosen.
@@ -47,7 +47,7 @@ pub struct BatcherConfig {
     pub data: DataChoice,
     /// Most blobs of one batch; 0 posts everything as calldata.
     pub max_blobs: usize,
-    /// Most batches of this node that wait for a settlement block at once.
+    /// Most transactions with batches of this node that wait for a settlement block at once.
     pub max_in_flight: usize,
     /// How the settlement chain wants blobs proved.
     pub blob_form: BlobForm,
@@ -62,9 +62,9 @@ impl Default for BatcherConfig {
             enabled: true,
             interval: Duration::from_secs(10),
             idle_interval: None,
-            max_data_bytes: MAX_BLOB_DATA_BYTES,
+            max_data_bytes: TRANSACTION_DATA_BYTES,
             data: DataChoice::Auto,
-            max_blobs: MAX_BLOBS,
+            max_blobs: TRANSACTION_BLOBS,
             max_in_flight: 4,
             blob_form: BlobForm::default(),
             takeover: Duration::from_secs(5),
@@ -105,6 +105,21 @@ impl BatcherConfig {
     pub const fn needs_blobs(&self) -> bool {
         let largest = self.fixed_place(self.max_data_bytes);
         self.enabled && !matches!(largest, Some(DaKind::Calldata | DaKind::Celestia))
+    }
+
+    /// Whether the largest batch has more blobs than one transaction carries. That counts also for a node that posts
+    /// to Celestia or not at all: it makes blocks that others may have to post in blobs.
+    #[must_use]
+    pub const fn needs_staging(&self) -> bool {
+        self.max_data_bytes > TRANSACTION_DATA_BYTES
+    }
+
+    /// Transactions that a batch with so many bytes of data takes.
+    pub(crate) fn transactions(&self, bytes: usize) -> u32 {
+        match self.fixed_place(bytes) {
+            Some(DaKind::Blobs) => bytes.div_ceil(TRANSACTION_DATA_BYTES).max(1) as u32,
+            _ => 1,
+        }
     }
 
     /// Most bytes of RLP-encoded transactions that a block may have so that a batch can hold it.
@@ -148,5 +163,16 @@ mod tests {
         assert!(needs(DataChoice::Auto, 6, true) && needs(DataChoice::Calldata, 6, true));
         assert!(!needs(DataChoice::Auto, 6, false) && !needs(DataChoice::Auto, 0, true));
         assert!(!needs(DataChoice::Celestia, 6, true));
+    }
+
+    #[test]
+    fn every_six_blobs_take_a_transaction() {
+        let of = |data| {
+            let config = BatcherConfig { data, max_blobs: 16, ..BatcherConfig::default() };
+            [0, 780_288, 780_289, 2_080_768].map(|bytes| config.transactions(bytes))
+        };
+        assert_eq!(of(DataChoice::Auto), [1, 1, 2, 3]);
+        assert_eq!(of(DataChoice::Blobs), [1, 1, 2, 3]);
+        assert_eq!(of(DataChoice::Celestia), [1; 4]);
     }
 }

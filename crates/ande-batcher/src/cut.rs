@@ -163,7 +163,7 @@ fn fee_recipient(commits: &[Commit]) -> Address {
 #[cfg(test)]
 mod tests {
     use alloy_primitives::{Address, B256, Bytes};
-    use ande_batch::MAX_BLOB_DATA_BYTES;
+    use ande_batch::TRANSACTION_DATA_BYTES;
     use ande_primitives::{
         Block, Certificate, Committee, Epoch, Era, Header, Height, Member, QuorumFraction, Round,
         ScheduleMode, ScheduleRules, Skip,
@@ -290,7 +290,7 @@ mod tests {
         let rules = CutRules {
             interval_ms: u64::MAX,
             idle_interval_ms: u64::MAX,
-            max_data_bytes: MAX_BLOB_DATA_BYTES,
+            max_data_bytes: TRANSACTION_DATA_BYTES,
         };
         let mut set = set();
         set.rules = ScheduleRules::new(ScheduleMode::RoundRobin, 10_000, 2, 10).unwrap();
@@ -300,7 +300,7 @@ mod tests {
         while let Some(count) = rules.cut(Some(0), 0, rest, &set, |_| None) {
             let bytes: usize = rest[..count].iter().map(|commit| commit.block.length()).sum();
             assert!(
-                bytes <= MAX_BLOB_DATA_BYTES && bytes * 100 >= MAX_BLOB_DATA_BYTES * 99,
+                bytes <= TRANSACTION_DATA_BYTES && bytes * 100 >= TRANSACTION_DATA_BYTES * 99,
                 "{bytes}"
             );
             rest = &rest[count..];

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use alloy_primitives::B256;
 use ande_failpoint::failpoint;
 use ande_l1::{BatchTip as AcceptedTip, L1View};
-use ande_primitives::Height;
+use ande_primitives::{BatchHeader, Height};
 use ande_store::{BatchRow, BatchState, Store};
 use tracing::{info, warn};
 
@@ -91,7 +91,7 @@ impl Follower {
             }
             steps += 1;
             let row = self.include(index, hash).await?;
-            if self.agrees_with_chain(&row).await? {
+            if self.agrees_with_chain(&row.header).await? {
                 self.agreed.insert(index, seen);
             }
             if index <= final_index && index == self.finalized + 1 {
@@ -111,7 +111,7 @@ impl Follower {
         };
         let mut index = row.header.batch_index;
         while index > tip.index {
-            let Some(row) = self.ledger.store().batch(index).await? else { break };
+            let Some(row) = self.ledger.store().batch_summary(index).await? else { break };
             // The poster knows of its block before the reader does.
             let is_seen = row.l1_block.is_none_or(|block| block <= latest);
             if row.state == BatchState::Included && is_seen {
@@ -242,23 +242,23 @@ impl Follower {
     }
 
     /// The accepted batch must end with the block that this node has; false while it has none.
-    async fn agrees_with_chain(&self, row: &BatchRow) -> Result<bool, BatcherError> {
-        if is_escape(&row.header) {
+    async fn agrees_with_chain(&self, header: &BatchHeader) -> Result<bool, BatcherError> {
+        if is_escape(header) {
             return Ok(true);
         }
-        let height = row.header.end_height;
+        let height = header.end_height;
         let Some(own) = self.ledger.store().commit_at(height).await? else { return Ok(false) };
-        if own.block.header.era < row.header.era {
+        if own.block.header.era < header.era {
             // Void, and dropped when the new era is final here.
             return Ok(false);
         }
-        if own.certificate.block_hash == row.header.last_block_hash {
+        if own.certificate.block_hash == header.last_block_hash {
             return Ok(true);
         }
         Err(BatcherError::Diverged {
-            index: row.header.batch_index,
+            index: header.batch_index,
             height,
-            accepted: row.header.last_block_hash,
+            accepted: header.last_block_hash,
             own: own.certificate.block_hash,
         })
     }
@@ -266,10 +266,10 @@ impl Follower {
     /// Compares final batches with blocks that arrived after them.
     async fn compare_final(&mut self) -> Result<(), BatcherError> {
         while self.compare_next <= self.finalized {
-            let Some(row) = self.ledger.store().batch(self.compare_next).await? else {
+            let Some(row) = self.ledger.store().batch_summary(self.compare_next).await? else {
                 return Ok(());
             };
-            if !self.agrees_with_chain(&row).await? {
+            if !self.agrees_with_chain(&row.header).await? {
                 return Ok(());
             }
             self.compare_next += 1;

@@ -28,6 +28,8 @@ mod keeper;
 mod ledger;
 mod poster;
 mod prepare;
+mod steps;
+mod submission;
 mod submit;
 mod turn;
 

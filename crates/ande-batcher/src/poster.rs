@@ -1,10 +1,11 @@
 //! Posts batches in order: it watches the next one, and queues its own that follow behind it.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 
 use alloy_primitives::Address;
 use ande_l1::{BlobBundle, L1View, TxTurn};
-use ande_store::{BatchRow, BatchSummary};
+use ande_primitives::BatchHeader;
+use ande_store::{BatchRow, BatchSummary, Store};
 use ande_telemetry::Metrics;
 use tokio::sync::watch;
 use tracing::{debug, info};
@@ -12,7 +13,8 @@ use tracing::{debug, info};
 use crate::{
     BatcherError, Ledger,
     prepare::Preparer,
-    submit::{Submitter, purpose},
+    steps::{Role, Step, steps},
+    submit::Submitter,
     turn::{Pause, Waiting, posting_rank, step},
 };
 
@@ -66,7 +68,7 @@ impl Poster {
         let accepted = self.queued.extract_if(..index, |_| true).count();
         self.metrics.settlement_included.inc_by(accepted as u64);
         let store = self.ledger.store();
-        let Some(BatchSummary { header, .. }) = store.batch_summary(index).await? else {
+        let Some(BatchSummary { header, da, .. }) = store.batch_summary(index).await? else {
             return Ok(false);
         };
         // Until the follower replaced what extends another batch there is nothing to post.
@@ -77,7 +79,9 @@ impl Poster {
         let Some(rank) = posting_rank(&set, &header, self.own) else {
             return Ok(false);
         };
-        if !self.waiting.is_over(index, rank, step(self.takeover, &view)) {
+        let transactions = self.preparer.config.transactions(da.size as usize);
+        let step = step(self.takeover, &view).saturating_mul(transactions);
+        if !self.waiting.is_over(index, rank, step) {
             return Ok(false);
         }
         let Some(row) = store.batch(index).await?.filter(|row| row.header == header) else {
@@ -89,7 +93,7 @@ impl Poster {
         let Some((row, bundle)) = self.preparer.placed(row).await? else { return Ok(false) };
         let row = self.preparer.certified(row, &set, &view, bundle.as_deref()).await?;
         let Some(row) = row else { return Ok(true) };
-        let posted = self.post(&row, bundle).await.inspect_err(|_| {
+        let posted = self.post(&row, bundle.as_deref()).await.inspect_err(|_| {
             self.metrics.contract_submit_failed.inc();
         })?;
         if posted {
@@ -104,7 +108,7 @@ impl Poster {
     async fn post(
         &mut self,
         row: &BatchRow,
-        bundle: Option<Arc<BlobBundle>>,
+        bundle: Option<&BlobBundle>,
     ) -> Result<bool, BatcherError> {
         let Self { preparer, submitter, queued, metrics, pause, .. } = self;
         if !queued.remove(&row.header.batch_index) {
@@ -115,44 +119,88 @@ impl Poster {
             submitter.check(row).await?;
         }
         let turn = submitter.transactions.turn().await;
-        let meanwhile = async {
-            while let Err(error) = queue_behind(row, preparer, submitter, &turn, queued).await {
-                if error.is_fatal() {
-                    return error;
+        let steps =
+            steps(submitter.transactions.client(), submitter.coordinator(), row, bundle).await?;
+        for (place, step) in steps.iter().enumerate() {
+            let meanwhile = async {
+                let mut queue = Queue { preparer, submitter, turn: &turn, before: Vec::new() };
+                while let Err(error) = queue.fill(row, step, &steps[place + 1..], queued).await {
+                    if error.is_fatal() {
+                        return error;
+                    }
+                    debug!(%error, "a batch cannot be sent behind the one before, trying again");
+                    tokio::time::sleep(AFTER_FAILURE).await;
                 }
-                debug!(%error, "a batch cannot be sent behind the one before, trying again");
-                tokio::time::sleep(AFTER_FAILURE).await;
+                std::future::pending().await
+            };
+            if submitter.submit(&turn, row, step, meanwhile).await? {
+                return Ok(true);
             }
-            std::future::pending().await
-        };
-        submitter.submit(&turn, row, bundle, meanwhile).await
+        }
+        Ok(false)
     }
 }
 
-/// Sends the batches after `first` as they are cut, and gets the one ready that has to wait.
-async fn queue_behind(
-    first: &BatchRow,
-    preparer: &Preparer,
-    submitter: &Submitter,
-    turn: &TxTurn<'_>,
-    queued: &mut BTreeSet<u64>,
-) -> Result<(), BatcherError> {
-    let (mut before, mut last) = (vec![purpose(first)], first.header);
-    while let Some((row, bundle)) = preparer.ahead(last.batch_index + 1).await? {
-        // To open an epoch or to judge skipped proposers takes gas that has to be estimated.
-        let is_plain = row.header.epoch == last.epoch && row.skips.is_empty();
-        if !is_plain
-            || row.header.parent_batch_hash != last.content_hash()
-            || before.len() >= preparer.config.max_in_flight
-            || !submitter.queue(turn, &before, &row, bundle).await?
-        {
-            break;
+/// The transactions of this node that wait for a settlement block.
+struct Queue<'a> {
+    preparer: &'a Preparer,
+    submitter: &'a Submitter,
+    turn: &'a TxTurn<'a>,
+    /// Their purposes.
+    before: Vec<String>,
+}
+
+impl Queue<'_> {
+    /// Sends behind `sent` the `rest` of its batch, then the next batches as they are cut, and gets the one ready that
+    /// has to wait.
+    async fn fill(
+        &mut self,
+        first: &BatchRow,
+        sent: &Step,
+        rest: &[Step],
+        queued: &mut BTreeSet<u64>,
+    ) -> Result<(), BatcherError> {
+        self.before = vec![sent.purpose.clone()];
+        if !self.push(first, rest).await? {
+            return Ok(());
         }
-        if queued.insert(row.header.batch_index) {
-            submitter.metrics.contract_submits.inc();
+        let (submitter, mut last) = (self.submitter, first.header);
+        while let Some((row, bundle)) = self.preparer.ahead(last.batch_index + 1).await? {
+            let client = submitter.transactions.client();
+            let steps = steps(client, submitter.coordinator(), &row, bundle.as_deref()).await?;
+            if row.header.parent_batch_hash != last.content_hash()
+                || !self.push(&row, &steps).await?
+            {
+                break;
+            }
+            if queued.insert(row.header.batch_index) {
+                submitter.metrics.contract_submits.inc();
+            }
+            last = row.header;
         }
-        before.push(purpose(&row));
-        last = row.header;
+        Ok(())
     }
-    Ok(())
+
+    /// Sends transactions of a batch; returns whether all could be sent.
+    async fn push(&mut self, row: &BatchRow, steps: &[Step]) -> Result<bool, BatcherError> {
+        for step in steps {
+            if self.before.len() >= self.preparer.config.max_in_flight
+                || step.role == Role::Submits
+                    && !is_plain(self.preparer.ledger.store(), row).await?
+                || !self.submitter.queue(self.turn, &self.before, row, step).await?
+            {
+                return Ok(false);
+            }
+            self.before.push(step.purpose.clone());
+        }
+        Ok(true)
+    }
+}
+
+/// To open an epoch or to judge skipped proposers takes gas that has to be estimated.
+async fn is_plain(store: &Store, row: &BatchRow) -> Result<bool, BatcherError> {
+    let BatchHeader { era, epoch, batch_index, .. } = row.header;
+    let before = store.batch_summary(batch_index.saturating_sub(1)).await?;
+    let goes_on = before.is_some_and(|it| (it.header.era, it.header.epoch) == (era, epoch));
+    Ok(goes_on && row.skips.is_empty())
 }

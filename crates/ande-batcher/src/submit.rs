@@ -1,6 +1,6 @@
 //! Sends a certified batch to the contract and waits until it is accepted.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use alloy::{eips::BlockId, primitives::Address, sol_types::SolCall as _};
 use ande_contracts::{
@@ -8,16 +8,17 @@ use ande_contracts::{
     da_pointer_to_sol, quorum_certificate_to_sol,
 };
 use ande_failpoint::failpoint;
-use ande_l1::{
-    BlobBundle, L1Error, L1View, Queued, TxError, TxManager, TxRequest, TxStatus, TxTurn,
-};
-use ande_primitives::{DaKind, QuorumCertificate};
+use ande_l1::{L1Error, L1View, Queued, TxError, TxManager, TxRequest, TxStatus, TxTurn};
+use ande_primitives::DaKind;
 use ande_store::{BatchRow, BatchState};
 use ande_telemetry::{DaLabels, Metrics};
 use tokio::sync::watch;
 use tracing::{debug, info};
 
-use crate::{BatcherError, Ledger};
+use crate::{
+    BatcherError, Ledger,
+    steps::{Role, Step},
+};
 
 /// How long the own receipt is waited for after the batch is seen to be accepted.
 const OWN_RECEIPT: Duration = Duration::from_secs(1);
@@ -39,7 +40,7 @@ pub(crate) struct Submitter {
 }
 
 impl Submitter {
-    fn coordinator(&self) -> Address {
+    pub(crate) fn coordinator(&self) -> Address {
         self.view.borrow().coordinators.present()
     }
 
@@ -108,15 +109,17 @@ impl Submitter {
 
     async fn note_submitted(&self, row: &BatchRow) -> Result<(), BatcherError> {
         let (index, content) = (row.header.batch_index, row.header.content_hash());
+        let mut is_first = false;
         self.ledger
             .update(index, content, |row| {
+                is_first = row.state == BatchState::Created;
                 if matches!(row.state, BatchState::Created | BatchState::Failed) {
                     row.state = BatchState::Submitted;
                     row.error = None;
                 }
             })
             .await?;
-        if row.state == BatchState::Created {
+        if is_first {
             self.metrics.settlement_submitted.inc();
             let place = match row.da.kind {
                 DaKind::Calldata => "calldata",
@@ -129,18 +132,18 @@ impl Submitter {
         Ok(())
     }
 
-    /// Sends a batch behind those of these purposes; returns whether that could be done.
+    /// Sends a transaction of a batch behind those of these purposes; returns whether that could be done.
     pub(crate) async fn queue(
         &self,
         turn: &TxTurn<'_>,
         before: &[String],
         row: &BatchRow,
-        bundle: Option<Arc<BlobBundle>>,
+        step: &Step,
     ) -> Result<bool, BatcherError> {
-        let Some(mut request) = self.request(row, bundle) else { return Ok(false) };
-        request.gas_limit = Some(QUEUED_GAS + QUEUED_GAS_PER_BYTE * request.input.len() as u64);
+        let gas = QUEUED_GAS + QUEUED_GAS_PER_BYTE * step.request.input.len() as u64;
+        let request = TxRequest { gas_limit: Some(gas), ..step.request.clone() };
         loop {
-            match turn.queue(before, &purpose(row), &request).await? {
+            match turn.queue(before, &step.purpose, &request).await? {
                 Queued::Yes => return self.note_submitted(row).await.map(|()| true),
                 Queued::NotYet => tokio::time::sleep(QUEUE_AGAIN).await,
                 Queued::No => return Ok(false),
@@ -148,20 +151,19 @@ impl Submitter {
         }
     }
 
-    /// Sends the batch and waits for its block, or until somebody else's posting is accepted; returns whether it is
-    /// accepted now. `meanwhile` runs while the transaction is on its way, and ends only with a fatal error.
+    /// Sends a transaction of the batch and waits for its block, or until somebody else's posting is accepted; returns
+    /// whether the batch is accepted now. `meanwhile` runs while the transaction is on its way, and ends only with a
+    /// fatal error.
     pub(crate) async fn submit(
         &self,
         turn: &TxTurn<'_>,
         row: &BatchRow,
-        bundle: Option<Arc<BlobBundle>>,
+        Step { role, purpose, request }: &Step,
         meanwhile: impl Future<Output = BatcherError> + Send,
     ) -> Result<bool, BatcherError> {
         let index = row.header.batch_index;
         let content = row.header.content_hash();
-        let Some(request) = self.request(row, bundle) else { return Ok(false) };
         self.note_submitted(row).await?;
-        let purpose = purpose(row);
         let mut view = self.view.clone();
         // Gives no guard back: one that lives across the match would pin this task to its thread.
         let accepted = async {
@@ -170,7 +172,7 @@ impl Submitter {
             tokio::time::sleep(OWN_RECEIPT).await;
         };
         let outcome = tokio::select! {
-            outcome = turn.send(&purpose, &request) => match outcome {
+            outcome = turn.send(purpose, request) => match outcome {
                 Ok(outcome) => outcome,
                 Err(TxError::WouldRevert(reverted)) => {
                     self.refused(row, &reverted).await?;
@@ -187,6 +189,10 @@ impl Submitter {
         };
         failpoint("batcher-after-post").await;
         match outcome.status {
+            TxStatus::Succeeded if *role == Role::Stages => {
+                info!(batch = index, l1_block = outcome.block, transaction = %outcome.hash, "blobs staged");
+                Ok(false)
+            }
             TxStatus::Succeeded => {
                 info!(batch = index, l1_block = outcome.block, transaction = %outcome.hash, gas = outcome.gas_used, "batch posted");
                 self.ledger
@@ -216,34 +222,6 @@ impl Submitter {
         let seen = view.wait_for(|view| view.tip.is_some_and(|tip| tip.index >= index));
         let _ = tokio::time::timeout(MAX_UNSEEN, seen).await;
     }
-
-    fn request(&self, row: &BatchRow, bundle: Option<Arc<BlobBundle>>) -> Option<TxRequest> {
-        let certificate: &QuorumCertificate = row.qc.as_ref()?;
-        let (header, da) = (batch_header_to_sol(&row.header), da_pointer_to_sol(&row.da));
-        let (qc, skips) = (quorum_certificate_to_sol(certificate), row.skips.clone());
-        let input = match &bundle {
-            Some(bundle) => Coordinator::submitBatchWithBlobsCall {
-                header,
-                da,
-                versionedHashes: bundle.versioned_hashes(),
-                qc,
-                skips,
-            }
-            .abi_encode(),
-            None if row.da.kind == DaKind::Celestia => {
-                Coordinator::submitBatchCall { header, da, qc, skips }.abi_encode()
-            }
-            None => Coordinator::submitBatchWithCalldataCall {
-                header,
-                da,
-                qc,
-                skips,
-                data: row.data.clone(),
-            }
-            .abi_encode(),
-        };
-        Some(TxRequest { blobs: bundle, ..TxRequest::call(self.coordinator(), input.into()) })
-    }
 }
 
 /// Refusals that mean that the batch chain moved on meanwhile.
@@ -252,9 +230,4 @@ fn is_taken(reverted: &Reverted) -> bool {
         reverted.error.as_deref(),
         Some(ContractError::NotContiguous(_) | ContractError::WrongParent(_))
     )
-}
-
-/// Purpose in the journal: the same content of the same batch is never posted twice.
-pub(crate) fn purpose(row: &BatchRow) -> String {
-    format!("batch:{}:{}:{}", row.header.batch_index, row.header.content_hash(), row.attempt)
 }

@@ -197,6 +197,11 @@ pub enum DeploymentError {
         "the settlement chain takes no blobs, which batches would need; set batcher.max_blobs = 0 on all validators"
     )]
     NoBlobs,
+    /// The largest batches could not be posted.
+    #[error(
+        "the coordinator takes the blobs of one transaction only; set batcher.max_blobs = 6 on all validators, or have its owner replace it by that of this release"
+    )]
+    NoStaging,
     /// The chain could not be asked.
     #[error(transparent)]
     L1(L1Error),

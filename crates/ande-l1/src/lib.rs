@@ -37,6 +37,7 @@ mod sets;
 pub mod test_support;
 mod timing;
 mod tip;
+mod trace;
 mod tx;
 mod validators;
 mod view;
@@ -44,7 +45,8 @@ mod view;
 pub use backlog::ForcedBacklog;
 pub use beginning::read_beginning;
 pub use blobs::{
-    Blob, BlobBundle, BlobForm, BlobSource, CommitmentAndProof, KzgError, versioned_hash,
+    Blob, BlobBundle, BlobForm, BlobSource, CommitmentAndProof, KzgError, can_stage, find_staging,
+    staged_until, versioned_hash,
 };
 pub use block::L1Block;
 pub use bridge::BridgeView;
@@ -61,6 +63,7 @@ pub use reader::{L1Reader, ReaderError};
 pub use sets::read_set;
 pub use timing::{Timing, TimingError, check_timing};
 pub use tip::{BatchTip, read_tip};
+pub use trace::inner_calls;
 pub use tx::{
     FeePolicy, Fees, MIN_TIP, Prices, Queued, TxConfig, TxError, TxManager, TxOutcome, TxRequest,
     TxStatus, TxTurn,

@@ -299,6 +299,14 @@ impl TestL1 {
         self.rpc("evm_setAutomine", (on,)).await;
     }
 
+    /// Makes the coordinator one of an earlier release, which does not know this selector or event.
+    pub async fn take_from_coordinator(&self, signature: &[u8]) {
+        let mut code = self.client().code(self.coordinator).await.unwrap().to_vec();
+        let at = code.windows(signature.len()).position(|bytes| bytes == signature).unwrap();
+        code[at + signature.len() - 1] ^= 1;
+        self.rpc("anvil_setCode", (self.coordinator, alloy::primitives::Bytes::from(code))).await;
+    }
+
     /// Any request to anvil.
     pub async fn rpc(&self, method: &'static str, params: impl crate::Params) {
         let client =

@@ -6,7 +6,7 @@ use alloy::eips::{BlockId, BlockNumberOrTag};
 use alloy_primitives::B256;
 use ande_l1::{
     DeploymentError, Finality, L1Client, L1Error, L1Reader, L1View, Pace, ReaderError, Timing,
-    check_timing, read_beginning,
+    can_stage, check_timing, read_beginning,
 };
 use ande_primitives::{Height, with_causes};
 use ande_store::Store;
@@ -132,6 +132,13 @@ pub(crate) async fn verify_once(
     genesis_hash: B256,
 ) -> Result<Result<(), NodeError>, NodeError> {
     let contract = reader.check_deployment(config.chain.l2_chain_id, genesis_hash).await?;
+    // Blocks would be certified that nobody can post.
+    let client = reader.client().by_majority();
+    if config.batcher.needs_staging()
+        && !can_stage(&client, config.l1.consensus).await.map_err(DeploymentError::L1)?
+    {
+        return Err(DeploymentError::NoStaging.into());
+    }
     let missing = missing(reader, config).await.map_err(DeploymentError::L1)?;
     // How often batches come is the validators' matter.
     if config.keys.validator.is_none() {

@@ -1,8 +1,8 @@
 //! Data in blobs.
 
 use ande_batch::{
-    BLOB_BYTES, BLOB_DATA_BYTES, Blob, BlobError, MAX_BLOB_DATA_BYTES, MAX_BLOBS, blobs_for,
-    decode, from_blobs, to_blobs,
+    BLOB_BYTES, BLOB_DATA_BYTES, Blob, BlobError, MAX_BLOB_DATA_BYTES, MAX_BLOBS,
+    TRANSACTION_DATA_BYTES, blobs_for, decode, from_blobs, to_blobs,
 };
 use proptest::prelude::*;
 
@@ -27,7 +27,7 @@ fn is_canonical(blob: &Blob) -> bool {
 #[test]
 fn a_full_blob_holds_all_that_fits() {
     assert_eq!(BLOB_DATA_BYTES, 4096 * 254 / 8);
-    assert_eq!(MAX_BLOB_DATA_BYTES, 780_288);
+    assert_eq!((TRANSACTION_DATA_BYTES, MAX_BLOB_DATA_BYTES), (780_288, 2_080_768));
     for len in [BLOB_DATA_BYTES, MAX_BLOB_DATA_BYTES] {
         let blobs = to_blobs(&vec![0xff; len]).unwrap();
         assert_eq!(blobs.len(), len / BLOB_DATA_BYTES);

@@ -6,7 +6,7 @@ use alloy::{
     consensus::Transaction as _,
     primitives::{B256, Bytes, U256},
 };
-use ande_batch::{BLOB_DATA_BYTES, MAX_BLOB_DATA_BYTES, decode, to_blobs};
+use ande_batch::{BLOB_DATA_BYTES, TRANSACTION_DATA_BYTES, decode, to_blobs};
 use ande_batcher::{BatcherConfig, DataChoice};
 use ande_l1::{BlobBundle, BlobForm, CommitmentAndProof, test_support::eventually};
 use ande_peer::PeerRefusal;
@@ -71,7 +71,7 @@ async fn batches_in_blobs_become_final_and_a_late_node_reads_them_back() {
 async fn size_decides_between_calldata_and_blobs_and_six_of_them_are_filled() {
     log();
     let config = BatcherConfig {
-        max_data_bytes: MAX_BLOB_DATA_BYTES,
+        max_data_bytes: TRANSACTION_DATA_BYTES,
         data: DataChoice::BySize(20_000),
         interval: Duration::from_secs(20),
         blob_form: BlobForm::Eip7594,
@@ -89,7 +89,7 @@ async fn size_decides_between_calldata_and_blobs_and_six_of_them_are_filled() {
     let size = rows[0].da.size as usize;
     let blobs = blob_count(&cluster, 0, 2).await;
     assert_eq!(blobs, 6);
-    assert!(size > 5 * BLOB_DATA_BYTES && size <= MAX_BLOB_DATA_BYTES, "{size}");
+    assert!(size > 5 * BLOB_DATA_BYTES && size <= TRANSACTION_DATA_BYTES, "{size}");
 }
 
 /// Where the data of an accepted batch is.

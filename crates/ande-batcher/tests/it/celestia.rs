@@ -1,49 +1,15 @@
 //! Batches whose data is on Celestia, on a real settlement chain.
 
-use std::time::Duration;
-
 use alloy_primitives::{B256, Bytes};
 use ande_batch::decode;
-use ande_batcher::{BatcherConfig, BatcherError, DataChoice, History, HistorySource};
+use ande_batcher::{BatcherConfig, DataChoice};
 use ande_celestia::test_support::{Fault, LocalNode};
-use ande_l1::{
-    BlobSource,
-    test_support::{GENESIS, eventually},
-};
+use ande_l1::test_support::eventually;
 use ande_peer::PeerRefusal;
 use ande_primitives::{Block, DaKind, DaPointer, Height};
-use ande_store::{BatchState, Store};
+use ande_store::BatchState;
 
-use crate::common::{Cluster, celestia_layer, config, log, on_celestia, request};
-
-/// All blocks, read from the settlement chain and the layer alone.
-async fn history(
-    cluster: &Cluster,
-    celestia: Option<&LocalNode>,
-) -> Result<Vec<Block>, BatcherError> {
-    let client = cluster.l1.client();
-    let source = HistorySource {
-        blobs: BlobSource::new(client.clone(), Vec::new(), Duration::from_secs(5)).unwrap(),
-        layer: celestia.map(celestia_layer),
-        client: client.clone(),
-        consensus: cluster.l1.consensus,
-        coordinator: cluster.l1.coordinator,
-        domain: cluster.l1.domain(),
-        genesis_hash: GENESIS,
-    };
-    let latest = client.latest_number().await.unwrap();
-    let until = client.block(latest.into()).await.unwrap().unwrap();
-    let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), *cluster.nodes[0].store().identity()).await.unwrap();
-    let mut history = History::open(source, store.clone(), 0, until).await?;
-    let mut blocks = Vec::new();
-    while let Some(batch) = history.next().await? {
-        let ande_batcher::PostedBlocks::Whole(commits) = batch.blocks else { panic!("outlines") };
-        blocks.extend(commits.into_iter().map(|commit| commit.block));
-    }
-    store.close().await;
-    Ok(blocks)
-}
+use crate::common::{Cluster, celestia_layer, config, history::history, log, on_celestia, request};
 
 /// The blocks of a node up to a height.
 async fn blocks_of(cluster: &Cluster, node: usize, to: u64) -> Vec<Block> {
@@ -79,13 +45,14 @@ async fn batches_on_celestia_become_final_and_are_read_back() {
     assert_eq!(decode(&adopted.data).unwrap().blocks.len(), 4);
 
     assert_eq!(
-        history(&cluster, Some(&celestia)).await.unwrap(),
+        history(&cluster, cluster.l1.client(), Some(&celestia)).await.unwrap(),
         blocks_of(&cluster, poster, 7).await
     );
-    let refused = history(&cluster, None).await.unwrap_err().to_string();
+    let refused = history(&cluster, cluster.l1.client(), None).await.unwrap_err().to_string();
     assert!(refused.contains("add [celestia]"), "{refused}");
     celestia.set(Fault::OtherData);
-    let refused = history(&cluster, Some(&celestia)).await.unwrap_err().to_string();
+    let refused =
+        history(&cluster, cluster.l1.client(), Some(&celestia)).await.unwrap_err().to_string();
     assert!(refused.contains("batch 1") && refused.contains("other data"), "{refused}");
     assert_eq!(cluster.postings().await, 2, "every batch was posted once");
     assert_eq!(celestia.blobs().len(), 2, "and put once");
@@ -129,7 +96,10 @@ async fn an_outage_of_celestia_delays_batches_and_repeats_none() {
     assert_eq!(next, Height(20));
     assert_eq!(cluster.postings().await, 6, "every batch was posted once");
     assert_eq!(celestia.blobs().len(), 6, "and put once");
-    assert_eq!(history(&cluster, Some(&celestia)).await.unwrap(), blocks_of(&cluster, 0, 19).await);
+    assert_eq!(
+        history(&cluster, cluster.l1.client(), Some(&celestia)).await.unwrap(),
+        blocks_of(&cluster, 0, 19).await
+    );
 }
 
 #[tokio::test]

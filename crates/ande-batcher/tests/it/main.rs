@@ -11,3 +11,5 @@ mod hard_times;
 mod in_flight;
 mod keeper;
 mod posting;
+mod relayed;
+mod staging;

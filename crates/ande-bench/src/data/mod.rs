@@ -7,7 +7,7 @@ use std::{fmt, path::Path, time::Instant};
 
 use alloy_primitives::Address;
 use ande_batch::{
-    BLOB_BYTES, BLOB_DATA_BYTES, BatchContent, BatchLimits, Built, Claim, MAX_BLOB_DATA_BYTES,
+    BLOB_BYTES, BLOB_DATA_BYTES, BatchContent, BatchLimits, Built, Claim, TRANSACTION_DATA_BYTES,
     blobs_for, compact::OutlinedBatch,
 };
 use ande_batcher::DaCost;
@@ -112,7 +112,7 @@ async fn measure(mut chain: Chain, case: Case) -> Result<[Row; 3]> {
     ensure!(decoded == content, "the batch does not give its blocks back");
     let first = row("1", &data, encode_ms, decode_ms);
 
-    let limits = BatchLimits { max_data_bytes: MAX_BLOB_DATA_BYTES, ..BatchLimits::default() };
+    let limits = BatchLimits { max_data_bytes: TRANSACTION_DATA_BYTES, ..BatchLimits::default() };
     let (Built { header, da, skips, data }, encode_ms) =
         timed(|| Ok(ande_batch::build(genesis, &commits, set, Address::ZERO, &limits)?))?;
     let claim = Claim { header: &header, da: &da, skips: &skips, data: &data };

@@ -353,6 +353,13 @@ async fn settlement_chains_without_finality_and_blobs_are_named() {
     node.set("l1", "rpc_urls", &format!("[\"{}\"]", simple.url()));
     let found = node.examine(&node.config(), "");
     assert!(found["l1-blobs"].contains("batcher.max_blobs = 0"), "{found:?}");
+    simple.tell(Lie::None);
+    node.set("batcher", "max_blobs", "7");
+    assert_eq!(node.examine(&node.config(), ""), BTreeMap::new());
+    l1.take_from_coordinator(&alloy::primitives::keccak256("stagedUntil(bytes32)")[..4]).await;
+    let found = node.examine(&node.config(), "");
+    assert!(found["l1-blobs"].contains("batcher.max_blobs = 6"), "{found:?}");
+    simple.tell(Lie::Simple);
     node.set("batcher", "max_blobs", "0");
     assert_eq!(node.examine(&node.config(), ""), BTreeMap::new());
     node.remove("l1", "finality");

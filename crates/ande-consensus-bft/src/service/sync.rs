@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Bytes of blocks in one answer, at least one block. Five answers at the same time have to arrive
-/// within the time of a request, also over a line of 5 Mbit/s.
+/// within the time of a request, also over a line of 5 Mbit/s; blocks of 16 blobs take twice that.
 const MAX_ANSWER_BYTES: usize = 1 << 20;
 
 impl Service {

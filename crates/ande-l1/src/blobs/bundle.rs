@@ -5,7 +5,9 @@ use std::{panic::resume_unwind, thread};
 use alloy::{
     eips::{
         eip4844::{Blob, BlobTransactionSidecar},
-        eip7594::{BlobTransactionSidecarEip7594, BlobTransactionSidecarVariant},
+        eip7594::{
+            BlobTransactionSidecarEip7594, BlobTransactionSidecarVariant, CELLS_PER_EXT_BLOB,
+        },
     },
     primitives::{B256, FixedBytes},
 };
@@ -61,7 +63,7 @@ impl CommitmentAndProof {
     }
 }
 
-/// The blobs of one transaction with their commitments and proofs.
+/// Blobs with their commitments and proofs.
 #[derive(Clone, PartialEq, Eq)]
 pub struct BlobBundle {
     blobs: Vec<Blob>,
@@ -134,6 +136,20 @@ impl BlobBundle {
     #[must_use]
     pub fn versioned_hashes(&self) -> Vec<B256> {
         self.proofs.iter().map(|entry| versioned_hash(&entry.commitment)).collect()
+    }
+
+    /// The same blobs in bundles of so many; the last one has the rest.
+    #[must_use]
+    pub fn split(&self, blobs: usize) -> Vec<Self> {
+        let mut cells = self.cells.chunks(blobs * CELLS_PER_EXT_BLOB);
+        let parts = self.blobs.chunks(blobs).zip(self.proofs.chunks(blobs));
+        parts
+            .map(|(blobs, proofs)| Self {
+                blobs: blobs.to_vec(),
+                proofs: proofs.to_vec(),
+                cells: cells.next().unwrap_or_default().to_vec(),
+            })
+            .collect()
     }
 
     /// What the pools of the settlement chain get.
@@ -225,5 +241,10 @@ mod tests {
             other => panic!("{other:?}"),
         }
         assert_eq!(plain.versioned_hashes(), cells.versioned_hashes());
+
+        let three =
+            BlobBundle::compute(vec![blob(1), blob(2), blob(3)], BlobForm::Eip7594).unwrap();
+        assert_eq!(three.split(2)[1..], [cells]);
+        assert_eq!(plain.split(2), [plain]);
     }
 }

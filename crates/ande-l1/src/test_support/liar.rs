@@ -49,6 +49,8 @@ pub enum Lie {
     OwnNumbers(u64),
     /// It knows neither final blocks nor blobs.
     Simple,
+    /// It has no `debug` methods.
+    NoTraces,
 }
 
 /// Blocks that a fork is ahead.
@@ -185,6 +187,9 @@ async fn refusal(shared: &Shared, lie: Lie, request: &Value) -> Option<(i64, Str
         }
         Lie::Simple if method == "eth_blobBaseFee" => {
             Some((-32_601, "the method eth_blobBaseFee does not exist".to_owned()))
+        }
+        Lie::NoTraces if method.starts_with("debug_") => {
+            Some((-32_601, format!("the method {method} does not exist")))
         }
         Lie::Throttled => Some((429, "Too Many Requests".to_owned())),
         _ => None,

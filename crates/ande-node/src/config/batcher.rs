@@ -45,9 +45,9 @@ pub struct RawBatcher {
     /// Largest batch in bytes, and with it the largest block; all that the blobs hold, or 100000
     /// bytes of calldata without blobs, when absent. At least 80000. Must be equal on all validators.
     pub max_data_bytes: Option<usize>,
-    /// Most EIP-4844 blobs of one batch, 0 to 6; 0 posts everything as calldata.
+    /// Most EIP-4844 blobs of one batch, 0 to 16; every six take a transaction. 0 posts everything as calldata.
     pub max_blobs: usize,
-    /// Most batches of this node that wait for a settlement block at once, 1 to 8.
+    /// Most transactions with batches of this node that wait for a settlement block at once, 1 to 8.
     pub max_in_flight: usize,
     /// Where batches go: `"auto"` (what is cheaper), `"calldata"` (what fits into it), `"blobs"` or
     /// `"celestia"`, for which all validators need `[celestia]`.
@@ -80,7 +80,7 @@ impl Default for RawBatcher {
             interval_ms: 60_000,
             idle_interval_ms: None,
             max_data_bytes: None,
-            max_blobs: 6,
+            max_blobs: BatcherConfig::default().max_blobs,
             max_in_flight: BatcherConfig::default().max_in_flight,
             data: RawData::Auto,
             max_calldata_bytes: None,
@@ -203,11 +203,12 @@ mod tests {
                 .map(|config| config.max_data_bytes)
         };
         assert_eq!(bytes(6, None), Ok(780_288));
+        assert_eq!(bytes(16, None), Ok(2_080_768));
         assert_eq!(bytes(2, None), Ok(260_096));
         assert_eq!(bytes(0, None), Ok(100_000));
         assert_eq!(bytes(6, Some(300_000)), Ok(300_000));
         for (blobs, data) in
-            [(0, 300_000), (1, 130_049), (6, 780_289), (7, 100_000), (6, MIN_BATCH_BYTES - 1)]
+            [(0, 300_000), (1, 130_049), (6, 780_289), (17, 100_000), (6, MIN_BATCH_BYTES - 1)]
         {
             assert!(bytes(blobs, Some(data)).is_err(), "{data} bytes in {blobs} blobs");
         }

@@ -51,7 +51,8 @@ impl Chain {
             check_time(candidate, now_ms(), config.clock_tolerance)?;
         }
         let bytes = candidate.block.transactions.length();
-        if bytes > config.max_block_bytes {
+        // The quorum may have had larger batches than this node is configured for.
+        if stage == Stage::Candidate && bytes > config.max_block_bytes {
             return Err(Verdict::Invalid(format!(
                 "{bytes} bytes of transactions exceed the limit of {}",
                 config.max_block_bytes

@@ -1,31 +1,40 @@
-//! A full block of seven validators travels in shares.
+//! A large block of seven validators travels in shares, and is posted in two transactions.
 
 use std::time::Duration;
 
+use alloy::primitives::keccak256;
 use ande_devnet::{L2_CHAIN_ID, SignedTransaction, wait_until};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
 
-use crate::outage::transaction_with;
+use crate::{outage::transaction_with, rebuild::verify_up_to};
 
 const VALIDATORS: usize = 7;
-/// Of 90 KiB each.
-const TRANSACTIONS: u64 = 8;
+/// Of 45 KiB each, which do not compress: seven blobs.
+const TRANSACTIONS: u64 = 18;
 /// Limit of what a busy machine does late.
 const BUSY: Duration = Duration::from_secs(120);
 
 fn large_transaction(nonce: u64) -> Result<SignedTransaction> {
-    transaction_with(L2_CHAIN_ID, 1000, nonce, vec![0; 90 << 10])
+    let words = (0..(45 << 10) / 32).flat_map(|word| keccak256(format!("{nonce} {word}")).0);
+    transaction_with(L2_CHAIN_ID, 1000, nonce, words.collect())
+}
+
+fn max_blobs(count: usize) -> Vec<(String, String)> {
+    vec![("ANDE_BATCHER__MAX_BLOBS".to_owned(), count.to_string())]
 }
 
 #[tokio::test]
-async fn a_full_block_is_handed_over_in_shares_and_certified_in_its_first_round() -> Result<()> {
+async fn a_large_block_is_handed_over_in_shares_certified_in_its_first_round_and_posted()
+-> Result<()> {
     let plan = Plan {
         stakes: vec![1000; VALIDATORS],
         block_time: Duration::from_secs(2),
         propose_timeout: Duration::from_secs(20),
         batch_interval: Duration::from_secs(4),
+        takeover: BUSY,
+        env: max_blobs(16),
         ..Plan::default()
     };
     TestCluster::start(plan)
@@ -49,6 +58,8 @@ async fn a_full_block_is_handed_over_in_shares_and_certified_in_its_first_round(
             let last = large_transaction(TRANSACTIONS - 1)?.hash;
             let included = async || Ok(rpcs[0].transaction_height(last).await?);
             let height = wait_until("the transactions are in a block", BUSY, included).await?;
+            let first = rpcs[0].transaction_height(large_transaction(0)?.hash).await?;
+            ensure!(first == Some(height), "they are in blocks {first:?} to {height}");
             let block = cluster.chain(0)?.block(height).await?.wrap_err("no block")?;
             ensure!(block.vote.round.0 == 0, "certified in round {}", block.vote.round);
 
@@ -61,6 +72,12 @@ async fn a_full_block_is_handed_over_in_shares_and_certified_in_its_first_round(
             }
             cluster.say(&format!("block {height}: {relays} validators were handed shares"));
             ensure!(relays > 0, "the block was streamed whole");
+            verify_up_to(cluster, height).await?;
+
+            // What is certified is no matter of a follower's limits.
+            let follower = cluster.processes().add_follower(&[])?;
+            cluster.processes().start_node_with(follower, &max_blobs(6))?;
+            cluster.wait_height(follower, height, BUSY).await?;
             cluster.check_agreement().await.map(drop)
         })
         .await

@@ -1,5 +1,7 @@
 //! A settlement chain, an L2 chain made by hand, and nodes that run everything but consensus.
 
+pub mod history;
+
 use std::{collections::HashSet, path::Path, sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, B256, Bytes, keccak256};

@@ -35,7 +35,9 @@ pub(super) async fn settlement(
                     error,
                     NodeError::Timing(_)
                         | NodeError::Deployment(
-                            DeploymentError::NoFinalBlock(_) | DeploymentError::NoBlobs
+                            DeploymentError::NoFinalBlock(_)
+                                | DeploymentError::NoBlobs
+                                | DeploymentError::NoStaging
                         )
                 );
                 refused(url, &error, findings);
@@ -82,6 +84,9 @@ fn refused(url: &Url, error: &NodeError, findings: &mut Findings) {
         ),
         NodeError::Deployment(DeploymentError::NoBlobs) => {
             ("l1-blobs", "set batcher.max_blobs = 0 on all validators at the same time")
+        }
+        NodeError::Deployment(DeploymentError::NoStaging) => {
+            ("l1-blobs", "set batcher.max_blobs = 6 on all validators at the same time")
         }
         _ => ("l1-unreachable", "correct l1.rpc_urls, or start the settlement node"),
     };
