@@ -31,7 +31,6 @@ const PROBE: Duration = Duration::from_secs(2);
 
 /// Measures anvil, one node and a cluster with the same load, one after the other.
 pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Result<()> {
-    let block_time = options.block_time();
     let mut report = Report { load_before: load_average()?, ..Report::default() };
 
     say("measuring signature recovery");
@@ -56,7 +55,7 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
                 say(&format!("{name}: {} {what}s, {batch} per request", options.transactions));
                 let dir = dir.join(format!("{name}-{what}-{batch}"));
                 std::fs::create_dir_all(&dir)?;
-                let target = kind.start(&dir, block_time).await?;
+                let target = kind.start(&dir, options).await?;
                 let plan = options.drive(&target, batch, None)?;
                 let outcome = measure(&target, &plan, options, *token, options.transactions).await;
                 target.stop().await?;
@@ -74,7 +73,7 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
         say(&format!("{name}: {rate} tx/s for {} s, {batch} per request", options.sustained));
         let dir = dir.join("sustained");
         std::fs::create_dir_all(&dir)?;
-        let target = kind.start(&dir, block_time).await?;
+        let target = kind.start(&dir, options).await?;
         let plan = options.drive(&target, batch, Some(rate))?;
         let count = usize::try_from(u64::from(rate) * options.sustained)?;
         let outcome = measure(&target, &plan, options, false, count).await;
@@ -83,7 +82,7 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
         report.settled_after_ms = Some(settled?.as_millis());
         report.rows.push(Row::new(&name, "transfer", batch, Some(rate), bound()?, &outcome?)?);
     }
-    report.block_time = block_time;
+    report.block_time = options.block_time();
     report.load_after = load_average()?;
     options.print(&report)
 }

@@ -35,6 +35,9 @@ pub(crate) struct Options {
     /// Time between blocks, milliseconds.
     #[arg(long, default_value_t = 500)]
     pub(crate) block_time_ms: u64,
+    /// Most blobs of a batch, which give the largest block; as nodes have it unless given.
+    #[arg(long, value_parser = clap::value_parser!(u8).range(0..=ande_batch::MAX_BLOBS as i64), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs"])]
+    pub(crate) max_blobs: Option<u8>,
     /// Seconds of steady load on the cluster; 0 leaves it out.
     #[arg(long, default_value_t = 60)]
     pub(crate) sustained: u64,

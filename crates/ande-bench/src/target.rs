@@ -14,7 +14,7 @@ use ande_devnet::{
 };
 use eyre::{ContextCompat as _, Result, eyre};
 
-use crate::signed::Sender;
+use crate::{options::Options, signed::Sender};
 
 const START_LIMIT: Duration = Duration::from_secs(30);
 const SETTLE_LIMIT: Duration = Duration::from_secs(300);
@@ -48,13 +48,18 @@ impl Kind {
     ///
     /// # Errors
     /// When it does not become healthy.
-    pub(crate) async fn start(self, dir: &Path, block_time: Duration) -> Result<Target> {
+    pub(crate) async fn start(self, dir: &Path, options: &Options) -> Result<Target> {
         match self {
             Self::Anvil => {
                 write_genesis(dir, Executor::Evm, L2_CHAIN_ID)?;
                 Target::anvil(dir, &genesis_file(dir)).await
             }
-            Self::Nodes(count) => Target::cluster(dir, count, block_time, &NODE_LIMITS).await,
+            Self::Nodes(count) => {
+                let blobs = options.max_blobs.map(|blobs| blobs.to_string());
+                let mut env = NODE_LIMITS.to_vec();
+                env.extend(blobs.as_deref().map(|blobs| ("ANDE_BATCHER__MAX_BLOBS", blobs)));
+                Target::cluster(dir, count, options.block_time(), &env).await
+            }
         }
     }
 }
