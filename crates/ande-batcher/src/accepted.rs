@@ -181,9 +181,11 @@ impl Accepted {
         };
         let coordinators = self.coordinators.all();
         if transaction.to().is_some_and(|to| coordinators.contains(&to))
-            && let Some(submission) = of_batch(transaction.input())
+            && Submission::is_called_by(transaction.input())
         {
-            return Ok(submission);
+            let submission = of_batch(transaction.input());
+            return submission
+                .ok_or_else(|| unreadable("its transaction carries another batch".to_owned()));
         }
         let events = self.events::<Coordinator::BatchRelayed>(index, acceptance).await?;
         if let Some(submission) = events.iter().find_map(|event| of_batch(&event.input)) {

@@ -70,6 +70,17 @@ impl Submission {
         }
     }
 
+    /// Whether an input names one of the functions that submit, whatever its arguments are.
+    pub(crate) fn is_called_by(input: &[u8]) -> bool {
+        [
+            submitBatchWithCalldataCall::SELECTOR,
+            submitBatchWithBlobsCall::SELECTOR,
+            submitBatchCall::SELECTOR,
+        ]
+        .iter()
+        .any(|selector| input.starts_with(selector))
+    }
+
     /// Reads an input as the contract does; none when it is another call. Whoever relays a batch chooses the encoding,
     /// and Solidity takes some that alloy refuses: the offset of the signatures may be negative.
     pub(crate) fn decode(input: &[u8]) -> Option<Self> {
