@@ -177,7 +177,9 @@ impl Accepted {
     ) -> Result<Submission, BatcherError> {
         let unreadable = |reason: String| BatcherError::Unreadable { index, reason };
         let of_batch = |input: &Bytes| {
-            Submission::decode(input).filter(|it| it.header.content_hash() == acceptance.content)
+            Submission::decode(input).filter(|it| {
+                it.header.content_hash() == acceptance.content && it.header.batch_index == index
+            })
         };
         let coordinators = self.coordinators.all();
         if transaction.to().is_some_and(|to| coordinators.contains(&to))
