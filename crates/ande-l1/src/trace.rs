@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::{L1Client, L1Error};
 
-/// A call as the `callTracer` of geth, reth, Nethermind and Erigon shows it.
+/// A call as a `callTracer` shows it.
 #[derive(Debug, Deserialize)]
 struct Frame {
     #[serde(rename = "type")]
