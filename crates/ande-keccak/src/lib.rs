@@ -13,3 +13,12 @@ mod simd;
 
 pub use list::{hash_all, hash_encoded};
 pub use ordered_trie::ordered_root;
+
+#[cfg(test)]
+mod tests {
+    /// The reason stands beside the setting, in the `Cargo.toml` of the workspace.
+    #[test]
+    fn development_builds_have_no_debug_assertions_here() {
+        assert!(!std::hint::black_box(cfg!(debug_assertions)));
+    }
+}
