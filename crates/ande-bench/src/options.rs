@@ -92,6 +92,9 @@ pub(crate) struct Options {
     /// With --sets: no processes, but their consensus code over modelled links.
     #[arg(long, requires = "sets")]
     pub(crate) virtual_time: bool,
+    /// With --virtual-time: cores of each validator.
+    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..), requires = "virtual_time")]
+    pub(crate) cores: u8,
     /// Only this: so many minutes of steady load, posted to a settlement chain with as many blobs as Ethereum.
     #[arg(long, value_name = "MINUTES", value_parser = clap::value_parser!(u16).range(1..=60), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets"])]
     pub(crate) blobs: Option<u16>,

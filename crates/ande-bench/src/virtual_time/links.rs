@@ -8,12 +8,19 @@ pub(super) const PER_BYTE: Duration = Duration::from_nanos(8);
 /// Bytes around a message: publisher, signature, topic, framing and TCP.
 const ENVELOPE: usize = 230;
 
-/// A copy of a message arrives; without one, the validator's engine goes on with what waits for it.
+/// What happens to a validator. Messages are named by their numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Happens {
+    EngineStepEnds,
+    CheckEnds(usize),
+    Arrives(usize),
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Event {
     pub(super) at: Duration,
     pub(super) to: usize,
-    pub(super) message: Option<usize>,
+    pub(super) happens: Happens,
 }
 
 /// What has left one validator.
@@ -38,8 +45,8 @@ impl Links {
         self.under_way.pop().map(|it| it.0)
     }
 
-    pub(super) fn wake(&mut self, to: usize, at: Duration) {
-        self.under_way.push(Reverse(Event { at, to, message: None }));
+    pub(super) fn schedule(&mut self, to: usize, at: Duration, happens: Happens) {
+        self.under_way.push(Reverse(Event { at, to, happens }));
     }
 
     /// Sends a message of so many bytes to all others.
@@ -63,10 +70,7 @@ impl Links {
         uplink.free_at = uplink.free_at.max(at) + PER_BYTE * (bytes + ENVELOPE) as u32;
         uplink.bytes += bytes + ENVELOPE;
         uplink.messages += 1;
-        self.under_way.push(Reverse(Event {
-            at: uplink.free_at + DELAY,
-            to,
-            message: Some(message),
-        }));
+        let arrival = uplink.free_at + DELAY;
+        self.schedule(to, arrival, Happens::Arrives(message));
     }
 }

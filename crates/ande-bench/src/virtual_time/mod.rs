@@ -1,5 +1,5 @@
-//! `--sets --virtual-time`: sets too large for this machine. Each validator has clocks of its own, which the time
-//! that its code really takes moves on.
+//! `--sets --virtual-time`: sets too large for this machine. Each validator has cores of its own, which are
+//! busy for the time that its code really takes.
 
 mod links;
 mod network;
@@ -23,6 +23,8 @@ const RUNS: usize = 3;
 #[derive(Debug, Serialize)]
 struct Row {
     validators: usize,
+    /// Of each.
+    cores: usize,
     block_bytes: usize,
     /// Of the mean validator; with the waits for its sign guard.
     busy_ms: f64,
@@ -48,15 +50,16 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
     for block_bytes in BLOCK_BYTES {
         for &count in &options.sets {
             say(&format!("{count} validators, a block of {block_bytes} bytes"));
-            rows.push(measure(count.into(), block_bytes, dir).await?);
+            rows.push(measure(count.into(), options.cores.into(), block_bytes, dir).await?);
         }
     }
     options.print(&Rows(rows))
 }
 
-async fn measure(count: usize, block_bytes: usize, dir: &Path) -> Result<Row> {
-    let once =
-        async |work| decide(count, block_bytes, work, tempfile::tempdir_in(dir)?.path()).await;
+async fn measure(count: usize, cores: usize, block_bytes: usize, dir: &Path) -> Result<Row> {
+    let once = async |work| {
+        decide(count, cores, block_bytes, work, tempfile::tempdir_in(dir)?.path()).await
+    };
     let mut runs = Vec::new();
     for _ in 0..RUNS {
         runs.push(once(Work::Measured).await?);
@@ -67,6 +70,7 @@ async fn measure(count: usize, block_bytes: usize, dir: &Path) -> Result<Row> {
     let ms = |time: Duration| time.as_secs_f64() * 1e3;
     Ok(Row {
         validators: count,
+        cores,
         block_bytes,
         busy_ms: ms(busy) / count as f64,
         kilobytes: uplinks.iter().map(|it| it.bytes).sum::<usize>() / count / 1_000,
@@ -111,7 +115,7 @@ mod tests {
 
     #[tokio::test]
     async fn four_validators_decide_with_ten_messages_and_no_sooner_than_the_links_allow() {
-        let row = measure(4, 1_000, tempfile::tempdir().unwrap().path()).await.unwrap();
+        let row = measure(4, 1, 1_000, tempfile::tempdir().unwrap().path()).await.unwrap();
         assert!(
             row.latency_ms > row.without_work_ms && row.without_work_ms > row.links_ms,
             "{row:?}"
@@ -122,7 +126,7 @@ mod tests {
 
     #[tokio::test]
     async fn the_proposer_of_a_full_block_sends_less_than_two() {
-        let row = measure(10, 750_000, tempfile::tempdir().unwrap().path()).await.unwrap();
+        let row = measure(10, 2, 750_000, tempfile::tempdir().unwrap().path()).await.unwrap();
         assert!(row.hops == 4 && row.proposer_blocks < 2.0, "{row:?}");
     }
 }

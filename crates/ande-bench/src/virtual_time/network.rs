@@ -1,5 +1,5 @@
-//! Validators that decide one block. Each has two clocks, as a node has two tasks: one for its network, which checks the
-//! envelope of each message, and one for its engine.
+//! Validators that decide one block. The cores of each check the envelopes of messages side by side, as the tasks of a
+//! node's connections do, and one at a time runs its engine.
 
 use std::{
     collections::VecDeque,
@@ -16,7 +16,7 @@ use ande_primitives::{Domain, NodeKey, NodeSignature, Round};
 use ande_store::GuardedSigner;
 use eyre::{ContextCompat as _, Result, ensure};
 
-use super::links::{Event, Links, Uplink};
+use super::links::{Event, Happens, Links, Uplink};
 use crate::validators;
 
 const HASH: B256 = B256::repeat_byte(1);
@@ -41,7 +41,7 @@ impl Work {
 pub(super) struct Decision {
     /// From the built block until half of the validators have its certificate.
     pub(super) latency: Duration,
-    /// Of all clocks together.
+    /// Of all cores together.
     pub(super) busy: Duration,
     pub(super) uplinks: Vec<Uplink>,
     pub(super) proposer: usize,
@@ -67,33 +67,44 @@ struct Message {
 struct Validator {
     signer: Address,
     voter: Voter,
-    network_free_at: Duration,
-    engine_free_at: Duration,
-    /// Messages for the engine, and from when on each is checked. It has heard of the first so many.
-    inbox: VecDeque<(Duration, usize)>,
+    idle_cores: usize,
+    unchecked: VecDeque<usize>,
+    is_engine_busy: bool,
+    /// Checked messages for the engine. It has heard of the first so many.
+    inbox: VecDeque<usize>,
     heard: usize,
     decided_at: Option<Duration>,
 }
 
+impl Validator {
+    fn note(&mut self, happens: Happens) {
+        match happens {
+            Happens::Arrives(message) => return self.unchecked.push_back(message),
+            Happens::CheckEnds(message) => self.inbox.push_back(message),
+            Happens::EngineStepEnds => self.is_engine_busy = false,
+        }
+        self.idle_cores += 1;
+    }
+}
+
 pub(super) async fn decide(
     count: usize,
+    cores: usize,
     block_bytes: usize,
     work: Work,
     dir: &Path,
 ) -> Result<Decision> {
-    let (all, proposer) = start(count, dir).await?;
+    let (all, proposer) = start(count, cores, dir).await?;
     let (key, block) = (NodeKey::from_seed(&[1; 32]), (0..251).cycle().take(block_bytes).collect());
     let mut network =
         Network { all, proposer, block, key, messages: Vec::new(), links: Links::of(count) };
     let now = work.clock(Duration::ZERO);
     network.propose(&now).await?;
     let mut busy = now();
-    network.all[proposer].engine_free_at = busy;
-    while let Some(Event { at, to, message }) = network.links.next() {
-        busy += match message {
-            Some(message) => network.check(to, message, at, work)?,
-            None => network.take_next(to, at, work).await?,
-        };
+    network.occupy(proposer, busy, Happens::EngineStepEnds);
+    while let Some(Event { at, to, happens }) = network.links.next() {
+        network.all[to].note(happens);
+        busy += network.use_idle_cores(to, at, work).await?;
     }
     let Network { all, messages, links, .. } = network;
     let mut decided: Vec<Duration> = all.iter().filter_map(|it| it.decided_at).collect();
@@ -104,7 +115,7 @@ pub(super) async fn decide(
 }
 
 /// Validators at the start of a height, and which of them proposes.
-async fn start(count: usize, dir: &Path) -> Result<(Vec<Validator>, usize)> {
+async fn start(count: usize, cores: usize, dir: &Path) -> Result<(Vec<Validator>, usize)> {
     let (keys, set) = validators::equal(count)?;
     let start = StartHeight::after(Parent::genesis(B256::ZERO), Arc::new(set));
     let proposer = keys.iter().position(|key| key.address() == start.proposer(Round(0)));
@@ -117,8 +128,9 @@ async fn start(count: usize, dir: &Path) -> Result<(Vec<Validator>, usize)> {
         all.push(Validator {
             signer: address,
             voter,
-            network_free_at: Duration::ZERO,
-            engine_free_at: Duration::ZERO,
+            idle_cores: cores,
+            unchecked: VecDeque::new(),
+            is_engine_busy: false,
             inbox: VecDeque::new(),
             heard: 0,
             decided_at: None,
@@ -177,43 +189,49 @@ impl Network {
         Ok(())
     }
 
-    /// Has a validator's network check a message; returns how long that took.
-    fn check(&mut self, me: usize, message: usize, at: Duration, work: Work) -> Result<Duration> {
-        let (validator, Message { bytes, signature, .. }) =
-            (&mut self.all[me], &self.messages[message]);
-        let begun = validator.network_free_at.max(at);
-        let now = work.clock(begun);
-        self.key.id().verify(bytes, signature)?;
-        let done = now();
-        validator.network_free_at = done;
-        if validator.inbox.is_empty() {
-            self.links.wake(me, done.max(validator.engine_free_at));
-        }
-        validator.inbox.push_back((done, message));
-        Ok(done - begun)
+    /// Takes a core of a validator until something ends.
+    fn occupy(&mut self, me: usize, until: Duration, end: Happens) {
+        self.all[me].idle_cores -= 1;
+        self.all[me].is_engine_busy |= end == Happens::EngineStepEnds;
+        self.links.schedule(me, until, end);
     }
 
-    /// Has its engine take the next one; returns how long that took.
-    async fn take_next(&mut self, me: usize, at: Duration, work: Work) -> Result<Duration> {
-        let now = work.clock(at);
+    /// Begins what waits at a validator, the engine first; returns how long all of it takes.
+    async fn use_idle_cores(&mut self, me: usize, at: Duration, work: Work) -> Result<Duration> {
+        let mut busy = Duration::ZERO;
+        while self.all[me].idle_cores > 0 {
+            let (validator, now) = (&mut self.all[me], work.clock(at));
+            let end = if !validator.is_engine_busy && !validator.inbox.is_empty() {
+                self.take_next(me, &now).await?;
+                Happens::EngineStepEnds
+            } else if let Some(message) = validator.unchecked.pop_front() {
+                let Message { bytes, signature, .. } = &self.messages[message];
+                self.key.id().verify(bytes, signature)?;
+                Happens::CheckEnds(message)
+            } else {
+                break;
+            };
+            let done = now();
+            self.occupy(me, done, end);
+            busy += done - at;
+        }
+        Ok(busy)
+    }
+
+    /// Has a validator's engine take the next message.
+    async fn take_next(&mut self, me: usize, now: &impl Fn() -> Duration) -> Result<()> {
         let Validator { voter, inbox, heard, .. } = &mut self.all[me];
-        for (_, message) in inbox.iter().skip(*heard).take_while(|(checked, _)| *checked <= at) {
+        for message in inbox.iter().skip(*heard) {
             if let Message { kind: Kind::Consensus, bytes, .. } = &self.messages[*message] {
                 voter.hear(bytes);
             }
-            *heard += 1;
         }
-        let (_, message) = inbox.pop_front().wrap_err("nothing waits")?;
-        *heard -= 1;
-        self.receive(me, message, &now).await?;
-        let (validator, done) = (&mut self.all[me], now());
-        validator.engine_free_at = done;
-        validator.decided_at =
-            validator.decided_at.or(validator.voter.has_decided().then_some(done));
-        if let Some((checked, _)) = validator.inbox.front() {
-            self.links.wake(me, done.max(*checked));
-        }
-        Ok(done - at)
+        let message = inbox.pop_front().wrap_err("nothing waits")?;
+        *heard = inbox.len();
+        self.receive(me, message, now).await?;
+        let Validator { voter, decided_at, .. } = &mut self.all[me];
+        *decided_at = decided_at.or(voter.has_decided().then(now));
+        Ok(())
     }
 
     async fn receive(
