@@ -148,8 +148,12 @@ pub(crate) fn run(
             Err(error) => return Err(fault(error)),
         }
     }
-    let (_, result) = executor.finish().map_err(|error| match error {
-        BlockExecutionError::Validation(error) => RunError::Requests(error.to_string()),
+    let result = executor.finish().map(|(_, result)| result);
+    let result = result.map_err(|error| match error {
+        // The library blames the block also when a system contract cannot be read.
+        BlockExecutionError::Validation(error) if !state.has_failed => {
+            RunError::Requests(error.to_string())
+        }
         error => fault(error),
     })?;
     let executed = result.receipts.into_iter().zip(gas).zip(&included);

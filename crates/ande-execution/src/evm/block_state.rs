@@ -24,6 +24,8 @@ pub(crate) struct BlockState<'a, D> {
     parent: &'a D,
     accounts: AddressMap<Held>,
     codes: B256Map<Bytecode>,
+    /// Whether the state before the block has not answered once.
+    pub(crate) has_failed: bool,
 }
 
 #[derive(Debug)]
@@ -100,7 +102,7 @@ impl<'a, D: DatabaseRef> BlockState<'a, D> {
     /// Over the state after the parent, of which these accounts were read already.
     pub(crate) fn new(parent: &'a D, read: Vec<(Address, Option<Account>)>) -> Self {
         let accounts = read.into_iter().map(|(address, account)| (address, Held::read(account)));
-        Self { parent, accounts: accounts.collect(), codes: B256Map::default() }
+        Self { parent, accounts: accounts.collect(), codes: B256Map::default(), has_failed: false }
     }
 
     /// Every account and slot whose value after the block is another than before it.
@@ -124,8 +126,23 @@ impl<'a, D: DatabaseRef> BlockState<'a, D> {
     fn held(&mut self, address: Address) -> Result<&mut Held, D::Error> {
         Ok(match self.accounts.entry(address) {
             Entry::Occupied(entry) => entry.into_mut(),
-            Entry::Vacant(entry) => entry
-                .insert(Held::read(self.parent.basic_ref(address)?.as_ref().map(Account::from))),
+            Entry::Vacant(entry) => {
+                let info =
+                    self.parent.basic_ref(address).inspect_err(|_| self.has_failed = true)?;
+                entry.insert(Held::read(info.as_ref().map(Account::from)))
+            }
+        })
+    }
+
+    fn slot(&mut self, address: Address, key: U256) -> Result<U256, D::Error> {
+        let parent = self.parent;
+        let held = self.held(address)?;
+        Ok(match held.slots.entry(key) {
+            Entry::Occupied(entry) => entry.get().now,
+            Entry::Vacant(_) if held.status.is_storage_known() => U256::ZERO,
+            Entry::Vacant(entry) => {
+                entry.insert(Value::read(parent.storage_ref(address, key)?)).now
+            }
         })
     }
 }
@@ -140,24 +157,19 @@ impl<D: DatabaseRef> Database for BlockState<'_, D> {
     fn code_by_hash(&mut self, hash: B256) -> Result<Bytecode, D::Error> {
         Ok(match self.codes.entry(hash) {
             Entry::Occupied(entry) => entry.get().clone(),
-            Entry::Vacant(entry) => entry.insert(self.parent.code_by_hash_ref(hash)?).clone(),
-        })
-    }
-
-    fn storage(&mut self, address: Address, key: U256) -> Result<U256, D::Error> {
-        let parent = self.parent;
-        let held = self.held(address)?;
-        Ok(match held.slots.entry(key) {
-            Entry::Occupied(entry) => entry.get().now,
-            Entry::Vacant(_) if held.status.is_storage_known() => U256::ZERO,
             Entry::Vacant(entry) => {
-                entry.insert(Value::read(parent.storage_ref(address, key)?)).now
+                let code = self.parent.code_by_hash_ref(hash);
+                entry.insert(code.inspect_err(|_| self.has_failed = true)?).clone()
             }
         })
     }
 
+    fn storage(&mut self, address: Address, key: U256) -> Result<U256, D::Error> {
+        self.slot(address, key).inspect_err(|_| self.has_failed = true)
+    }
+
     fn block_hash(&mut self, number: u64) -> Result<B256, D::Error> {
-        self.parent.block_hash_ref(number)
+        self.parent.block_hash_ref(number).inspect_err(|_| self.has_failed = true)
     }
 }
 

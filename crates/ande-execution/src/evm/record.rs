@@ -11,17 +11,12 @@ use ande_primitives::MAX_BLOCK_TRANSACTIONS;
 use super::{BlockReceipts, ExecutedReceipt};
 use crate::header::requests_hash;
 
-/// Longest record that is read: 8 gas per byte of a log, with a gas limit of 2 billion.
-const MAX_RECORD_BYTES: usize = 256 << 20;
-
 /// Version in front of every record.
 const VERSION: u8 = 1;
 
 /// Bytes that are no record of a block.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum RecordError {
-    #[error("{0} bytes exceed the limit of {MAX_RECORD_BYTES}")]
-    TooLong(usize),
     #[error("version {0:?} is unknown")]
     Version(Option<u8>),
     #[error("{0}")]
@@ -84,9 +79,6 @@ impl Record {
 
     /// Reads a record and checks that the header commits to the receipts.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, RecordError> {
-        if bytes.len() > MAX_RECORD_BYTES {
-            return Err(RecordError::TooLong(bytes.len()));
-        }
         let Some((&VERSION, mut rest)) = bytes.split_first() else {
             return Err(RecordError::Version(bytes.first().copied()));
         };

@@ -4,9 +4,11 @@ use std::sync::Arc;
 
 use alloy_consensus::TxEip1559;
 use alloy_eips::eip7825::MAX_TX_GAS_LIMIT_OSAKA;
-use alloy_primitives::{Address, B256, Bytes, U256};
+use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
 use alloy_rpc_types_eth::TransactionRequest;
-use ande_execution::{CallRequest, EvmGenesis, Executor as _, NoSenders, PayloadStatus};
+use ande_execution::{
+    CallRequest, EvmGenesis, ExecutionError, Executor as _, NoSenders, PayloadStatus,
+};
 use ande_forks::Fork;
 
 use crate::{
@@ -96,6 +98,27 @@ async fn delegations_and_requests_are_there_after_a_restart() {
     node.grow(vec![wallet(1).call(1, account.address, &valueCall {})]).await;
     let counted = node.reader().storage(2, account.address, U256::ZERO).unwrap();
     assert_eq!(counted, B256::with_last_byte(2));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_system_contract_that_cannot_be_read_says_nothing_against_a_block() {
+    let genesis = forked(&[("prague", 0)]);
+    let node = Node::with(genesis.clone());
+    let block = node.build(Vec::new()).await;
+    let Node { dir, executor } = node;
+    executor.flush().await.unwrap();
+    drop(executor);
+    {
+        let database = fjall::Database::builder(dir.path()).open().unwrap();
+        let codes = database.keyspace("code", Default::default).unwrap();
+        let hash = keccak256(&alloy_eips::eip7002::WITHDRAWAL_REQUEST_PREDEPLOY_CODE);
+        assert!(codes.contains_key(hash.as_slice()).unwrap());
+        codes.insert(hash.as_slice(), b"damaged".as_slice()).unwrap();
+    }
+
+    let node = Node { executor: open(dir.path(), genesis, Arc::new(NoSenders)), dir };
+    let judged = node.executor.validate(&node.attributes().await, &block).await;
+    assert!(matches!(judged, Err(ExecutionError::State(_))), "{judged:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
