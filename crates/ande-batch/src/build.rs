@@ -167,7 +167,12 @@ fn largest_that_fits<'a>(
         codec::compress(&body)
     };
 
-    // `low` commits fit, `high` do not (or are not there).
+    // The search below depends on the certificate also when all fit.
+    let all = data_of(ends.len())?;
+    if all.len() <= limit {
+        return Ok((all, &commits[..ends.len()]));
+    }
+    // `low` commits fit, `high` do not.
     let alone = data_of(1)?;
     if alone.len() > limit {
         return Err(BatchError::BlockTooLarge {
@@ -176,7 +181,7 @@ fn largest_that_fits<'a>(
             limit,
         });
     }
-    let (mut low, mut high, mut best) = (1, ends.len() + 1, alone);
+    let (mut low, mut high, mut best) = (1, ends.len(), alone);
     let mut guesses = 0;
     while high - low > 1 && best.len() < limit - limit / 16 {
         // A few guesses from the ratio so far, then halving.

@@ -192,3 +192,12 @@ fn commits_that_do_not_extend_the_tip_are_refused() {
         BatchError::Content(ContentError::NotContiguous { .. })
     ));
 }
+
+#[test]
+fn blocks_that_fit_are_all_taken_however_near_the_limit_is() {
+    let recipe = |label| Recipe { transactions: vec![noise(label, 2_000)], ..Recipe::default() };
+    let commits = chain::chain(&(1..EPOCH_LENGTH).map(recipe).collect::<Vec<_>>());
+    let whole = cut(&commits, &BatchLimits { max_data_bytes: 1 << 20, ..BatchLimits::default() });
+    let max_data_bytes = whole[0].data.len();
+    assert_eq!(cut(&commits, &BatchLimits { max_data_bytes, ..BatchLimits::default() }), whole);
+}
