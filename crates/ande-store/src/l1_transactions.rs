@@ -86,7 +86,8 @@ pub struct L1TxRow {
 
 impl Store {
     /// Stores a transaction before it is broadcast; durable on return. Returns its row number; the
-    /// one in `row` is ignored. The same transaction again gives the number it has.
+    /// one in `row` is ignored. The same transaction again gives the number it has. One that was dropped is
+    /// stored anew: its hash does not cover the form of its blobs.
     ///
     /// # Errors
     /// [`StoreError::NonceUsed`] when a final transaction has its nonce; the database cannot be
@@ -103,16 +104,17 @@ impl Store {
                 .fetch_all(&mut *tx)
                 .await
                 .map_err(failed())?;
-        for rival in &rivals {
-            let rival = decode(rival)?;
-            if rival.hash == row.hash {
-                return Ok(rival.id);
-            }
-            if rival.state == L1TxState::Final {
+        let rivals = rivals.iter().map(decode).collect::<Result<Vec<_>, _>>()?;
+        let same = rivals.iter().find(|rival| rival.hash == row.hash);
+        let is_used = rivals.iter().any(|rival| rival.state == L1TxState::Final);
+        let id = match same {
+            Some(same) if is_used || same.state != L1TxState::Dropped => return Ok(same.id),
+            Some(dropped) => dropped.id,
+            None if is_used => {
                 return Err(StoreError::NonceUsed { sender: row.sender, nonce: row.nonce });
             }
-        }
-        let id = next_id(&mut tx).await?;
+            None => next_id(&mut tx).await?,
+        };
         write(&mut tx, &L1TxRow { id, ..row.clone() }).await?;
         tx.commit().await.map_err(failed())?;
         Ok(id)

@@ -6,7 +6,7 @@ use std::sync::{
 };
 
 use alloy::{
-    consensus::Transaction as _,
+    consensus::{Transaction as _, TxEnvelope},
     primitives::{Bytes, U64},
 };
 use axum::{
@@ -51,6 +51,8 @@ pub enum Lie {
     Simple,
     /// It has no `debug` methods.
     NoTraces,
+    /// It takes blobs only with proofs of cells.
+    Osaka,
 }
 
 /// Blocks that a fork is ahead.
@@ -167,6 +169,9 @@ async fn refusal(shared: &Shared, lie: Lie, request: &Value) -> Option<(i64, Str
         Lie::BlobFee(fee) if offers_less(request, fee) => {
             Some((-32_000, "max fee per blob gas less than block blob gas fee".to_owned()))
         }
+        Lie::Osaka if sent(request).as_ref().is_some_and(lacks_cell_proofs) => {
+            Some((-32_000, "unexpected eip-4844 sidecar after osaka".to_owned()))
+        }
         Lie::FewLogs(most) if method == "eth_getLogs" => {
             let bound = |name: &str| number_in(&params[0][name]);
             let blocks = bound("toBlock")?.saturating_sub(bound("fromBlock")?) + 1;
@@ -269,14 +274,22 @@ fn lower(number: &mut Value, less: u64) {
     }
 }
 
+/// The transaction that a request sends.
+fn sent(request: &Value) -> Option<TxEnvelope> {
+    (request["method"] == "eth_sendRawTransaction").then(|| {
+        let raw: Bytes = serde_json::from_value(request["params"][0].clone()).unwrap();
+        decode(&raw).unwrap()
+    })
+}
+
 /// Whether a request sends a transaction whose cap is lower.
 fn offers_less(request: &Value, fee: u64) -> bool {
-    if request["method"] != "eth_sendRawTransaction" {
-        return false;
-    }
-    let raw: Bytes = serde_json::from_value(request["params"][0].clone()).unwrap();
-    let transaction = decode(&raw).unwrap();
-    transaction.max_fee_per_blob_gas().is_some_and(|cap| cap < u128::from(fee))
+    sent(request).and_then(|it| it.max_fee_per_blob_gas()).is_some_and(|cap| cap < u128::from(fee))
+}
+
+fn lacks_cell_proofs(transaction: &TxEnvelope) -> bool {
+    let sidecar = transaction.as_eip4844().and_then(|it| it.tx().sidecar());
+    sidecar.is_some_and(|sidecar| sidecar.is_eip4844())
 }
 
 /// Changes a digit in the middle of a hexadecimal text.

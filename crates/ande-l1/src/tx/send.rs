@@ -61,6 +61,8 @@ pub(super) fn classify(message: &str) -> Broadcast {
     } else if text.contains("exceeds the configured cap") {
         let remedy = "raise what the settlement node allows (geth, reth: --rpc.txfeecap)";
         Broadcast::Refused(format!("{message}; {remedy}"))
+    } else if text.contains("sidecar") && has(&["version", "osaka"]) {
+        Broadcast::Refused(format!("{message}; set batcher.blob_form to its other value"))
     } else if has(&[
         "block gas limit",
         "gas limit too high",
@@ -124,8 +126,11 @@ mod tests {
         ("insufficient gas for floor data gas cost: gas 21000", Class::Refused),
         ("oversized data: transaction size 200000, limit 131072", Class::Refused),
         ("transaction type not supported", Class::Refused),
+        ("unexpected sidecar version, want: 1, got: 0", Class::Refused),
         ("txpool is full", Class::Unclear),
         ("address already reserved", Class::Unclear),
+        // reth: crates/transaction-pool/src/error.rs
+        ("unexpected eip-4844 sidecar after osaka", Class::Refused),
         // Erigon: txnprovider/txpool/txpoolcfg
         ("could not replace existing tx", Class::Underpriced),
         ("ALREADY_EXISTS: already known", Class::Accepted),

@@ -45,9 +45,12 @@ struct Watch {
 }
 
 impl Watch {
-    fn new(remedy: Remedy) -> Self {
+    /// Time behind others counts, and that of callers who stopped waiting.
+    fn new(remedy: Remedy, slot: &Slot) -> Self {
         let now = Instant::now();
-        Self { remedy, started: now, offered: now, replaced: now, unseen: 0 }
+        let age = slot.last().map_or(0, |row| now_ms().saturating_sub(row.created_at_ms));
+        let replaced = now.checked_sub(Duration::from_millis(age)).unwrap_or(now);
+        Self { remedy, started: now, offered: now, replaced, unseen: 0 }
     }
 }
 
@@ -61,11 +64,7 @@ impl TxManager {
         wanted: Option<(&str, &TxRequest)>,
         deadline: Instant,
     ) -> Result<Option<TxOutcome>, TxError> {
-        // Time behind others counts, and that of callers who stopped waiting.
-        let age = slot.last().map_or(0, |row| now_ms().saturating_sub(row.created_at_ms));
-        let mut watch = Watch::new(Remedy::Bump);
-        watch.replaced =
-            watch.started.checked_sub(Duration::from_millis(age)).unwrap_or(watch.started);
+        let watch = Watch::new(Remedy::Bump, &slot);
         self.watch(slot, wanted, watch, deadline).await
     }
 
@@ -73,7 +72,8 @@ impl TxManager {
     /// and when that takes too long replaces it by an empty transaction of the same pool. What it
     /// was for is sent again by whoever wants it.
     pub(super) async fn clear(&self, slot: Slot, deadline: Instant) -> Result<(), TxError> {
-        self.watch(slot, None, Watch::new(Remedy::Cancel), deadline).await.map(|_| ())
+        let watch = Watch::new(Remedy::Cancel, &slot);
+        self.watch(slot, None, watch, deadline).await.map(|_| ())
     }
 
     async fn watch(

@@ -520,6 +520,42 @@ async fn a_blob_fee_a_hundred_times_higher_is_paid() {
     assert!(caps.iter().any(|cap| *cap >= 200 * u128::from(USUAL)), "{caps:?}");
 }
 
+#[tokio::test]
+async fn blobs_in_the_wrong_form_name_the_setting_and_leave_the_nonce_free() {
+    let setup = Setup::new().await;
+    let pool = Liar::start(setup.l1.anvil.url()).await;
+    pool.tell(Lie::Osaka);
+    let client =
+        L1Client::new(&[pool.url()], setup.l1.client().chain_id(), Duration::from_secs(5)).unwrap();
+    let manager = TxManager::new(client, setup.store.clone(), &setup.sender.key, quick());
+    let with = |form| TxRequest { blobs: Some(bundle(5, 1, form)), ..setup.approve(1) };
+    let refused = manager.send("blobs", &with(BlobForm::Eip4844)).await.unwrap_err();
+    assert!(refused.to_string().contains("batcher.blob_form"), "{refused}");
+    let wrong = setup.store.l1_txs_for("blobs").await.unwrap().remove(0);
+
+    let outcome = manager.send("blobs", &with(BlobForm::Eip7594)).await.unwrap();
+    let [right] = &setup.store.l1_txs_for("blobs").await.unwrap()[..] else { panic!("one row") };
+    assert_eq!((outcome.nonce, right.hash), (0, wrong.hash));
+    assert!(right.raw.len() > wrong.raw.len(), "the journal has the proofs of cells");
+}
+
+#[tokio::test]
+async fn what_is_stuck_is_cancelled_although_no_caller_waits_long_enough() {
+    let resubmit_after = Duration::from_secs(2);
+    let setup = Setup::new().await;
+    setup.l1.automine(false).await;
+    given_up(&setup, &setup.manager(quick()), "old", &nothing(None)).await;
+    let manager = setup.manager(TxConfig { resubmit_after, ..quick() });
+    let request = nothing(Some(bundle(8, 1, BlobForm::Eip4844)));
+    eventually("it is cancelled", async || {
+        assert!(
+            tokio::time::timeout(resubmit_after / 2, manager.send("new", &request)).await.is_err()
+        );
+        setup.store.l1_txs_for("cancel").await.unwrap().pop()
+    })
+    .await;
+}
+
 /// Two calls that wait for a block, `first` and `second`.
 async fn two_queued(config: TxConfig) -> (Setup, TxManager) {
     let setup = Setup::new().await;
