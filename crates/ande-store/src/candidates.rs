@@ -3,7 +3,7 @@
 use alloy_primitives::B256;
 use ande_consensus::Candidate;
 use ande_primitives::{Canonical as _, Height, Round};
-use sqlx::{Sqlite, Transaction, sqlite::SqliteRow};
+use sqlx::{Row as _, Sqlite, SqliteConnection, Transaction, sqlite::SqliteRow};
 
 use crate::{
     Store, StoreError,
@@ -51,6 +51,33 @@ impl Store {
         Ok(())
     }
 
+    /// Makes room in a round that is full: drops its last candidate that was not built here. Only for a height that is
+    /// decided, where no vote needs it any more.
+    ///
+    /// # Errors
+    /// The database cannot be written.
+    pub async fn drop_last_candidate(
+        &self,
+        height: Height,
+        round: Round,
+    ) -> Result<(), StoreError> {
+        let failed = || StoreError::sql("drop a candidate");
+        let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
+        *self.inner.written.lock() = None;
+        let dropped = sqlx::query(
+            "DELETE FROM candidates WHERE height = ?1 AND round = ?2 AND body_id =
+             (SELECT max(body_id) FROM candidates WHERE height = ?1 AND round = ?2 AND built_here = 0)
+             RETURNING body_id",
+        )
+        .bind(to_sql("block height", height.0)?)
+        .bind(i64::from(round.0))
+        .fetch_all(&mut *tx)
+        .await
+        .map_err(failed())?;
+        drop_unused_bodies(&mut tx, &dropped).await?;
+        tx.commit().await.map_err(failed())
+    }
+
     /// Stored candidates of a height, by ascending round.
     ///
     /// # Errors
@@ -85,6 +112,41 @@ impl Store {
         .map_err(StoreError::sql("read candidates"))?;
         row.as_ref().map(decode).transpose()
     }
+}
+
+/// Drops candidates up to a height.
+pub(crate) async fn prune(tx: &mut SqliteConnection, height: i64) -> Result<(), StoreError> {
+    let failed = || StoreError::sql("drop candidates");
+    let rows = sqlx::query("DELETE FROM candidates WHERE height <= ? RETURNING body_id")
+        .bind(height)
+        .fetch_all(&mut *tx)
+        .await
+        .map_err(failed())?;
+    drop_unused_bodies(tx, &rows).await
+}
+
+/// Drops the bodies of dropped candidates, unless the chain or another candidate has them.
+async fn drop_unused_bodies(
+    tx: &mut SqliteConnection,
+    dropped: &[SqliteRow],
+) -> Result<(), StoreError> {
+    let failed = || StoreError::sql("drop the bodies of candidates");
+    let mut ids: Vec<i64> =
+        dropped.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>().map_err(failed())?;
+    ids.sort_unstable();
+    ids.dedup();
+    for id in ids {
+        sqlx::query(
+            "DELETE FROM bodies WHERE id = ?1
+             AND NOT EXISTS (SELECT 1 FROM blocks WHERE body_id = ?1)
+             AND NOT EXISTS (SELECT 1 FROM candidates WHERE body_id = ?1)",
+        )
+        .bind(id)
+        .execute(&mut *tx)
+        .await
+        .map_err(failed())?;
+    }
+    Ok(())
 }
 
 /// What storing a candidate took.

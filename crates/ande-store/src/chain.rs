@@ -5,11 +5,12 @@ use std::sync::Arc;
 use alloy_primitives::B256;
 use ande_failpoint::failpoint;
 use ande_primitives::{Block, Canonical as _, Commit, Height};
-use sqlx::{Row as _, SqliteConnection, SqlitePool};
+use sqlx::{SqliteConnection, SqlitePool};
 
 use crate::{
     ChainIdentity, Store, StoreError,
     blocks::{BLOCKS, BODIES, block_key, body_id, body_key, read_one},
+    candidates,
     index::IndexedBlock,
     meta::store_votes_after,
     recent::Recent,
@@ -175,7 +176,7 @@ impl Store {
         if !commit.certificate.has_votes() {
             store_votes_after(&mut tx, commit.block.height()).await?;
         }
-        prune_candidates(&mut tx, height).await?;
+        candidates::prune(&mut tx, height).await?;
         failpoint("store-before-commit").await;
         tx.commit().await.map_err(failed())?;
         failpoint("store-after-commit").await;
@@ -217,32 +218,6 @@ fn check_commit(commit: &Commit, hash: B256, identity: &ChainIdentity) -> Result
             "its certificate is for block {} {}",
             certificate.height, certificate.block_hash
         )));
-    }
-    Ok(())
-}
-
-/// Drops candidates up to a height, and their bodies unless the chain has them.
-async fn prune_candidates(tx: &mut SqliteConnection, height: i64) -> Result<(), StoreError> {
-    let failed = || StoreError::sql("drop candidates");
-    let rows = sqlx::query("DELETE FROM candidates WHERE height <= ? RETURNING body_id")
-        .bind(height)
-        .fetch_all(&mut *tx)
-        .await
-        .map_err(failed())?;
-    let mut ids: Vec<i64> =
-        rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>().map_err(failed())?;
-    ids.sort_unstable();
-    ids.dedup();
-    for id in ids {
-        sqlx::query(
-            "DELETE FROM bodies WHERE id = ?1
-             AND NOT EXISTS (SELECT 1 FROM blocks WHERE body_id = ?1)
-             AND NOT EXISTS (SELECT 1 FROM candidates WHERE body_id = ?1)",
-        )
-        .bind(id)
-        .execute(&mut *tx)
-        .await
-        .map_err(failed())?;
     }
     Ok(())
 }

@@ -8,6 +8,7 @@ use ande_failpoint::{corrupts, failpoint};
 use ande_forks::Fork;
 use ande_pool::check_type;
 use ande_primitives::{Header, with_causes};
+use ande_store::StoreError;
 
 use super::{
     Chain, Ordering,
@@ -88,13 +89,26 @@ impl Chain {
         failpoint("validate-before-execute").await;
         self.execute(&tip, header, &payload, forced).await?;
         failpoint("validate-after-execute").await;
-        self.parts
-            .store
-            .put_candidate(candidate, false)
+        self.store_candidate(candidate, stage)
             .await
             .map_err(|error| Verdict::Unknown(with_causes(&error)))?;
         failpoint("validate-after-store").await;
         Ok(())
+    }
+
+    /// Rivals do not keep a certified block out.
+    async fn store_candidate(&self, candidate: &Candidate, stage: Stage) -> Result<(), StoreError> {
+        let store = &self.parts.store;
+        loop {
+            match store.put_candidate(candidate, false).await {
+                Err(StoreError::TooManyCandidates { height, round, .. })
+                    if stage == Stage::Certified =>
+                {
+                    store.drop_last_candidate(height, round).await?;
+                }
+                stored => return stored,
+            }
+        }
     }
 
     /// Executes the payload of a block on the tip; `Err` is the verdict to give. Without the forced

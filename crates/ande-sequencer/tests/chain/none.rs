@@ -173,3 +173,22 @@ async fn one_block_of_a_batch_ends_where_the_batch_is_full() {
     assert_eq!(block_of(3, 6, 56_000).await.transactions.len(), 5);
     assert_eq!(node.decide().await.block.transactions.len(), 1);
 }
+
+#[tokio::test]
+async fn rivals_that_fill_a_round_do_not_keep_its_certified_block_out() {
+    let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let (builder, node) =
+        (Node::with_sets(dirs[0].path()).await, Node::with_sets(dirs[1].path()).await);
+    let (start, block) = builder.build(Round(0)).await;
+    let mut rival = candidate(block.clone(), Round(0));
+    for _ in 0..16 {
+        rival.block.header.timestamp_ms += 1;
+        node.store.put_candidate(&rival, false).await.unwrap();
+    }
+    let certified = candidate(block.clone(), Round(0));
+    assert!(matches!(node.chain.validate(&start, &certified).await, Verdict::Unknown(_)));
+    assert_eq!(node.chain.adopt(&start, &certified).await, Verdict::Valid);
+    let stored = node.store.candidates(Height(1)).await.unwrap();
+    assert!(stored.len() == 16 && stored.contains(&certified));
+    node.chain.commit(certify(block, Round(0))).await.unwrap();
+}
