@@ -33,16 +33,24 @@ impl Pool {
         Some(Prospect::of(entry, queue, self.base_fee()))
     }
 
-    /// The chances of the last one when `count` transactions are taken; none when no more wait.
+    /// The chances of the last one when `count` transactions are taken; none when no more wait. Senders of whom no
+    /// block can take anything do not count: they could offer any tip for nothing.
     #[must_use]
     pub fn horizon(&self, count: usize) -> Option<Prospect> {
         if self.len() <= count {
             return None;
         }
-        let prospects = self.by_sender.values().flat_map(|queue| {
-            queue.entries().map(|entry| Prospect::of(entry, queue, self.base_fee()))
+        let base_fee = self.base_fee();
+        let is_ready = |queue: &&Queue| {
+            queue.run().next().is_some_and(|next| next.tx.max_fee_per_gas() >= base_fee)
+        };
+        let prospects = self.by_sender.values().filter(is_ready).flat_map(|queue| {
+            queue.entries().map(move |entry| Prospect::of(entry, queue, base_fee))
         });
         let mut prospects: Vec<Prospect> = prospects.collect();
+        if prospects.len() <= count {
+            return None;
+        }
         let last = count.saturating_sub(1);
         let (_, horizon, _) =
             prospects.select_nth_unstable_by_key(last, |prospect| Reverse(*prospect));

@@ -2,7 +2,7 @@
 
 use std::{cmp::Reverse, sync::Arc, time::Duration};
 
-use alloy_primitives::B256;
+use alloy_primitives::{Address, B256};
 
 use crate::{
     Account, Pool, PoolError, PooledTransaction,
@@ -56,24 +56,51 @@ impl Pool {
         self.put(tx, slot, now, Queue::of(Ok(account)))
     }
 
-    /// Takes a transaction back that was acknowledged before a restart. State, prices and the
-    /// share of its sender are not judged: the state may be behind the chain still, so the caller
-    /// [refreshes](Self::refresh) everything once it is not.
+    /// Takes a transaction back that was acknowledged before a restart. State, prices and room are
+    /// not judged: the state may be behind the chain still, so the caller
+    /// [refreshes](Self::refresh) everything once it is not, and then [trims](Self::trim).
     ///
     /// # Errors
-    /// There is no room, or a transaction of the same nonce was taken that this one does not
-    /// replace.
-    pub fn restore(&mut self, tx: PooledTransaction, now: Duration) -> Result<Inserted, PoolError> {
+    /// A transaction of the same nonce was taken that this one does not replace.
+    pub fn restore(
+        &mut self,
+        tx: PooledTransaction,
+        now: Duration,
+    ) -> Result<InsertKind, PoolError> {
         if self.by_hash.contains_key(&tx.hash()) {
-            return Ok(Inserted { kind: InsertKind::Duplicate, evicted: Vec::new() });
+            return Ok(InsertKind::Duplicate);
         }
         let queue = self.by_sender.get(&tx.sender());
-        let replaces = match queue.and_then(|queue| queue.get(tx.nonce())) {
+        let replaced = match queue.and_then(|queue| queue.get(tx.nonce())) {
             Some(old) => Some(self.check_bump(&old.tx, &tx)?),
             None => None,
         };
-        let queue = Queue::of(self.accounts.account(tx.sender()));
-        self.put(tx, Slot { replaces, standing: Standing::Executable }, now, queue)
+        self.remove_included(replaced.as_slice());
+        self.link_new(tx, now);
+        Ok(replaced.map_or(InsertKind::New, InsertKind::Replaced))
+    }
+
+    /// Evicts the least deserving transactions until the limits hold; returns them. A journal may give back some that
+    /// were evicted before.
+    pub fn trim(&mut self) -> Vec<B256> {
+        let mut evicted = Vec::new();
+        while (self.len() > self.limits().max_transactions
+            || self.bytes() > self.limits().max_bytes)
+            && let Some(hash) = self.tails.first().and_then(|(.., sender)| self.tail_of(sender))
+        {
+            self.unlink(&hash);
+            evicted.push(hash);
+        }
+        evicted
+    }
+
+    fn link_new(&mut self, tx: PooledTransaction, now: Duration) {
+        self.arrivals += 1;
+        self.link(Entry { tx: Arc::new(tx), arrival: self.arrivals, since: now });
+    }
+
+    fn tail_of(&self, sender: &Address) -> Option<B256> {
+        Some(self.by_sender.get(sender)?.tail()?.tx.hash())
     }
 
     fn check_price(&self, tx: &PooledTransaction) -> Result<(), PoolError> {
@@ -166,9 +193,8 @@ impl Pool {
             }
         };
         let kind = replaced.map_or(InsertKind::New, |old| InsertKind::Replaced(old.tx.hash()));
-        self.arrivals += 1;
         self.by_sender.entry(tx.sender()).or_insert(first);
-        self.link(Entry { tx: Arc::new(tx), arrival: self.arrivals, since: now });
+        self.link_new(tx, now);
         let evicted = victims.iter().map(|victim| victim.tx.hash()).collect();
         Ok(Inserted { kind, evicted })
     }
@@ -211,10 +237,6 @@ impl Pool {
                 PoolError::Full
             });
         }
-        self.by_sender
-            .get(victim)
-            .and_then(Queue::tail)
-            .map(|tail| tail.tx.hash())
-            .ok_or(PoolError::Full)
+        self.tail_of(victim).ok_or(PoolError::Full)
     }
 }

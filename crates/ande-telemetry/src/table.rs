@@ -174,6 +174,8 @@ metrics! {
     // Network.
     p2p_peers: Gauge = "ande_p2p_peers_count", "peers",
         "Peers with an open consensus connection";
+    gossip_dropped: Counter = "ande_gossip_dropped_total", "transactions",
+        "Copies of transactions that did not get to a peer: its queue was full, or it did not take them. Those that stay in the pool are sent again";
 
     // Leadership in the operators' words.
     leader_is_leader: Gauge = "l2_leader_is_leader", "flag",

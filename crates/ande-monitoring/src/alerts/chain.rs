@@ -407,6 +407,7 @@ pub(super) const ALERTS: &[Alert] = &[
         look: &[
             "curl -s $OPS/status | jq .queue",
             "promtool query instant $PROM 'sum by (reason) (ande_pool_dropped_total)'",
+            "promtool query instant $PROM 'increase(ande_gossip_dropped_total[5m])'",
             "grep 'no order of the pooled' $LOG | tail",
         ],
         act: &[

@@ -156,6 +156,14 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
+                    "Did not get to a peer",
+                    "ops",
+                    &[q(
+                        "rate(ande_gossip_dropped_total{instance=~\"$instance\"}[$__rate_interval])",
+                        "{{instance}}",
+                    )],
+                ),
+                lines(
                     "Pool",
                     "none",
                     &[

@@ -55,8 +55,12 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
         )
         .await?,
     );
-    let gossip =
-        Gossip::spawn(node.peer_client.clone(), node.directory.targets(), node.stop.clone());
+    let gossip = Gossip::spawn(
+        node.peer_client.clone(),
+        node.directory.targets(),
+        metrics,
+        node.stop.clone(),
+    );
     let mut ingress = Ingress::new(pool.clone(), gossip);
     if config.settles() {
         ingress = ingress.refusing(keys.node.id(), config.max_unposted_time, node.l1.clone());

@@ -18,7 +18,7 @@ fn reached(pool: &Pool, count: usize, specs: &[Spec]) -> Vec<bool> {
 #[test]
 fn everything_is_reached_when_no_more_waits() {
     let (mut pool, _) = state::pool(PoolLimits::default());
-    let specs = [Spec::new(0, 0, 1), Spec::new(0, 1, 1), Spec::new(1, 5, 1)];
+    let specs = [Spec::new(0, 0, 1), Spec::new(0, 1, 1), Spec::new(0, 5, 1)];
     specs.iter().for_each(|spec| drop(insert(&mut pool, spec.signed()).unwrap()));
     assert_eq!(pool.horizon(3), None);
     assert_eq!(reached(&pool, 2, &specs), [true, true, false]);
@@ -47,5 +47,15 @@ fn blocks_reach_who_pays_more_and_then_who_has_fewer_before_him() {
     assert_eq!(reached(&pool, 1, &[dear, specs[4]]), [true, false]);
     state.set_base_fee(6);
     pool.update_base_fee();
-    assert_eq!(reached(&pool, 6, &[dear, specs[2]]), [false, true]);
+    assert_eq!(reached(&pool, 4, &[dear, specs[1]]), [false, true]);
+}
+
+#[test]
+fn who_has_nothing_that_a_block_can_take_keeps_nobody_out() {
+    let (mut pool, _) = state::pool(PoolLimits::default());
+    let honest = [Spec::new(0, 0, 1), Spec::new(0, 1, 1), Spec::new(0, 2, 1)];
+    let gapped = (1..5).map(|nonce| Spec::new(1, nonce, 9));
+    gapped.chain(honest).for_each(|spec| drop(insert(&mut pool, spec.signed()).unwrap()));
+    assert_eq!(reached(&pool, 2, &honest), [true, true, false]);
+    assert_eq!(pool.horizon(3), None);
 }

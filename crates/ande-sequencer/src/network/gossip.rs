@@ -8,6 +8,7 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 use alloy_primitives::Bytes;
 use ande_peer::{PeerClient, PeerTarget};
 use ande_primitives::NodeId;
+use ande_telemetry::{Counter, Metrics};
 use tokio::{
     sync::{Semaphore, mpsc, watch},
     time::Instant,
@@ -15,12 +16,8 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
-/// Transactions that may wait for one peer; more are left to the periodic second sending.
-const QUEUE: usize = 20_000;
-/// Most transactions in one request.
-const BATCH: usize = 512;
-/// Bytes after which a request is sent.
-const BATCH_BYTES: usize = 64 << 10;
+use super::gossip_queue::{self, QUEUE};
+
 /// Requests to one peer at the same time, so that its disk does not set the pace.
 const IN_FLIGHT: usize = 4;
 /// Time between two requests that are not full: a request costs as much as dozens of transactions, so a
@@ -37,6 +34,14 @@ const ATTEMPTS: u32 = 3;
 #[derive(Clone, Debug)]
 pub struct Gossip {
     queue: mpsc::Sender<Pushed>,
+    dropped: Counter,
+}
+
+/// How transactions get to peers, and what counts those that do not.
+#[derive(Clone)]
+struct Link {
+    client: Arc<PeerClient>,
+    dropped: Counter,
 }
 
 #[derive(Debug)]
@@ -51,18 +56,24 @@ impl Gossip {
     pub fn spawn(
         client: Arc<PeerClient>,
         peers: watch::Receiver<Vec<PeerTarget>>,
+        metrics: &Metrics,
         shutdown: CancellationToken,
     ) -> Self {
-        let (queue, incoming) = mpsc::channel(QUEUE);
-        tokio::spawn(dispatch(client, peers, incoming, shutdown));
-        Self { queue }
+        let ((queue, incoming), dropped) = (mpsc::channel(QUEUE), metrics.gossip_dropped.clone());
+        tokio::spawn(dispatch(
+            Link { client, dropped: dropped.clone() },
+            peers,
+            incoming,
+            shutdown,
+        ));
+        Self { queue, dropped }
     }
 
     /// Queues a transaction for all peers; the `next` one of its sender overtakes others.
     /// Drops it when the queue is full: it stays in the pool and is sent again later.
     pub fn push(&self, raw: Bytes, next: bool) {
         if self.queue.try_send(Pushed { raw, next }).is_err() {
-            debug!("the gossip queue is full");
+            self.dropped.inc();
         }
     }
 }
@@ -70,23 +81,25 @@ impl Gossip {
 /// What waits for one peer.
 struct Worker {
     target: PeerTarget,
-    queue: mpsc::Sender<Bytes>,
+    queue: gossip_queue::Sender,
     /// For those that overtake.
-    express: mpsc::Sender<Bytes>,
+    express: gossip_queue::Sender,
+    dropped: Counter,
     stop: CancellationToken,
 }
 
 impl Worker {
     /// Queues a transaction; a full queue loses it to the periodic second sending.
     fn offer(&self, Pushed { raw, next }: &Pushed) {
-        let waiting = self.queue.max_capacity() - self.queue.capacity();
-        let queue = if *next && waiting > BUSY { &self.express } else { &self.queue };
-        let _ = queue.try_send(raw.clone());
+        let queue = if *next && self.queue.waiting() > BUSY { &self.express } else { &self.queue };
+        if !queue.push(raw) {
+            self.dropped.inc();
+        }
     }
 }
 
 async fn dispatch(
-    client: Arc<PeerClient>,
+    link: Link,
     mut peers: watch::Receiver<Vec<PeerTarget>>,
     mut incoming: mpsc::Receiver<Pushed>,
     shutdown: CancellationToken,
@@ -102,7 +115,7 @@ async fn dispatch(
             kept
         });
         for target in targets {
-            workers.entry(target.node_id).or_insert_with(|| start_worker(client.clone(), target));
+            workers.entry(target.node_id).or_insert_with(|| start_worker(&link, target));
         }
         loop {
             tokio::select! {
@@ -128,21 +141,21 @@ async fn dispatch(
     }
 }
 
-fn start_worker(client: Arc<PeerClient>, target: PeerTarget) -> Worker {
+fn start_worker(link: &Link, target: PeerTarget) -> Worker {
     let stop = CancellationToken::new();
     let start = || {
-        let (queue, incoming) = mpsc::channel(QUEUE);
-        tokio::spawn(send_all(client.clone(), target.clone(), incoming, stop.clone()));
+        let (queue, incoming) = gossip_queue::channel();
+        tokio::spawn(send_all(link.clone(), target.clone(), incoming, stop.clone()));
         queue
     };
     let (queue, express) = (start(), start());
-    Worker { target, queue, express, stop }
+    Worker { target, queue, express, dropped: link.dropped.clone(), stop }
 }
 
 async fn send_all(
-    client: Arc<PeerClient>,
+    link: Link,
     target: PeerTarget,
-    mut incoming: mpsc::Receiver<Bytes>,
+    mut incoming: gossip_queue::Receiver,
     stop: CancellationToken,
 ) {
     let (slots, mut due) = (Arc::new(Semaphore::new(IN_FLIGHT)), Instant::now());
@@ -150,7 +163,7 @@ async fn send_all(
         // First a free slot: while there is none, the next batch grows.
         let next = async {
             let slot = slots.clone().acquire_owned().await;
-            (slot, gather(&mut incoming, due).await)
+            (slot, incoming.gather(due).await)
         };
         let (slot, batch) = tokio::select! {
             () = stop.cancelled() => return,
@@ -160,42 +173,26 @@ async fn send_all(
             return;
         }
         due = Instant::now() + GATHER;
-        let (client, target, stop) = (client.clone(), target.clone(), stop.clone());
+        let (link, target, stop) = (link.clone(), target.clone(), stop.clone());
         tokio::spawn(async move {
             tokio::select! {
                 () = stop.cancelled() => {}
-                () = send(&client, &target, &batch) => {}
+                () = send(&link, &target, &batch) => {}
             }
             drop(slot);
         });
     }
 }
 
-async fn send(client: &PeerClient, target: &PeerTarget, batch: &[Bytes]) {
+async fn send(link: &Link, target: &PeerTarget, batch: &[Bytes]) {
     for attempt in 1..=ATTEMPTS {
-        match client.send_transactions(target, batch).await {
+        match link.client.send_transactions(target, batch).await {
             Ok(()) => return,
             Err(error) => debug!(peer = %target.node_id, attempt, %error, "gossip failed"),
         }
         tokio::time::sleep(RETRY).await;
     }
-}
-
-/// The next batch, when it is full or `due`; empty when the queue is closed.
-async fn gather(incoming: &mut mpsc::Receiver<Bytes>, due: Instant) -> Vec<Bytes> {
-    let Some(first) = incoming.recv().await else { return Vec::new() };
-    let mut bytes = first.len();
-    let mut batch = vec![first];
-    while batch.len() < BATCH && bytes < BATCH_BYTES {
-        match tokio::time::timeout_at(due, incoming.recv()).await {
-            Ok(Some(raw)) => {
-                bytes += raw.len();
-                batch.push(raw);
-            }
-            Ok(None) | Err(_) => break,
-        }
-    }
-    batch
+    link.dropped.inc_by(batch.len() as u64);
 }
 
 #[cfg(test)]
@@ -207,7 +204,7 @@ mod tests {
     use async_trait::async_trait;
     use tokio::sync::Notify;
 
-    use super::*;
+    use super::{gossip_queue::BATCH, *};
 
     const CHAIN: u64 = 6174;
     const DEADLINE: Duration = Duration::from_secs(30);
@@ -252,16 +249,23 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_batch_gathers_until_it_is_due_or_full() {
-        let (queue, mut incoming) = mpsc::channel(QUEUE);
-        queue.try_send(NEXT).unwrap();
-        assert_eq!(gather(&mut incoming, Instant::now()).await, [NEXT]);
-
-        queue.try_send(NEXT).unwrap();
-        let mut gathering = std::pin::pin!(gather(&mut incoming, Instant::now() + 2 * DEADLINE));
-        assert!(futures::poll!(&mut gathering).is_pending());
-        (0..BATCH).for_each(|_| queue.try_send(NEXT).unwrap());
-        assert_eq!(tokio::time::timeout(DEADLINE, gathering).await.unwrap().len(), BATCH);
+    async fn what_a_peer_does_not_take_is_counted() {
+        let key = NodeKey::from_seed(&[1; 32]);
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let target =
+            PeerTarget::new(key.id(), &format!("http://{}", listener.local_addr().unwrap()));
+        tokio::spawn(async move { axum::serve(listener, axum::Router::new()).await });
+        let client = Arc::new(PeerClient::new(key, CHAIN, PeerTimeouts::default()).unwrap());
+        let ((_targeting, targets), metrics) =
+            (watch::channel(vec![target.unwrap()]), Metrics::new());
+        let gossip = Gossip::spawn(client, targets, &metrics, CancellationToken::new());
+        (0..3).for_each(|_| gossip.push(NEXT, false));
+        let counted = async {
+            while metrics.gossip_dropped.get() != 3 {
+                tokio::time::sleep(RETRY).await;
+            }
+        };
+        assert!(tokio::time::timeout(DEADLINE, counted).await.is_ok());
     }
 
     #[tokio::test]
@@ -279,7 +283,8 @@ mod tests {
         let timeouts = PeerTimeouts { request: 2 * DEADLINE, ..PeerTimeouts::default() };
         let client = PeerClient::new(client, CHAIN, timeouts).unwrap();
         let (_targeting, targets) = watch::channel(vec![target]);
-        let gossip = Gossip::spawn(Arc::new(client), targets, CancellationToken::new());
+        let gossip =
+            Gossip::spawn(Arc::new(client), targets, &Metrics::new(), CancellationToken::new());
         // More than all requests at the same time can carry.
         for number in 0..(IN_FLIGHT + 1) * BATCH {
             gossip.push(Bytes::copy_from_slice(&number.to_be_bytes()), false);

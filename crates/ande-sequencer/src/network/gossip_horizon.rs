@@ -13,6 +13,9 @@ const BLOCKS: usize = 8;
 /// Transactions that it looks ahead at least: a burst is passed on before the first block shows how
 /// much fits.
 const LEAST: usize = 4096;
+/// Postponed transactions that are passed on at one look. One large block can bring all of them within reach, and the
+/// queues would drop most.
+const AT_ONCE: usize = super::gossip_queue::QUEUE / 2;
 
 /// How far the next blocks reach.
 #[derive(Debug, Default)]
@@ -61,13 +64,15 @@ impl GossipHorizon {
         durable: impl Fn(&B256) -> bool,
     ) -> Vec<Bytes> {
         self.horizon = pool.horizon(least.max(BLOCKS * self.block));
-        let beyond = std::mem::take(&mut self.postponed).into_iter();
-        let (near, beyond) = beyond
-            .filter(|hash| pool.contains(hash))
-            .partition(|hash| durable(hash) && self.covers(pool, hash));
-        self.postponed = beyond;
-        let near: Vec<B256> = near;
-        near.iter().filter_map(|hash| Some(pool.get(hash)?.raw().clone())).collect()
+        let (mut postponed, mut near) = (std::mem::take(&mut self.postponed), Vec::new());
+        postponed.retain(|hash| {
+            let is_due = near.len() < AT_ONCE && durable(hash) && self.covers(pool, hash);
+            let Some(transaction) = pool.get(hash) else { return false };
+            near.extend(is_due.then(|| transaction.raw().clone()));
+            !is_due
+        });
+        self.postponed = postponed;
+        near
     }
 }
 
@@ -107,6 +112,14 @@ mod tests {
         pool.remove_included(&[second.hash(), third.hash()]);
         assert!(horizon.advance(&pool, 1, |_| true).is_empty());
         assert!(horizon.postponed.is_empty(), "what is gone is forgotten");
+    }
+
+    #[test]
+    fn no_more_are_due_at_once_than_the_queues_take() {
+        let (pool, [first, ..]) = backlog();
+        let mut horizon = GossipHorizon::default();
+        (0..AT_ONCE + 5).for_each(|_| horizon.postpone(first.hash()));
+        assert_eq!([(); 3].map(|()| horizon.due(&pool, |_| true).len()), [AT_ONCE, 5, 0]);
     }
 
     #[test]

@@ -3,6 +3,7 @@
 
 mod gossip;
 mod gossip_horizon;
+mod gossip_queue;
 mod peer_directory;
 mod peer_quota;
 mod regossip;

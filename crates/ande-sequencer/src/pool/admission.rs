@@ -378,7 +378,7 @@ fn refuse(arrivals: &[Arrival], refusal: &Refusal, outcomes: &mut [Taken]) {
 }
 
 /// What an insertion moved out.
-pub(crate) fn left_for(inserted: Inserted) -> Vec<B256> {
+fn left_for(inserted: Inserted) -> Vec<B256> {
     let mut left = inserted.evicted;
     if let InsertKind::Replaced(old) = inserted.kind {
         left.push(old);

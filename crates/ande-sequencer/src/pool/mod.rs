@@ -23,7 +23,7 @@ use std::{
 use alloy_primitives::{Address, B256, Bytes, keccak256, map::B256Map};
 use alloy_rlp::Encodable as _;
 use ande_consensus::{PoolStatus, PooledEntry};
-use ande_pool::{BlockRoom, Pool, PooledTransaction, SigningChain, TransactionSummary};
+use ande_pool::{BlockRoom, InsertKind, Pool, PooledTransaction, SigningChain, TransactionSummary};
 use ande_primitives::Transactions;
 use ande_store::Store;
 use ande_telemetry::{Metrics, PoolDropLabels};
@@ -41,7 +41,6 @@ use crate::{
     SequencerConfig, SequencerError,
     network::{GossipHorizon, Regossip},
 };
-use admission::left_for;
 use journal_pruner::JournalPruner;
 use signer_recovery::{LookedUp, SignerRecovery};
 
@@ -54,7 +53,7 @@ const REFILL: usize = 256;
 
 /// Pending transactions of this node, journaled before they are acknowledged.
 pub struct TransactionPool {
-    held: Mutex<Held>,
+    held: Arc<Mutex<Held>>,
     store: Store,
     pruner: JournalPruner,
     senders: Arc<SenderCache>,
@@ -103,16 +102,18 @@ impl TransactionPool {
             bytes: config.max_block_bytes.saturating_sub(RLP_LIST_HEADER),
             gas: if pool.knows_accounts() { pool.limits().block_gas_limit } else { u64::MAX },
         };
+        let knows_accounts = pool.knows_accounts();
+        let held = Arc::new(Mutex::new(Held {
+            pool,
+            gossip_horizon: GossipHorizon::default(),
+            journaling: B256Map::default(),
+            suspects: B256Map::default(),
+            expired_at: Duration::ZERO,
+        }));
         let service = Self {
-            knows_accounts: pool.knows_accounts(),
-            held: Mutex::new(Held {
-                pool,
-                gossip_horizon: GossipHorizon::default(),
-                journaling: B256Map::default(),
-                suspects: B256Map::default(),
-                expired_at: Duration::ZERO,
-            }),
-            pruner: JournalPruner::new(store.clone()),
+            knows_accounts,
+            pruner: JournalPruner::new(store.clone(), Arc::downgrade(&held)),
+            held,
             store,
             recovery: SignerRecovery::new(senders.clone(), config.signing_chain())?,
             senders,
@@ -154,7 +155,8 @@ impl TransactionPool {
                     held.pool.restore(transaction, Duration::ZERO)
                 });
                 match restored {
-                    Ok(inserted) => gone.extend(left_for(inserted)),
+                    Ok(InsertKind::Replaced(old)) => gone.push(old),
+                    Ok(InsertKind::New | InsertKind::Duplicate) => {}
                     Err(reason) => {
                         warn!(%hash, %reason, "a journaled transaction is not taken back");
                         gone.push(*hash);
@@ -162,7 +164,7 @@ impl TransactionPool {
                 }
             }
         }
-        self.store.journal_prune(&gone).await?;
+        self.store.journal_prune(|| gone).await?;
         let PoolStatus { pending, queued, .. } = self.status();
         info!(transactions = pending + queued, "pool refilled from its journal");
         Ok(())

@@ -68,7 +68,9 @@ impl TransactionPool {
             );
         }
         self.count_dropped("impossible", impossible.len());
-        self.pruner.forget(impossible);
+        let evicted = self.held.lock().pool.trim();
+        self.count_dropped("evicted", evicted.len());
+        self.pruner.forget(impossible.into_iter().chain(evicted));
         self.pruner.flush();
     }
 

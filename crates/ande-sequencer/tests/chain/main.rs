@@ -7,6 +7,7 @@ mod evm;
 mod fixture;
 mod forced;
 mod forks;
+mod full_pool;
 mod hostile;
 mod lists;
 mod lost_gossip;

@@ -39,7 +39,7 @@ type Ack = oneshot::Sender<Result<(), StoreError>>;
 
 enum Request {
     Append(Vec<(B256, Bytes)>, Ack),
-    Prune(Vec<B256>, Ack),
+    Prune(Box<dyn FnOnce() -> Vec<B256> + Send>, Ack),
     Load(oneshot::Sender<Result<Vec<(B256, Bytes)>, StoreError>>),
 }
 
@@ -85,13 +85,17 @@ impl Store {
     }
 
     /// Forgets transactions. They may come back from [`journal_load`](Self::journal_load) after a
-    /// crash, unless they are in the chain.
+    /// crash, unless they are in the chain. `gone` names them when it is the turn of this call: what is
+    /// appended after that moment stays.
     ///
     /// # Errors
     /// The database cannot be written.
-    pub async fn journal_prune(&self, gone: &[B256]) -> Result<(), StoreError> {
+    pub async fn journal_prune(
+        &self,
+        gone: impl FnOnce() -> Vec<B256> + Send + 'static,
+    ) -> Result<(), StoreError> {
         let (ack, done) = oneshot::channel();
-        self.inner.journal.send(Request::Prune(gone.to_vec(), ack)).await?;
+        self.inner.journal.send(Request::Prune(Box::new(gone), ack)).await?;
         done.await.map_err(|_| StoreError::Closed)?
     }
 }
@@ -188,7 +192,7 @@ impl Owner {
         // A caller that stopped waiting needs no answer.
         match request {
             Request::Append(raws, ack) => self.append(vec![(raws, ack)]).await,
-            Request::Prune(gone, ack) => drop(ack.send(self.prune(&gone).await)),
+            Request::Prune(gone, ack) => drop(ack.send(self.prune(&gone()).await)),
             Request::Load(ack) => drop(ack.send(self.load().await)),
         }
     }

@@ -35,6 +35,11 @@ fn hashes(pairs: &[(B256, Bytes)]) -> Vec<B256> {
     pairs.iter().map(|(hash, _)| *hash).collect()
 }
 
+fn gone(txs: &[(B256, Bytes)]) -> impl FnOnce() -> Vec<B256> + use<> {
+    let hashes = hashes(txs);
+    || hashes
+}
+
 #[tokio::test]
 async fn transactions_survive_until_they_are_gone() {
     let dir = tempfile::tempdir().unwrap();
@@ -47,12 +52,12 @@ async fn transactions_survive_until_they_are_gone() {
     store.close().await;
     let store = memory(dir.path()).await;
     assert_eq!(store.journal_load().await.unwrap(), raws(&txs));
-    store.journal_prune(&hashes(&txs[..8])).await.unwrap();
+    store.journal_prune(gone(&txs[..8])).await.unwrap();
     assert_eq!(store.journal_load().await.unwrap(), raws(&txs[8..]));
     store.close().await;
     assert_eq!(rows(dir.path()).await, 1, "the finished row is gone");
     let store = memory(dir.path()).await;
-    store.journal_prune(&hashes(&txs)).await.unwrap();
+    store.journal_prune(gone(&txs)).await.unwrap();
     store.close().await;
     assert_eq!(rows(dir.path()).await, 0);
 }
@@ -117,7 +122,7 @@ async fn stragglers_do_not_keep_old_rows() {
     for row in 0..10 {
         let txs: Vec<_> = (0..32).map(|index| hashed(&tx(row, index, 64 << 10))).collect();
         store.journal_append(&txs).await.unwrap();
-        store.journal_prune(&hashes(&txs[1..])).await.unwrap();
+        store.journal_prune(gone(&txs[1..])).await.unwrap();
         kept.push(txs[0].1.clone());
     }
     let loaded: HashSet<Bytes> = store.journal_load().await.unwrap().into_iter().collect();
@@ -159,7 +164,7 @@ proptest! {
                         model.extend(raws(&txs));
                     }
                     6..=8 => {
-                        store.journal_prune(&hashes(&txs)).await.unwrap();
+                        store.journal_prune(gone(&txs)).await.unwrap();
                         for (_, raw) in &txs {
                             model.remove(raw);
                         }

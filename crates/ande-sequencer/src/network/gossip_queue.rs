@@ -1,0 +1,96 @@
+//! Transactions that wait to be sent to one peer.
+
+use std::sync::{
+    Arc,
+    atomic::{AtomicUsize, Ordering::Relaxed},
+};
+
+use alloy_primitives::Bytes;
+use tokio::{sync::mpsc, time::Instant};
+
+/// Transactions that may wait, and their bytes: as many as a pool has unless it is told otherwise.
+pub(super) const QUEUE: usize = 20_000;
+const QUEUE_BYTES: usize = 64 << 20;
+/// Most transactions in one request.
+pub(super) const BATCH: usize = 512;
+/// Bytes after which a request is sent.
+const BATCH_BYTES: usize = 64 << 10;
+
+pub(super) struct Sender {
+    queue: mpsc::Sender<Bytes>,
+    bytes: Arc<AtomicUsize>,
+}
+
+pub(super) struct Receiver {
+    queue: mpsc::Receiver<Bytes>,
+    bytes: Arc<AtomicUsize>,
+}
+
+pub(super) fn channel() -> (Sender, Receiver) {
+    let ((sender, receiver), bytes) = (mpsc::channel(QUEUE), Arc::<AtomicUsize>::default());
+    (Sender { queue: sender, bytes: bytes.clone() }, Receiver { queue: receiver, bytes })
+}
+
+impl Sender {
+    pub(super) fn waiting(&self) -> usize {
+        self.queue.max_capacity() - self.queue.capacity()
+    }
+
+    /// False when there is no room.
+    pub(super) fn push(&self, raw: &Bytes) -> bool {
+        let fits = self.bytes.load(Relaxed) + raw.len() <= QUEUE_BYTES;
+        let (true, Ok(place)) = (fits, self.queue.try_reserve()) else { return false };
+        self.bytes.fetch_add(raw.len(), Relaxed);
+        place.send(raw.clone());
+        true
+    }
+}
+
+impl Receiver {
+    /// The next batch, when it is full or `due`; empty when the queue is closed.
+    pub(super) async fn gather(&mut self, due: Instant) -> Vec<Bytes> {
+        let Some(first) = self.queue.recv().await else { return Vec::new() };
+        let mut bytes = first.len();
+        let mut batch = vec![first];
+        while batch.len() < BATCH
+            && bytes < BATCH_BYTES
+            && let Ok(Some(raw)) = tokio::time::timeout_at(due, self.queue.recv()).await
+        {
+            bytes += raw.len();
+            batch.push(raw);
+        }
+        self.bytes.fetch_sub(bytes, Relaxed);
+        batch
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    const DEADLINE: Duration = Duration::from_secs(30);
+    const SMALL: Bytes = Bytes::from_static(b"small");
+
+    #[tokio::test]
+    async fn a_batch_gathers_until_it_is_due_or_full() {
+        let (queue, mut incoming) = channel();
+        assert!(queue.push(&SMALL));
+        assert_eq!(incoming.gather(Instant::now()).await, [SMALL]);
+
+        assert!(queue.push(&SMALL));
+        let mut gathering = std::pin::pin!(incoming.gather(Instant::now() + 2 * DEADLINE));
+        assert!(futures::poll!(&mut gathering).is_pending());
+        assert!((0..BATCH).all(|_| queue.push(&SMALL)));
+        assert_eq!(tokio::time::timeout(DEADLINE, gathering).await.unwrap().len(), BATCH);
+    }
+
+    #[tokio::test]
+    async fn a_peer_that_takes_nothing_holds_only_so_many_bytes() {
+        let ((queue, mut incoming), large) = (channel(), Bytes::from(vec![0; 128 << 10]));
+        let fill = || (0..QUEUE).filter(|_| queue.push(&large)).count();
+        assert_eq!(fill(), QUEUE_BYTES / large.len());
+        assert_eq!(incoming.gather(Instant::now()).await.len(), fill());
+    }
+}
