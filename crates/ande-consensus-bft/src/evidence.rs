@@ -111,7 +111,13 @@ impl LateVotes {
             self.slots.pop_first();
         }
         let known = self.slots.entry(slot).or_default();
-        if known.contains(&new) || known.len() >= MAX_PER_SLOT {
+        if known.contains(&new) {
+            return None;
+        }
+        if known.len() >= MAX_PER_SLOT {
+            known.retain(|it| it.signature.recover(domain.vote_digest(&it.vote)) == Ok(signer));
+        }
+        if known.len() >= MAX_PER_SLOT {
             return None;
         }
         known.push(new);
@@ -179,9 +185,11 @@ mod tests {
     #[test]
     fn forgeries_neither_accuse_nor_hide() {
         let mut late = LateVotes::default();
-        let mut forged = vote(1, 0, 3);
-        forged.signature = vote(2, 0, 3).signature;
-        assert!(watch(&mut late, &forged).is_none());
+        for hash in (3..).take(MAX_PER_SLOT) {
+            let mut forged = vote(1, 0, hash);
+            forged.signature = vote(2, 0, hash).signature;
+            assert!(watch(&mut late, &forged).is_none());
+        }
         assert!(watch(&mut late, &vote(1, 0, 1)).is_none());
         let evidence = watch(&mut late, &vote(1, 0, 2)).unwrap();
         assert!(evidence.is_proof(&domain()));

@@ -62,13 +62,15 @@ pub const REPLAY: [&str; 2] = ["replay-after-execute", "replay-after-commit"];
 
 /// Where `corrupt` makes a node faulty: a wrong balance, a validator that contradicts itself, a
 /// proposer that leaves the forced transactions out, a validator that takes them for messages of the
-/// bridge, or one that votes down all proposers that weigh less than itself.
-pub const FAULTS: [&str; 5] = [
+/// bridge, one that votes down all proposers that weigh less than itself, or one that proposes the block of
+/// its second turn in its first.
+pub const FAULTS: [&str; 6] = [
     "execute-balance",
     "sign-twice",
     "build-without-forced",
     "forced-as-messages",
     "judge-lighter",
+    "propose-later-round",
 ];
 
 /// Whether a fault happens here.

@@ -43,6 +43,7 @@ impl Service {
         // What is left to happen at this height needs no blocks.
         running.blocks.clear();
         running.unclaimed.clear();
+        running.ahead.clear();
         let certificate =
             to_chain(decided, set.era, set.epoch).map_err(|error| fatal(height, error))?;
         if corrupts("sign-twice") {

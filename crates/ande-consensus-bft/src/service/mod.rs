@@ -16,6 +16,7 @@ mod proposer_wait;
 mod shares;
 mod start;
 mod state;
+mod streamed;
 mod sync;
 
 use std::{sync::Arc, time::Duration};

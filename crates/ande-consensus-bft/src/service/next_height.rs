@@ -148,6 +148,7 @@ impl Service {
             info!(height = height.0, round = round.0, %proposer, "round started after a timeout");
         }
         self.retry_undecided();
+        self.take_up_ahead();
     }
 }
 

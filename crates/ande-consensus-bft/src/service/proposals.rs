@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use alloy_primitives::{Address, B256};
+use alloy_primitives::B256;
 use ande_consensus::{BuiltIn, Candidate, Verdict};
-use ande_primitives::{Block, Canonical as _, Height, Round};
+use ande_primitives::{Block, Height, Round};
 use malachitebft_core_types::{Round as EngineRound, SignedMessage, Validity};
 use malachitebft_engine::{
     host::ProposedValue,
@@ -15,7 +15,8 @@ use tracing::{debug, warn};
 
 use super::{
     Service, Shared,
-    state::{BlockStatus, Report, StreamedBlock},
+    state::{BlockStatus, Report},
+    streamed::{StreamedBlock, built_in},
 };
 use crate::{
     address::node_id,
@@ -29,12 +30,10 @@ use crate::{
 const BLOCKS_PER_ROUND: usize = 2;
 /// Messages that wait for one verdict.
 const MAX_WAITING: usize = 64;
-/// Rounds ahead of the current one whose blocks are judged; the engine looks as far ahead.
+/// Rounds ahead of the current one whose blocks are kept; the engine looks as far ahead.
 const ROUND_WINDOW: u32 = 10;
-/// Blocks of one streamer other than the proposer that wait for the proposal.
-const UNCLAIMED_PER_STREAMER: usize = 2;
-/// Proposals noted per height.
-const MAX_PROPOSED: usize = 256;
+/// Blocks of one streamer that wait for their round, and as many that wait for their proposal.
+const WAITING_PER_STREAMER: usize = 2;
 /// Proposals of heights to come that are kept.
 const MAX_EARLY: usize = 64;
 
@@ -95,18 +94,37 @@ impl Service {
             );
             return;
         }
+        // The engine pairs a valid block with the proposal of any round. A proposer could have that of a later round
+        // certified in this one, and nobody who catches up would take it.
+        if init.round > running.round && !running.start.set.quorum.is_majority() {
+            let ahead = &mut running.ahead;
+            let is_same = |other: &StreamedBlock| other.streamer == opened.streamer;
+            if ahead.iter().filter(|other| is_same(other)).count() >= WAITING_PER_STREAMER
+                && let Some(oldest) = ahead.iter().position(is_same)
+            {
+                ahead.remove(oldest);
+            }
+            ahead.push(opened);
+            return;
+        }
         // Others than the proposer bring up a block only together with the proposal.
         let is_claimed = opened.streamer == init.proposer
             || running.proposed.contains(&(init.round, init.block_hash));
         if !is_claimed {
             let waiting = &mut running.unclaimed;
             let same = waiting.iter().filter(|other| other.streamer == opened.streamer).count();
-            if same < UNCLAIMED_PER_STREAMER {
+            if same < WAITING_PER_STREAMER {
                 waiting.push(opened);
             }
             return;
         }
         self.validate(opened);
+    }
+
+    /// A round has begun, for which blocks may have come already.
+    pub(super) fn take_up_ahead(&mut self) {
+        let ahead = self.state.running.as_mut().map(|running| std::mem::take(&mut running.ahead));
+        ahead.into_iter().flatten().for_each(|opened| self.on_streamed_block(opened));
     }
 
     /// Whether a streamer of a later height is in its committee, as far as that is known.
@@ -140,7 +158,8 @@ impl Service {
         };
         let (signer, hash) = (proposal.message.proposer.0, proposal.message.value.0);
         if running.start.proposer(round) != signer
-            || running.proposed.len() >= MAX_PROPOSED
+            || round.0 > running.round.0.saturating_add(ROUND_WINDOW)
+            || running.proposed.iter().filter(|(of, _)| *of == round).count() >= BLOCKS_PER_ROUND
             || running.proposed.contains(&(round, hash))
             || !verifier.is_proposal_by(&proposal.message, &proposal.signature, signer)
         {
@@ -164,18 +183,24 @@ impl Service {
 
     /// Has a block of the running height validated once, whatever brings it.
     fn validate(&mut self, opened: StreamedBlock) {
-        let StreamedBlock { init, streamer, block } = opened;
         let shared = self.shared.clone();
-        let Some(running) = self.state.open(init.height) else {
+        let Some(running) = self.state.open(opened.init.height) else {
             return;
         };
+        let is_of_another_round =
+            opened.is_of_another_round(&running.start, shared.config.l2_chain_id);
+        let StreamedBlock { init, streamer, block } = opened;
         match running.blocks.get_mut(&init.block_hash) {
             Some(BlockStatus::Valid(_)) => shared.deliver(proposed_value(&init, Validity::Valid)),
             Some(BlockStatus::Invalid) => shared.deliver(proposed_value(&init, Validity::Invalid)),
+            _ if is_of_another_round => {
+                warn!(height = init.height.0, %streamer, "a block of another round was dropped");
+            }
             Some(BlockStatus::Validating(waiting) | BlockStatus::Undecided(_, waiting)) => {
-                if waiting.len() < MAX_WAITING {
-                    waiting.push(init);
-                }
+                // The first is judged again. A block that was too old for its own round is not when it is proposed again.
+                let place = if init.pol_round.is_some() { 0 } else { waiting.len() };
+                waiting.insert(place, init);
+                waiting.truncate(MAX_WAITING);
             }
             None => {
                 let brought = running.brought.entry((init.round, streamer)).or_default();
@@ -197,7 +222,7 @@ impl Service {
         };
         let start = running.start.clone();
         let (height, hash) = (init.height, init.block_hash);
-        let built = init.pol_round.map_or(BuiltIn::Round(init.round), BuiltIn::UpTo);
+        let built = built_in(init);
         let candidate = Candidate {
             block: Block::clone(&block),
             round: init.round,
@@ -329,20 +354,7 @@ impl Service {
 fn open(shared: &Shared, assembled: Assembled) -> Result<StreamedBlock, String> {
     let Assembled { init, block } = assembled;
     let streamer = init.streamer(&shared.domain).map_err(|error| error.to_string())?;
-    decode_block(init, streamer, &block)
-}
-
-/// Checks that the bytes are the announced block.
-pub(super) fn decode_block(
-    init: Init,
-    streamer: Address,
-    bytes: &[u8],
-) -> Result<StreamedBlock, String> {
-    let block = Block::from_canonical(bytes).map_err(|error| error.to_string())?;
-    if block.hash() != init.block_hash {
-        return Err("the block does not have the announced hash".to_owned());
-    }
-    Ok(StreamedBlock { init, streamer, block: Arc::new(block) })
+    StreamedBlock::decode(init, streamer, &block)
 }
 
 fn proposed_value(init: &Init, validity: Validity) -> ProposedValue<Ctx> {

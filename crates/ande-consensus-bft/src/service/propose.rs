@@ -4,6 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, B256};
 use ande_consensus::{AppError, BuiltIn, StartHeight, Turn};
+use ande_failpoint::corrupts;
 use ande_primitives::{Block, Canonical as _, Height, Round, Signature};
 use bytes::Bytes;
 use malachitebft_engine::{
@@ -55,7 +56,10 @@ impl Service {
             info!(height = height.0, round = round.0, "the turn is handed over");
             return;
         }
-        let turn = Turn { start: running.start.clone(), round };
+        let mut turn = Turn { start: running.start.clone(), round };
+        if round == Round(0) && corrupts("propose-later-round") {
+            turn.round = Round(turn.start.set.committee.proposers().len() as u32);
+        }
         // Somebody else has work; it is on its way to us as well.
         let called = round == Round(0) && !running.own_work;
         let nonce = self.next_nonce();
@@ -98,7 +102,8 @@ impl Service {
             }
             let (proposer, bytes) = (shared.address, Bytes::from(block.to_canonical()));
             if shares::send(&shared, &turn.start, &relays, hash, bytes.clone()).await.is_none() {
-                let plan = StreamPlan { height, round, pol_round: None, proposer, nonce };
+                let plan =
+                    StreamPlan { height, round: turn.round, pol_round: None, proposer, nonce };
                 stream(&shared, plan, hash, bytes).await;
             }
         });

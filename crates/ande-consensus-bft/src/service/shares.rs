@@ -10,7 +10,7 @@ use malachitebft_codec::Codec as _;
 use tokio::task::JoinSet;
 use tracing::{debug, info, warn};
 
-use super::{Service, Shared, proposals::decode_block, state::Report};
+use super::{Service, Shared, state::Report, streamed::StreamedBlock};
 use crate::{
     codec::Codec,
     shares::{Collector, Enough, Manifest, Plan, Share, Unsigned, Way},
@@ -101,7 +101,7 @@ fn join(enough: &Enough, proposer: Address) -> Result<Report, String> {
     let init =
         Init { height, round: Round(0), pol_round: None, proposer, block_hash, length, signature };
     let bytes = enough.join().map_err(|error| error.to_string())?;
-    Ok(Report::Streamed(Box::new(decode_block(init, proposer, &bytes)?)))
+    Ok(Report::Streamed(Box::new(StreamedBlock::decode(init, proposer, &bytes)?)))
 }
 
 fn publish(shared: &Shared, share: Share) {

@@ -41,6 +41,7 @@ impl Service {
             brought: Default::default(),
             proposed: Default::default(),
             unclaimed: Vec::new(),
+            ahead: Vec::new(),
             decided: false,
         });
         self.shared.view.send_modify(|view| view.phase = EnginePhase::Deciding);

@@ -16,7 +16,9 @@ use malachitebft_sync::PeerId;
 use ractor::RpcReplyPort;
 use tokio::sync::watch;
 
-use super::{leaders::Leaders, proposer_wait::Proposers, shares::EarlyShares};
+use super::{
+    leaders::Leaders, proposer_wait::Proposers, shares::EarlyShares, streamed::StreamedBlock,
+};
 use crate::{
     actors::Observed,
     assembly::Assembler,
@@ -48,22 +50,6 @@ pub(super) enum Report {
     Built { height: Height, block: Arc<Block> },
     /// A block became part of the chain.
     Committed(Height),
-}
-
-/// A block from a stream.
-#[derive(Clone, Debug)]
-pub(super) struct StreamedBlock {
-    pub init: Init,
-    /// Committee member (to be checked) that streamed it.
-    pub streamer: Address,
-    pub block: Arc<Block>,
-}
-
-impl StreamedBlock {
-    /// Bytes it takes.
-    fn bytes(&self) -> usize {
-        self.init.length as usize
-    }
 }
 
 /// Most blocks of one streamer kept of a height to come.
@@ -127,6 +113,8 @@ pub(super) struct Running {
     pub proposed: HashSet<(Round, B256)>,
     /// Streams of others than the proposer that wait for the proposal.
     pub unclaimed: Vec<StreamedBlock>,
+    /// Streams for rounds that have not begun here.
+    pub ahead: Vec<StreamedBlock>,
     /// Decided and given to the application.
     pub decided: bool,
 }

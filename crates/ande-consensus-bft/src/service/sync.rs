@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use alloy_primitives::Address;
 use ande_consensus::{AppError, BuiltIn, Candidate, StartHeight, Verdict};
-use ande_primitives::{Block, Canonical as _, Commit, Height, Round};
+use ande_primitives::{Canonical as _, Commit, Height, Round};
 use bytes::Bytes;
 use malachitebft_core_types::{Round as EngineRound, Validity};
 use malachitebft_engine::host::{ProposedValue, SyncedValueOutcome};
@@ -12,7 +12,7 @@ use malachitebft_sync::RawDecidedValue;
 use ractor::RpcReplyPort;
 use tracing::{error, warn};
 
-use super::{Service, Shared, state::Report};
+use super::{Service, Shared, state::Report, streamed::decode_whole};
 use crate::{
     certificate::to_engine,
     context::{self, BlockHash, Ctx},
@@ -99,7 +99,7 @@ async fn validate_synced(
 ) -> Result<SyncedValueOutcome<Ctx>, AppError> {
     let height = start.height;
     let chain = shared.config.l2_chain_id;
-    let Ok(block) = Block::from_canonical(bytes) else {
+    let Ok(block) = decode_whole(bytes) else {
         return Ok(SyncedValueOutcome::PeerFault);
     };
     // The certificate is good, so a block that breaks the rules is not the certified one.

@@ -9,7 +9,7 @@ use std::{sync::Arc, time::Duration};
 
 use ande_consensus::{
     OrderingEngine,
-    conformance::{self, EngineFactory, Member},
+    conformance::{self, Cluster, EngineFactory, Member, Options},
 };
 use ande_consensus_bft::{BftConfig, BftEngine};
 
@@ -73,6 +73,8 @@ scenarios!(
     stops_when_a_commit_fails,
     keeps_what_was_committed,
     catches_up_what_it_could_not_judge,
+    catches_up_past_forged_blocks,
+    votes_for_a_late_block_that_is_proposed_again,
     adds_peers_at_runtime,
     wakes_without_its_proposer,
     abstains_when_the_signer_refuses,
@@ -80,3 +82,14 @@ scenarios!(
     reports_a_double_signer,
     carries_large_blocks,
 );
+
+/// Nobody could catch up with a block that was certified before the round in which it says that it was built.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn the_block_of_a_later_round_is_not_certified_in_the_first() {
+    ande_failpoint::arm("propose-later-round", "corrupt");
+    let mut cluster = Cluster::started(factory(), Options::four());
+    cluster.wait_height(&[0, 1, 2, 3], 2).await;
+    cluster.stop_all().await;
+    cluster.check();
+    assert!(cluster.chain(0).all().iter().all(|commit| commit.certificate.round.0 > 0));
+}

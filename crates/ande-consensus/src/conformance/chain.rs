@@ -30,6 +30,8 @@ pub enum Judge {
     Honestly,
     /// It cannot: something it needs is not there.
     NotYet,
+    /// Blocks come too late for its clock, which counts unless they are proposed again.
+    Late,
 }
 
 #[derive(Debug)]
@@ -44,6 +46,7 @@ struct Disk {
     busy: bool,
     judge: Judge,
     commit_fault: bool,
+    forges: bool,
     evidence: Vec<Evidence>,
     /// The newest slot this node was asked to build for.
     asked: Option<(Height, Round)>,
@@ -74,6 +77,7 @@ impl MemoryChain {
             busy,
             judge: Judge::Honestly,
             commit_fault: false,
+            forges: false,
             evidence: Vec::new(),
             asked: None,
             twin: Weak::new(),
@@ -157,6 +161,11 @@ impl MemoryChain {
     /// The next commit is stored, but reported as failed.
     pub fn fail_next_commit(&self) {
         self.change(|disk| disk.commit_fault = true);
+    }
+
+    /// The next peer that catches up gets the true headers and certificates with other transactions.
+    pub fn forge_next_answer(&self) {
+        self.change(|disk| disk.forges = true);
     }
 
     /// Height of the last commit.
@@ -306,7 +315,8 @@ impl Application for MemoryChain {
     }
 
     async fn validate(&self, start: &StartHeight, candidate: &Candidate) -> Verdict {
-        if self.disk().judge == Judge::NotYet {
+        let judge = self.disk().judge;
+        if judge == Judge::NotYet || judge == Judge::Late && candidate.valid_round.is_none() {
             return Verdict::Unknown("told to wait".to_owned());
         }
         match self.check(start, candidate) {
@@ -353,7 +363,14 @@ impl Application for MemoryChain {
         range: RangeInclusive<Height>,
         max_bytes: usize,
     ) -> Result<Vec<Commit>, AppError> {
-        let mut bytes = 0;
+        let (mut bytes, forges) = (0, std::mem::take(&mut self.disk().forges));
+        let served = |commit: &Commit| {
+            let mut commit = commit.clone();
+            if forges {
+                commit.block.transactions = vec![Bytes::from_static(b"forged")].into();
+            }
+            commit
+        };
         Ok(self
             .disk()
             .commits
@@ -364,7 +381,7 @@ impl Application for MemoryChain {
                 bytes += commit.block.to_canonical().len();
                 *index == 0 || bytes <= max_bytes
             })
-            .map(|(_, commit)| commit.clone())
+            .map(|(_, commit)| served(commit))
             .collect())
     }
 

@@ -157,6 +157,34 @@ pub async fn catches_up_what_it_could_not_judge(factory: Arc<dyn EngineFactory>)
     cluster.check();
 }
 
+/// Two are locked on a block and the third of its prevoters has failed. The fourth got the block too late to vote for it,
+/// and must do so when it is proposed again.
+pub async fn votes_for_a_late_block_that_is_proposed_again(factory: Arc<dyn EngineFactory>) {
+    let mut cluster = Cluster::new(factory, Options::four());
+    let first = cluster.scheduled(1);
+    let (late, failing) = ((first + 2) % 4, (first + 3) % 4);
+    cluster.chain(late).set_judge(Judge::Late);
+    cluster.signer(failing).set_mode(SignerMode::FirstPrevotes);
+    ALL.into_iter().for_each(|index| cluster.start(index));
+    cluster.wait_height(&[first], 1).await;
+    cluster.stop_all().await;
+    cluster.check();
+}
+
+/// A certificate with a block that is not the certified one keeps nobody from catching up.
+pub async fn catches_up_past_forged_blocks(factory: Arc<dyn EngineFactory>) {
+    let mut cluster = Cluster::new(factory, Options::four());
+    for index in THREE {
+        cluster.start(index);
+    }
+    cluster.wait_height(&THREE, 4).await;
+    THREE.into_iter().for_each(|index| cluster.chain(index).forge_next_answer());
+    cluster.start(3);
+    cluster.wait_height(&ALL, 8).await;
+    cluster.stop_all().await;
+    cluster.check();
+}
+
 /// A signer that refuses costs its vote and nothing else.
 pub async fn abstains_when_the_signer_refuses(factory: Arc<dyn EngineFactory>) {
     let mut cluster = Cluster::started(factory, Options::four());

@@ -20,6 +20,8 @@ pub enum SignerMode {
     Guarded,
     /// It refuses everything.
     Refusing,
+    /// It signs only prevotes of the first round, as one that fails right after.
+    FirstPrevotes,
     /// Its guard cannot be written.
     Broken,
 }
@@ -67,7 +69,11 @@ impl ConsensusSigner for MemorySigner {
         };
         match *self.mode.lock().unwrap() {
             SignerMode::Guarded => {}
-            SignerMode::Refusing => return Err(refused("told to refuse")),
+            SignerMode::FirstPrevotes
+                if (vote.round, vote.kind) == (Round(0), VoteKind::Prevote) => {}
+            SignerMode::Refusing | SignerMode::FirstPrevotes => {
+                return Err(refused("told to refuse"));
+            }
             SignerMode::Broken => {
                 return Err(SignError::Guard(std::io::Error::other("told to fail")));
             }
