@@ -1,4 +1,7 @@
 //! Collects the committee's signatures over a batch.
+//!
+//! A validator signs one content for each batch number. So nobody is asked to sign before a quorum has said that it has
+//! this batch: validators with different settings would otherwise bind themselves to different ones, for ever.
 
 use std::{collections::BTreeMap, fmt::Write as _, sync::Arc};
 
@@ -6,15 +9,15 @@ use alloy_primitives::{Address, B256, Bytes};
 use ande_consensus::ConsensusSigner;
 use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, PeerClient, PeerError, PeerRefusal, PeerTarget};
-use ande_primitives::{EpochSet, Member, QuorumCertificate, Signature};
+use ande_primitives::{BatchHeader, EpochSet, Member, QuorumCertificate, Signature};
 use ande_store::BatchRow;
-use futures::{StreamExt as _, stream::FuturesUnordered};
+use futures::{StreamExt as _, future, stream::FuturesUnordered};
 use tracing::debug;
 
 use crate::{BatcherError, CheckpointService, equivocation::EquivocationDetector};
 
-/// Longest list of answers in an error.
-const MAX_ANSWERS: usize = 600;
+/// Longest list of refusals in an error.
+const MAX_REFUSALS: usize = 600;
 
 /// A quorum, or the reason why there is none.
 #[derive(Debug)]
@@ -25,7 +28,14 @@ pub(crate) enum Certified {
     OtherAttempt(String),
 }
 
-/// Asks this node first, then all other members at once, until a quorum signed.
+/// What members have given, and why others have not.
+struct Answers<T> {
+    given: BTreeMap<Address, T>,
+    refusals: String,
+    conflict: Option<String>,
+}
+
+/// Asks this node first, then all other members at once, until they are a quorum.
 pub(crate) struct Collector<'a> {
     pub(crate) service: &'a CheckpointService,
     pub(crate) signer: &'a Arc<dyn ConsensusSigner>,
@@ -42,115 +52,123 @@ impl Collector<'_> {
         row: &BatchRow,
         proofs: Bytes,
     ) -> Result<Certified, BatcherError> {
+        let (header, index) = (&row.header, row.header.batch_index);
+        let not_here = |refusal: PeerRefusal| BatcherError::OwnSignature {
+            index,
+            reason: refusal.to_string(),
+        };
+        self.service.compare(header).await.map_err(not_here)?;
+        let same = self.gather(header, (), |member| self.compare_at(member, header)).await;
+        if !self.is_quorum(&same) {
+            return Err(self.no_quorum(header, same));
+        }
         let request = request_of(row, proofs);
         let digest = self.signer.domain().checkpoint_digest(&request.checkpoint);
-        let mut signatures: BTreeMap<Address, Signature> = BTreeMap::new();
-        match self.service.sign(request.clone()).await {
-            Ok(signature) => {
-                signatures.insert(self.signer.address(), signature);
-            }
+        let own = match self.service.sign(request.clone()).await {
+            Ok(signature) => signature,
             Err(PeerRefusal::Conflict(reason)) => return Ok(Certified::OtherAttempt(reason)),
-            Err(refusal) => {
-                let index = row.header.batch_index;
-                return Err(BatcherError::OwnSignature { index, reason: refusal.to_string() });
+            Err(refusal) => return Err(not_here(refusal)),
+        };
+        let signed =
+            self.gather(header, own, |member| self.signature_of(member, &request, digest)).await;
+        let signatures: Vec<_> = signed.given.iter().map(|(signer, it)| (*signer, *it)).collect();
+        self.equivocations.saw(request.checkpoint, signatures.clone().into_iter()).await?;
+        if self.is_quorum(&signed) {
+            return QuorumCertificate::assemble(
+                row.attempt,
+                digest,
+                &self.set.committee,
+                &signatures,
+            )
+            .map(Certified::Quorum)
+            .map_err(|source| BatcherError::Certificate { index, source });
+        }
+        match signed.conflict {
+            Some(reason) => Ok(Certified::OtherAttempt(reason)),
+            None => Err(self.no_quorum(header, signed)),
+        }
+    }
+
+    async fn gather<T, Answer: Future<Output = Result<T, NoAnswer>>>(
+        &self,
+        header: &BatchHeader,
+        own: T,
+        ask: impl Fn(Member) -> Answer,
+    ) -> Answers<T> {
+        let me = self.signer.address();
+        let mut asked = FuturesUnordered::new();
+        for &member in self.set.committee.members() {
+            if member.signer != me {
+                asked.push(future::join(future::ready(member), ask(member)));
             }
         }
-        let mut asked: FuturesUnordered<_> = self
-            .set
-            .committee
-            .members()
-            .iter()
-            .filter(|member| member.signer != self.signer.address())
-            .map(|member| self.ask(member, &request, digest))
-            .collect();
-        let mut answers = String::new();
-        let mut conflict = None;
-        while !self.is_quorum(&signatures) {
+        let mut answers =
+            Answers { given: [(me, own)].into(), refusals: String::new(), conflict: None };
+        while !self.is_quorum(&answers) {
             let Some((member, answer)) = asked.next().await else { break };
             match answer {
-                Ok(signature) => {
-                    signatures.insert(member.signer, signature);
-                }
+                Ok(given) => drop(answers.given.insert(member.signer, given)),
                 Err(reason) => {
-                    debug!(batch = row.header.batch_index, validator = member.id, %reason, "no checkpoint signature");
-                    if answers.len() < MAX_ANSWERS {
-                        let _ = write!(answers, "validator {}: {reason}; ", member.id);
+                    debug!(batch = header.batch_index, validator = member.id, %reason, "no checkpoint signature");
+                    if answers.refusals.len() < MAX_REFUSALS {
+                        let _ = write!(answers.refusals, "validator {}: {reason}; ", member.id);
                     }
                     if matches!(
                         reason,
-                        NoSignature::Peer(PeerError::Refused(PeerRefusal::Conflict(_)))
+                        NoAnswer::Peer(PeerError::Refused(PeerRefusal::Conflict(_)))
                     ) {
-                        conflict = Some(reason.to_string());
+                        answers.conflict = Some(reason.to_string());
                     }
                 }
             }
         }
-        let collected = signatures.iter().map(|(signer, signature)| (*signer, *signature));
-        self.equivocations
-            .saw(request.checkpoint, collected.collect::<Vec<_>>().into_iter())
-            .await?;
-        if self.is_quorum(&signatures) {
-            return self.assemble(row, digest, &signatures).map(Certified::Quorum);
-        }
-        if let Some(reason) = conflict {
-            return Ok(Certified::OtherAttempt(reason));
-        }
-        Err(BatcherError::NoQuorum {
-            index: row.header.batch_index,
-            signed: self.weight(&signatures),
-            total: self.set.committee.total_weight(),
-            answers,
-        })
+        answers
     }
 
-    async fn ask(
-        &self,
-        member: &Member,
-        request: &CheckpointRequest,
-        digest: B256,
-    ) -> (Member, Result<Signature, NoSignature>) {
-        (*member, self.signature_of(member, request, digest).await)
+    fn target(&self, member: &Member) -> Result<PeerTarget, NoAnswer> {
+        let info = self.view.endpoint_of(member).ok_or(NoAnswer::NotRegistered)?;
+        Ok(PeerTarget::new(info.node_id, &info.rpc_endpoint)?)
+    }
+
+    async fn compare_at(&self, member: Member, header: &BatchHeader) -> Result<(), NoAnswer> {
+        Ok(self.peers.compare_batch(&self.target(&member)?, header).await?)
     }
 
     async fn signature_of(
         &self,
-        member: &Member,
+        member: Member,
         request: &CheckpointRequest,
         digest: B256,
-    ) -> Result<Signature, NoSignature> {
-        let info = self.view.endpoint_of(member).ok_or(NoSignature::NotRegistered)?;
-        let target = PeerTarget::new(info.node_id, &info.rpc_endpoint)?;
-        let signature = self.peers.request_checkpoint(&target, request).await?;
+    ) -> Result<Signature, NoAnswer> {
+        let signature = self.peers.request_checkpoint(&self.target(&member)?, request).await?;
         // The peer proved its node key; the certificate needs the validator's.
         match signature.recover(digest) {
             Ok(signer) if signer == member.signer => Ok(signature),
-            _ => Err(NoSignature::WrongSigner),
+            _ => Err(NoAnswer::WrongSigner),
         }
     }
 
-    fn weight(&self, signatures: &BTreeMap<Address, Signature>) -> u64 {
+    fn weight<T>(&self, answers: &Answers<T>) -> u64 {
         let members = self.set.committee.members().iter();
-        members.filter(|member| signatures.contains_key(&member.signer)).map(|m| m.weight).sum()
+        members.filter(|member| answers.given.contains_key(&member.signer)).map(|m| m.weight).sum()
     }
 
-    fn is_quorum(&self, signatures: &BTreeMap<Address, Signature>) -> bool {
-        self.set.quorum.is_reached(self.weight(signatures), self.set.committee.total_weight())
+    fn is_quorum<T>(&self, answers: &Answers<T>) -> bool {
+        self.set.quorum.is_reached(self.weight(answers), self.set.committee.total_weight())
     }
 
-    fn assemble(
-        &self,
-        row: &BatchRow,
-        digest: B256,
-        signatures: &BTreeMap<Address, Signature>,
-    ) -> Result<QuorumCertificate, BatcherError> {
-        let collected: Vec<_> = signatures.iter().map(|(signer, sig)| (*signer, *sig)).collect();
-        QuorumCertificate::assemble(row.attempt, digest, &self.set.committee, &collected)
-            .map_err(|source| BatcherError::Certificate { index: row.header.batch_index, source })
+    fn no_quorum<T>(&self, header: &BatchHeader, answers: Answers<T>) -> BatcherError {
+        BatcherError::NoQuorum {
+            index: header.batch_index,
+            weight: self.weight(&answers),
+            total: self.set.committee.total_weight(),
+            answers: answers.refusals,
+        }
     }
 }
 
 #[derive(Debug, thiserror::Error)]
-enum NoSignature {
+enum NoAnswer {
     #[error("not among the registered validators")]
     NotRegistered,
     #[error("the signature is not this validator's")]

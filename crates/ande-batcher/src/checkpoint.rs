@@ -7,15 +7,15 @@ use ande_batch::{Claim, compact::OutlinedBatch};
 use ande_consensus::{ConsensusSigner, DataLayer, DataLayerError, SignError};
 use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, PeerRefusal};
-use ande_primitives::{DaKind, DaPointer, EpochSet, NodeId, Signature};
-use ande_store::BatchRow;
+use ande_primitives::{BatchHeader, DaKind, DaPointer, EpochSet, NodeId, Signature};
 use tokio::{sync::watch, time::Instant};
 use tracing::{debug, warn};
 
-use crate::{BatcherError, Ledger, blobs::check_blobs, ledger::blocks_of};
+use crate::{BatcherError, Ledger, attempt, blobs::check_blobs, ledger::blocks_of};
 
-/// Attempts that are signed for one batch, over all posters. The guard remembers as many.
-const MAX_ATTEMPTS: u32 = 64;
+/// Batches after the accepted one that are signed for others. A sign guard has room for all attempts of so many; with
+/// more, a hostile poster could make it close the batch that is due.
+const MAX_AHEAD: u64 = 16;
 /// How long a request waits for this node's chain to complete the batch.
 const PATIENCE: Duration = Duration::from_secs(3);
 /// Longest wait for the data layer; the one who asks waits for 15 s.
@@ -58,7 +58,23 @@ impl CheckpointService {
         Self { ledger, signer, view, layer }
     }
 
-    /// Answers a peer.
+    /// Tells a peer whether this node would sign a batch with this header.
+    ///
+    /// # Errors
+    /// As [`checkpoint`](Self::checkpoint).
+    pub async fn compare_batch(
+        &self,
+        from: NodeId,
+        header: &BatchHeader,
+    ) -> Result<(), PeerRefusal> {
+        let answer = match check_distance(&self.view, header) {
+            Ok(()) => self.compare(header).await,
+            Err(refusal) => Err(refusal),
+        };
+        answer.inspect_err(|refusal| log_refusal(header.batch_index, from, refusal))
+    }
+
+    /// Answers a peer that asks for a signature.
     ///
     /// # Errors
     /// [`PeerRefusal::Invalid`] for a batch that is not this chain's, [`PeerRefusal::Conflict`]
@@ -69,51 +85,33 @@ impl CheckpointService {
         request: CheckpointRequest,
     ) -> Result<Signature, PeerRefusal> {
         let batch = request.header.batch_index;
-        let answer = match self.check_attempt(from, &request).await {
+        let answer = match self.check_asker(from, &request).await {
             Ok(()) => self.sign(request).await,
             Err(refusal) => Err(refusal),
         };
         match &answer {
             Ok(_) => debug!(batch, %from, "checkpoint signed"),
-            Err(PeerRefusal::Unavailable(reason)) => {
-                debug!(batch, %from, reason, "checkpoint not signed yet");
-            }
-            Err(refusal) => warn!(batch, %from, reason = %refusal, "checkpoint refused"),
+            Err(refusal) => log_refusal(batch, from, refusal),
         }
         answer
     }
 
-    /// Every poster has attempts of its own, and only a few: otherwise one of them could use up
-    /// those that the guard remembers, and nobody could post the batch any more.
-    async fn check_attempt(
+    /// A peer gets signatures for its own [attempts](attempt) of the next batches.
+    async fn check_asker(
         &self,
         from: NodeId,
         request: &CheckpointRequest,
     ) -> Result<(), PeerRefusal> {
-        let (era, epoch) = (request.header.era, request.header.epoch);
-        let set = self
-            .ledger
-            .store()
-            .set_in(era, epoch)
-            .await
-            .map_err(|error| PeerRefusal::Unavailable(error.to_string()))?
-            .ok_or_else(|| {
-                PeerRefusal::Unavailable(format!("the set of epoch {epoch} is not stored here"))
-            })?;
-        let attempt = request.checkpoint.attempt;
-        let size = u32::try_from(set.committee.size()).unwrap_or(1).max(1);
-        let place = attempt % size;
-        let poster = set.committee.members().get(place as usize);
-        let is_poster = poster.is_some_and(|member| {
-            let view = self.view.borrow();
-            view.endpoint_of(member).is_some_and(|validator| validator.node_id == from)
-        });
-        if !is_poster {
+        check_distance(&self.view, &request.header)?;
+        let set = self.set(&request.header).await?;
+        let (view, attempt) = (self.view.borrow(), request.checkpoint.attempt);
+        let poster = attempt::poster(&set.committee, attempt).and_then(|it| view.endpoint_of(it));
+        if poster.is_none_or(|validator| validator.node_id != from) {
             return Err(PeerRefusal::Invalid(format!(
                 "attempt {attempt} belongs to another poster"
             )));
         }
-        if attempt / size >= (MAX_ATTEMPTS / size).max(1) {
+        if !attempt::is_allowed(&set.committee, attempt) {
             return Err(PeerRefusal::Invalid(format!("attempt {attempt} is too high")));
         }
         Ok(())
@@ -125,15 +123,9 @@ impl CheckpointService {
     /// See [`checkpoint`](Self::checkpoint).
     pub async fn sign(&self, request: CheckpointRequest) -> Result<Signature, PeerRefusal> {
         request.check_hashes().map_err(|reason| PeerRefusal::Invalid(reason.to_owned()))?;
-        let own = self.own_batch(&request).await?;
-        let set = self.set(&own).await?;
-        if set.committee.index_of(self.signer.address()).is_none() {
-            return Err(PeerRefusal::Invalid(format!(
-                "{} is not in the committee of epoch {}",
-                self.signer.address(),
-                set.epoch
-            )));
-        }
+        self.compare_with_own(&request.header).await?;
+        let set = self.set(&request.header).await?;
+        self.check_membership(&set)?;
         let checkpoint = request.checkpoint;
         self.check_data(request, &set).await?;
         self.signer.sign_checkpoint(&checkpoint).await.map_err(|error| match error {
@@ -142,9 +134,31 @@ impl CheckpointService {
         })
     }
 
-    /// The own batch with this number, cut now if the chain completes it.
-    async fn own_batch(&self, request: &CheckpointRequest) -> Result<BatchRow, PeerRefusal> {
-        let index = request.header.batch_index;
+    /// Whether this is the own batch of its number, and this node can sign it.
+    pub(crate) async fn compare(&self, header: &BatchHeader) -> Result<(), PeerRefusal> {
+        self.compare_with_own(header).await?;
+        self.check_membership(&*self.set(header).await?)?;
+        let signed = self.signer.signed_checkpoints(header).await;
+        let signed = signed.map_err(|error| PeerRefusal::Unavailable(error.to_string()))?;
+        match signed.first().filter(|it| it.content_hash != header.content_hash()) {
+            Some(other) => Err(PeerRefusal::Conflict(format!(
+                "another content, {}, was signed for this batch and parent",
+                other.content_hash
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    fn check_membership(&self, set: &EpochSet) -> Result<(), PeerRefusal> {
+        let (me, epoch) = (self.signer.address(), set.epoch);
+        let outside =
+            || PeerRefusal::Invalid(format!("{me} is not in the committee of epoch {epoch}"));
+        set.committee.index_of(me).map(drop).ok_or_else(outside)
+    }
+
+    /// The own batch is cut now if the chain completes it.
+    async fn compare_with_own(&self, theirs: &BatchHeader) -> Result<(), PeerRefusal> {
+        let index = theirs.batch_index;
         let unavailable = |error: BatcherError| PeerRefusal::Unavailable(error.to_string());
         let store = self.ledger.store();
         let mut heads = store.heads();
@@ -152,13 +166,13 @@ impl CheckpointService {
         let own = loop {
             heads.mark_unchanged();
             if let Some(own) =
-                store.batch(index).await.map_err(|error| unavailable(error.into()))?
+                store.batch_summary(index).await.map_err(|error| unavailable(error.into()))?
             {
                 break Some(own);
             }
             self.ledger.extend().await.map_err(unavailable)?;
             if let Some(own) =
-                store.batch(index).await.map_err(|error| unavailable(error.into()))?
+                store.batch_summary(index).await.map_err(|error| unavailable(error.into()))?
             {
                 break Some(own);
             }
@@ -174,10 +188,10 @@ impl CheckpointService {
                 store.heads().borrow().latest
             )));
         };
-        if own.header == request.header {
-            return Ok(own);
+        let ours = &own.header;
+        if ours == theirs {
+            return Ok(());
         }
-        let (theirs, ours) = (&request.header, &own.header);
         Err(PeerRefusal::Invalid(if theirs.parent_batch_hash != ours.parent_batch_hash {
             format!(
                 "batch {index} extends {} there and {} here",
@@ -185,7 +199,7 @@ impl CheckpointService {
             )
         } else if theirs.end_height != ours.end_height {
             format!(
-                "batch {index} ends at height {} there and {} here: batcher.interval_ms and batcher.max_data_bytes must be equal on all validators",
+                "batch {index} ends at height {} there and {} here: batcher.interval_ms, batcher.idle_interval_ms and batcher.max_data_bytes must be equal on all validators",
                 theirs.end_height, ours.end_height
             )
         } else {
@@ -193,12 +207,12 @@ impl CheckpointService {
         }))
     }
 
-    async fn set(&self, own: &BatchRow) -> Result<Arc<EpochSet>, PeerRefusal> {
-        match self.ledger.store().set_in(own.header.era, own.header.epoch).await {
+    async fn set(&self, header: &BatchHeader) -> Result<Arc<EpochSet>, PeerRefusal> {
+        match self.ledger.store().set_in(header.era, header.epoch).await {
             Ok(Some(set)) => Ok(set),
             Ok(None) => Err(PeerRefusal::Unavailable(format!(
                 "the validator set of epoch {} is not stored here",
-                own.header.epoch
+                header.epoch
             ))),
             Err(error) => Err(PeerRefusal::Unavailable(error.to_string())),
         }
@@ -280,5 +294,24 @@ impl CheckpointService {
                 "the data layer did not answer in {LAYER_LIMIT:?}"
             ))),
         }
+    }
+}
+
+fn check_distance(view: &watch::Receiver<L1View>, header: &BatchHeader) -> Result<(), PeerRefusal> {
+    let (index, accepted) = (header.batch_index, view.borrow().tip.map_or(0, |tip| tip.index));
+    if index > accepted.saturating_add(MAX_AHEAD) {
+        return Err(PeerRefusal::Unavailable(format!(
+            "batch {index} is more than {MAX_AHEAD} after {accepted}, the last that this node saw accepted"
+        )));
+    }
+    Ok(())
+}
+
+fn log_refusal(batch: u64, from: NodeId, refusal: &PeerRefusal) {
+    match refusal {
+        PeerRefusal::Unavailable(reason) => {
+            debug!(batch, %from, reason, "checkpoint not signed yet")
+        }
+        _ => warn!(batch, %from, reason = %refusal, "checkpoint refused"),
     }
 }

@@ -63,16 +63,26 @@ pub enum BatcherError {
     /// The guard refused or failed.
     #[error(transparent)]
     Sign(#[from] SignError),
-    /// Too few validators signed.
-    #[error("batch {index}: weight {signed} of {total} signed, no quorum; {answers}")]
+    /// Nobody would sign another attempt of this node.
+    #[error(
+        "batch {index}: this node has no attempt left, so another one has to post it; {reason}"
+    )]
+    NoAttempt {
+        /// Number of the batch.
+        index: u64,
+        /// Why the last one does not do.
+        reason: String,
+    },
+    /// Too few validators have the same batch, or signed it.
+    #[error("batch {index}: weight {weight} of {total} agrees, no quorum; {answers}")]
     NoQuorum {
         /// Number of the batch.
         index: u64,
-        /// Weight that signed.
-        signed: u64,
+        /// Weight of those who did.
+        weight: u64,
         /// Weight of the committee.
         total: u64,
-        /// Who did not sign, and why.
+        /// Who did not, and why.
         answers: String,
     },
     /// A collected certificate does not hold.

@@ -243,7 +243,8 @@ pub async fn begin_after(
         return Err(unreadable("it does not end with a block that is here"));
     }
     store.put_batch(&BatchRow { state: BatchState::Finalized, ..row }).await?;
-    store_cursor(store, l1_block).await
+    // That block may have the next batches too.
+    store_cursor(store, l1_block.saturating_sub(1)).await
 }
 
 fn wrong(row: &BatchRow, source: BatchError) -> BatcherError {

@@ -12,7 +12,7 @@ use ande_store::{BatchRow, BatchState, Store};
 use tokio::sync::{Mutex, watch};
 use tracing::{debug, info};
 
-use crate::{BatcherError, CutRules, OpenBatch, background};
+use crate::{BatcherError, CutRules, OpenBatch, attempt, background};
 
 /// Bytes of blocks that are read at once.
 const PAGE_BYTES: usize = 1 << 20;
@@ -116,13 +116,12 @@ impl Ledger {
 
     async fn cut_one(&self, kept: &mut Option<OpenBatch>) -> Result<bool, BatcherError> {
         let Some((built, set)) = self.next_batch(kept).await? else { return Ok(false) };
-        let (store, index, attempt) =
-            (&self.inner.store, built.header.batch_index, self.first_attempt(&set));
+        let (store, index) = (&self.inner.store, built.header.batch_index);
         let now = now_ms();
         let row = BatchRow {
             header: built.header,
             da: built.da,
-            attempt,
+            attempt: attempt::first(&set.committee, self.inner.signer),
             state: BatchState::Created,
             skips: built.skips,
             data: built.data,
@@ -207,19 +206,6 @@ impl Ledger {
     async fn last_era(&self) -> Result<Era, BatcherError> {
         let last = self.inner.store.last_batch().await?;
         Ok(last.map_or(Era(0), |last| last.header.era))
-    }
-
-    /// Attempts of different posters differ, because each may hold other data for the same content:
-    /// the place in the committee, then in steps of its size.
-    fn first_attempt(&self, set: &EpochSet) -> u32 {
-        let place = set.committee.index_of(self.inner.signer).unwrap_or(0);
-        u32::try_from(place).unwrap_or(0)
-    }
-
-    /// The next attempt of this node.
-    #[must_use]
-    pub fn next_attempt(&self, set: &EpochSet, attempt: u32) -> u32 {
-        attempt.saturating_add(u32::try_from(set.committee.size()).unwrap_or(1).max(1))
     }
 
     /// Changes a stored batch; nothing happens when its content is another by now or `change`

@@ -11,6 +11,7 @@
 //! data layer is there, and read back, before anybody is asked to sign the pointer to it.
 
 mod accepted;
+mod attempt;
 mod background;
 mod batcher;
 mod blobs;
@@ -28,6 +29,7 @@ mod keeper;
 mod ledger;
 mod poster;
 mod prepare;
+mod recut;
 mod steps;
 mod submission;
 mod submit;
@@ -41,3 +43,4 @@ pub use da_cost::DaCost;
 pub use error::BatcherError;
 pub use history::{History, HistorySource, PostedBlocks, ProvenBatch, begin_after};
 pub use ledger::Ledger;
+pub use recut::follow_cut_rules;

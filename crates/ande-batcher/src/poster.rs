@@ -1,6 +1,6 @@
 //! Posts batches in order: it watches the next one, and queues its own that follow behind it.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use alloy_primitives::Address;
 use ande_l1::{BlobBundle, L1View, TxTurn};
@@ -93,7 +93,7 @@ impl Poster {
         let Some((row, bundle)) = self.preparer.placed(row).await? else { return Ok(false) };
         let row = self.preparer.certified(row, &set, &view, bundle.as_deref()).await?;
         let Some(row) = row else { return Ok(true) };
-        let posted = self.post(&row, bundle.as_deref()).await.inspect_err(|_| {
+        let posted = self.post(&row, bundle.as_ref()).await.inspect_err(|_| {
             self.metrics.contract_submit_failed.inc();
         })?;
         if posted {
@@ -108,7 +108,7 @@ impl Poster {
     async fn post(
         &mut self,
         row: &BatchRow,
-        bundle: Option<&BlobBundle>,
+        bundle: Option<&Arc<BlobBundle>>,
     ) -> Result<bool, BatcherError> {
         let Self { preparer, submitter, queued, metrics, pause, .. } = self;
         if !queued.remove(&row.header.batch_index) {
@@ -167,7 +167,7 @@ impl Queue<'_> {
         let (submitter, mut last) = (self.submitter, first.header);
         while let Some((row, bundle)) = self.preparer.ahead(last.batch_index + 1).await? {
             let client = submitter.transactions.client();
-            let steps = steps(client, submitter.coordinator(), &row, bundle.as_deref()).await?;
+            let steps = steps(client, submitter.coordinator(), &row, bundle.as_ref()).await?;
             if row.header.parent_batch_hash != last.content_hash()
                 || !self.push(&row, &steps).await?
             {

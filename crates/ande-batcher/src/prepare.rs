@@ -12,7 +12,7 @@ use tokio::sync::{Mutex, watch};
 use tracing::{debug, info, warn};
 
 use crate::{
-    BatcherConfig, BatcherError, CheckpointService, Ledger,
+    BatcherConfig, BatcherError, CheckpointService, Ledger, attempt,
     blobs::{BlobBundles, pointer, proofs},
     certify::{Certified, Collector},
     da_cost::DaCost,
@@ -61,6 +61,10 @@ impl Preparer {
         let kind = match (&row.qc, self.config.fixed_place(row.data.len())) {
             (Some(_), _) => row.da.kind,
             (None, Some(fixed)) => fixed,
+            // Prices may change more often than a poster has attempts.
+            (None, None) if row.da.kind != DaKind::Celestia && self.has_signed(&row).await? => {
+                row.da.kind
+            }
             (None, None) => {
                 let quorum = self.set(&row.header).await?.committee.size() * 2 / 3 + 1;
                 let prices = self.transactions.prices().await?;
@@ -85,6 +89,11 @@ impl Preparer {
         };
         let row = self.ledger.update(index, row.header.content_hash(), change).await?;
         Ok(row.map(|row| (row, bundle)))
+    }
+
+    /// Whether this node has signed the row's attempt with its place.
+    async fn has_signed(&self, row: &BatchRow) -> Result<bool, BatcherError> {
+        Ok(self.signer.signed_checkpoints(&row.header).await?.contains(&row.checkpoint()))
     }
 
     /// Pointer to the data on the data layer, which has it when this returns.
@@ -130,7 +139,9 @@ impl Preparer {
                 Ok(row)
             }
             Certified::OtherAttempt(reason) => {
-                let attempt = self.ledger.next_attempt(set, row.attempt);
+                let Some(attempt) = attempt::next(&set.committee, row.attempt) else {
+                    return Err(BatcherError::NoAttempt { index, reason });
+                };
                 warn!(
                     batch = index,
                     attempt, reason, "attempt is used by other data, taking the next one"

@@ -35,14 +35,12 @@ pub(crate) async fn steps(
     client: &L1Client,
     coordinator: Address,
     row: &BatchRow,
-    bundle: Option<&BlobBundle>,
+    bundle: Option<&Arc<BlobBundle>>,
 ) -> Result<Vec<Step>, L1Error> {
-    let hashes = bundle.map(BlobBundle::versioned_hashes);
+    let hashes = bundle.map(|bundle| bundle.versioned_hashes());
     let Some(submission) = Submission::of(row, hashes) else { return Ok(Vec::new()) };
-    let request = |input: Vec<u8>, blobs: Option<BlobBundle>| TxRequest {
-        blobs: blobs.map(Arc::new),
-        ..TxRequest::call(coordinator, input.into())
-    };
+    let request =
+        |input: Vec<u8>, blobs| TxRequest { blobs, ..TxRequest::call(coordinator, input.into()) };
     let mut groups = bundle.map(|bundle| bundle.split(TRANSACTION_BLOBS)).unwrap_or_default();
     let (last, index, mut steps) = (groups.pop(), row.header.batch_index, Vec::new());
     for group in groups {

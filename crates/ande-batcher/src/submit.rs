@@ -109,6 +109,10 @@ impl Submitter {
 
     async fn note_submitted(&self, row: &BatchRow) -> Result<(), BatcherError> {
         let (index, content) = (row.header.batch_index, row.header.content_hash());
+        let stored = self.ledger.store().batch_summary(index).await?;
+        if stored.is_some_and(|it| it.state == BatchState::Submitted) {
+            return Ok(());
+        }
         let mut is_first = false;
         self.ledger
             .update(index, content, |row| {

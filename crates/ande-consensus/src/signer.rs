@@ -1,7 +1,7 @@
 //! The only way a consensus signature is made.
 
 use alloy_primitives::Address;
-use ande_primitives::{Checkpoint, Domain, Signature, Vote};
+use ande_primitives::{BatchHeader, Checkpoint, Domain, Signature, Vote};
 use async_trait::async_trait;
 
 /// Why a signature was refused.
@@ -71,6 +71,11 @@ pub trait ConsensusSigner: Send + Sync + 'static {
 
     /// Signs a checkpoint.
     async fn sign_checkpoint(&self, checkpoint: &Checkpoint) -> Result<Signature, SignError>;
+
+    /// The checkpoints that the guard remembers for the number, era and parent of a batch.
+    async fn signed_checkpoints(&self, _: &BatchHeader) -> Result<Vec<Checkpoint>, SignError> {
+        Ok(Vec::new())
+    }
 
     /// Signs bytes of the engine's own protocol (a proof of peer identity, the envelope of a
     /// proposal) under [`Domain::engine_digest`], which no contract accepts. Not guarded.

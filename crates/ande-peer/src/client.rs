@@ -10,15 +10,15 @@ use std::{
 
 use alloy_primitives::Bytes;
 use ande_clock::now_ms;
-use ande_primitives::{Canonical, NodeId, NodeKey, Signature};
+use ande_primitives::{BatchHeader, Canonical, NodeId, NodeKey, Signature};
 use reqwest::{Method, Response};
 use url::Url;
 
 use crate::{
     CheckpointRequest, HEADER_NONCE, HEADER_PEER, Hello, MAX_ANSWER_BYTES, MAX_BODY_BYTES,
-    MAX_TRANSACTIONS_PER_MESSAGE, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS,
-    PeerError, PeerRefusal, RequestHead, TransactionList, answer_message, content_digest,
-    hello_digest,
+    MAX_TRANSACTIONS_PER_MESSAGE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
+    PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead, TransactionList, answer_message,
+    content_digest, hello_digest,
     wire::{hex_header, signature_header},
 };
 
@@ -179,6 +179,24 @@ impl PeerClient {
     /// Any [`PeerError`].
     pub async fn send_share(&self, peer: &PeerTarget, share: Vec<u8>) -> Result<(), PeerError> {
         self.post(peer, PATH_SHARE, share, self.timeouts.request).await.map(drop)
+    }
+
+    /// Asks whether the peer has cut the same batch. Of a release that does not know the question that is assumed.
+    ///
+    /// # Errors
+    /// Any [`PeerError`]; [`PeerError::Refused`] with what differs.
+    pub async fn compare_batch(
+        &self,
+        peer: &PeerTarget,
+        header: &BatchHeader,
+    ) -> Result<(), PeerError> {
+        match self.post(peer, PATH_BATCH, header.to_canonical(), self.timeouts.checkpoint).await {
+            // A load balancer in place of the node says that too.
+            Err(PeerError::Unsigned { status: 404, .. }) => {
+                self.hello(&peer.url, peer.node_id).await.map(drop)
+            }
+            answer => answer.map(drop),
+        }
     }
 
     /// Asks for the signature of a checkpoint. Whose it is must be checked by the caller, who

@@ -25,6 +25,6 @@ pub use messages::{
 pub use server::{AllowedPeers, PeerAuth, PeerHandler, router};
 pub use wire::{
     CLOCK_WINDOW_MS, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER, HEADER_SIGNATURE, HEADER_TIME,
-    MAX_ANSWER_BYTES, MAX_BODY_BYTES, Nonce, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
+    MAX_ANSWER_BYTES, MAX_BODY_BYTES, Nonce, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
     PATH_TRANSACTIONS, RequestHead, answer_message, content_digest, hello_digest,
 };

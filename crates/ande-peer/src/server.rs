@@ -9,7 +9,7 @@ use std::{
 
 use alloy_primitives::{B256, Bytes};
 use ande_clock::{TokenBucket, now_ms};
-use ande_primitives::{Canonical, NodeId, NodeKey, Signature};
+use ande_primitives::{BatchHeader, Canonical, NodeId, NodeKey, Signature};
 use async_trait::async_trait;
 use axum::{
     Router,
@@ -23,9 +23,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::{
     CLOCK_WINDOW_MS, CheckpointRequest, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER,
-    HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
-    PATH_TRANSACTIONS, PeerLimits, PeerRefusal, RequestHead, TransactionList, answer_message,
-    content_digest, hello_digest,
+    HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
+    PATH_SHARE, PATH_TRANSACTIONS, PeerLimits, PeerRefusal, RequestHead, TransactionList,
+    answer_message, content_digest, hello_digest,
     replay::{Fresh, ReplayCache},
     wire::{hex_header, node_id_header, number_header, signature_header},
 };
@@ -53,6 +53,11 @@ pub trait PeerHandler: Send + Sync + 'static {
     /// Takes a share of a block for the consensus engine; only a node whose [`Hello`] says so does.
     async fn share(&self, _from: NodeId, _share: bytes::Bytes) -> Result<(), PeerRefusal> {
         Err(invalid("this node takes no shares"))
+    }
+
+    /// Says whether this node has cut the same batch. That binds it to nothing.
+    async fn compare_batch(&self, _from: NodeId, _header: BatchHeader) -> Result<(), PeerRefusal> {
+        Err(invalid("this node has no batches"))
     }
 
     /// Checks a batch against this node's own chain and signs its checkpoint.
@@ -104,6 +109,7 @@ pub fn router(auth: PeerAuth, handler: Arc<dyn PeerHandler>) -> Router {
         .route(PATH_HELLO, get(hello))
         .route(PATH_TRANSACTIONS, post(transactions))
         .route(PATH_SHARE, post(share))
+        .route(PATH_BATCH, post(batch))
         .route(PATH_CHECKPOINT, post(checkpoint))
         .with_state(server)
 }
@@ -169,6 +175,15 @@ async fn share(State(server): State<Arc<Server>>, request: Request) -> Response<
                 return Err(invalid("no share is that long"));
             }
             handler.share(from, body).await.map(|()| Vec::new())
+        })
+        .await
+}
+
+async fn batch(State(server): State<Arc<Server>>, request: Request) -> Response<Body> {
+    server
+        .serve(PATH_BATCH, request, |handler, from, body| async move {
+            let header = BatchHeader::from_canonical(&body).map_err(invalid)?;
+            handler.compare_batch(from, header).await.map(|()| Vec::new())
         })
         .await
 }

@@ -23,6 +23,8 @@ pub const PATH_HELLO: &str = "/peer/v1/hello";
 pub const PATH_TRANSACTIONS: &str = "/peer/v1/transactions";
 /// Path that takes a share of a large block.
 pub const PATH_SHARE: &str = "/peer/v1/share";
+/// Path that compares the header of a batch with the node's own.
+pub const PATH_BATCH: &str = "/peer/v1/batch";
 /// Path that signs checkpoints.
 pub const PATH_CHECKPOINT: &str = "/peer/v1/checkpoint";
 

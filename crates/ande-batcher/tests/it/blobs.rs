@@ -129,6 +129,26 @@ async fn the_cheaper_place_is_taken() {
 }
 
 #[tokio::test]
+async fn prices_do_not_move_what_the_poster_has_signed() {
+    log();
+    let auto = BatcherConfig { data: DataChoice::Auto, ..config() };
+    let mut cluster = Cluster::start(1, BatcherConfig { enabled: false, ..auto }).await;
+    cluster.blocks(7).await;
+    cluster.until(2, BatchState::Created).await;
+    let row = cluster.nodes[0].row(1).await.unwrap();
+    let service = &cluster.nodes[0].running.as_ref().unwrap().service;
+    service.sign(request(&row, row.da, Bytes::new(), row.attempt)).await.unwrap();
+    cluster.nodes[0].stop().await;
+
+    cluster.l1.rpc("anvil_setNextBlockBaseFeePerGas", (U256::from(1_000_000_000u64),)).await;
+    cluster.l1.mine(6).await;
+    cluster.nodes[0].config = auto;
+    cluster.restart(0).await;
+    assert_eq!(posted_to(&cluster, 1).await, DaKind::Calldata);
+    assert_eq!(posted_to(&cluster, 2).await, DaKind::Blobs);
+}
+
+#[tokio::test]
 async fn a_reorganised_batch_is_posted_again_with_its_blobs() {
     log();
     reorganise(in_blobs()).await;

@@ -107,6 +107,30 @@ async fn only_own_batches_are_signed_in(format: u8) {
 }
 
 #[tokio::test]
+async fn nobody_gets_signatures_far_ahead_of_the_accepted_batch() {
+    log();
+    let interval = std::time::Duration::from_secs(1);
+    let mut cluster =
+        Cluster::start(1, BatcherConfig { enabled: false, interval, ..config() }).await;
+    cluster.blocks(18).await;
+    let node = &cluster.nodes[0];
+    let running = node.running.as_ref().unwrap();
+    eventually("it knows who asks", async || running.view.borrow().validators.first().map(drop))
+        .await;
+    let ask = async |index| {
+        let row = eventually("the batch is cut", async || node.row(index).await).await;
+        running
+            .service
+            .checkpoint(node.validator.node.id(), request(&row, row.da, Bytes::new(), 0))
+            .await
+    };
+    assert!(
+        matches!(ask(17).await, Err(PeerRefusal::Unavailable(it)) if it.contains("more than 16"))
+    );
+    ask(16).await.unwrap();
+}
+
+#[tokio::test]
 async fn other_settings_are_named() {
     log();
     let mut cluster = Cluster::start(4, BatcherConfig { enabled: false, ..config() }).await;

@@ -8,7 +8,7 @@ use ande_l1::test_support::eventually;
 use ande_primitives::Height;
 use ande_store::{BatchState, L1TxRow, L1TxState};
 
-use crate::common::{Cluster, config, log};
+use crate::common::{Cluster, config, history::keep_only, log};
 
 /// One validator with five batches, of which three wait for a settlement block.
 async fn waiting(data: DataChoice) -> (Cluster, Vec<L1TxRow>) {
@@ -38,11 +38,18 @@ async fn finish(cluster: &Cluster) {
 
 #[tokio::test]
 async fn one_settlement_block_takes_as_many_batches_as_may_be_under_way() {
-    let (cluster, _) = waiting(DataChoice::Blobs).await;
+    let (mut cluster, _) = waiting(DataChoice::Blobs).await;
     cluster.l1.mine(1).await;
     assert_eq!(cluster.tip().await, 3);
     cluster.until(5, BatchState::Submitted).await;
     finish(&cluster).await;
+
+    // Who begins after the first of them finds the others, also when it would have cut them otherwise.
+    cluster.l1.mine(3).await;
+    keep_only(&mut cluster, 0, 1).await;
+    cluster.nodes[0].config = BatcherConfig { interval: Duration::from_secs(600), ..config() };
+    cluster.restart(0).await;
+    assert!(cluster.until(3, BatchState::Finalized).await[0].l1_tx.is_some());
 }
 
 #[tokio::test]

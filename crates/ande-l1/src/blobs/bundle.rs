@@ -1,6 +1,6 @@
 //! Blobs with everything that a transaction carries beside them.
 
-use std::{panic::resume_unwind, thread};
+use std::{panic::resume_unwind, sync::Arc, thread};
 
 use alloy::{
     eips::{
@@ -140,7 +140,10 @@ impl BlobBundle {
 
     /// The same blobs in bundles of so many; the last one has the rest.
     #[must_use]
-    pub fn split(&self, blobs: usize) -> Vec<Self> {
+    pub fn split(self: &Arc<Self>, blobs: usize) -> Vec<Arc<Self>> {
+        if self.blobs.len() <= blobs {
+            return vec![Arc::clone(self)];
+        }
         let mut cells = self.cells.chunks(blobs * CELLS_PER_EXT_BLOB);
         let parts = self.blobs.chunks(blobs).zip(self.proofs.chunks(blobs));
         parts
@@ -149,6 +152,7 @@ impl BlobBundle {
                 proofs: proofs.to_vec(),
                 cells: cells.next().unwrap_or_default().to_vec(),
             })
+            .map(Arc::new)
             .collect()
     }
 
@@ -244,7 +248,8 @@ mod tests {
 
         let three =
             BlobBundle::compute(vec![blob(1), blob(2), blob(3)], BlobForm::Eip7594).unwrap();
-        assert_eq!(three.split(2)[1..], [cells]);
+        assert_eq!(Arc::new(three).split(2)[1..], [Arc::new(cells)]);
+        let plain = Arc::new(plain);
         assert_eq!(plain.split(2), [plain]);
     }
 }

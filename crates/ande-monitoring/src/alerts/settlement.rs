@@ -226,7 +226,7 @@ pub(super) const ALERTS: &[Alert] = &[
         act: &[
             "\"insufficient funds\": see AndeSignerBalanceLow.",
             "A refusal by the contract: `settlement.last_error` names it; see AndeBatchRefused.",
-            "No quorum for the checkpoint: validators differ in `batcher.interval_ms` or `batcher.max_data_bytes`; the log says which.",
+            "No quorum for the checkpoint: validators differ in `batcher.interval_ms`, `batcher.idle_interval_ms` or `batcher.max_data_bytes`; the log says which. Give them the same values and restart them. If some have signed the batch already, the others need their values until it is posted.",
             "Very high fees on the settlement chain: the node replaces its transaction by itself up to its limit.",
         ],
         hides: &["AndeBatchesPile", "AndeSafeHeadStuck", "AndeEpochNotFrozen"],
@@ -250,7 +250,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "cast gas-price --rpc-url $L1",
         ],
         act: &[
-            "After an outage this passes by itself. Otherwise raise `batcher.interval_ms` on all validators together.",
+            "After an outage this passes by itself. Otherwise raise `batcher.interval_ms` on all validators, one after the other.",
         ],
         hides: &[],
         case: Case {

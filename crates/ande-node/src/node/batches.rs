@@ -1,6 +1,8 @@
 //! How the blocks of a node get to the settlement chain.
 
-use ande_batcher::{Batcher, BatcherError, BatcherParts, CheckpointService, Ledger};
+use ande_batcher::{
+    Batcher, BatcherError, BatcherParts, CheckpointService, Ledger, follow_cut_rules,
+};
 use ande_l1::{BlobSource, FeePolicy, TxConfig, TxManager};
 use ande_peer::PeerClient;
 use ande_rpc::Draining;
@@ -18,8 +20,8 @@ use crate::{data_layer, eras, error::NodeError, settlement::Settlement};
 /// Starts what reads the settlement chain and posts there. Gives what signs the batches of others.
 ///
 /// # Errors
-/// Endpoints that can never be asked.
-pub(super) fn start(
+/// Endpoints that can never be asked; store or sign guard fail.
+pub(super) async fn start(
     node: &Node,
     chain: &ChainServices,
     settlement: Settlement,
@@ -28,11 +30,13 @@ pub(super) fn start(
 ) -> Result<CheckpointService, NodeError> {
     let Node { config, keys, store, .. } = node;
     let Settlement { client, pace, reader, check, .. } = settlement;
+    let rules = config.batcher.cut_rules();
+    follow_cut_rules(store, &rules, &*node.signer()).await?;
     let ledger = Ledger::new(
         store.clone(),
         config.chain.l2_chain_id,
         node.block_zero.hash(),
-        config.batcher.cut_rules(),
+        rules,
         keys.signer().unwrap_or_default(),
         chain.batch_room.clone(),
     );

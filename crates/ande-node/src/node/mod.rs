@@ -132,7 +132,7 @@ async fn assemble(
     let view = engine.view();
     let checkpoints = match validators {
         Validators::OfContract(settlement) => {
-            Some(batches::start(&node, &chain, settlement, draining.clone(), &mut services)?)
+            Some(batches::start(&node, &chain, settlement, draining.clone(), &mut services).await?)
         }
         Validators::Configured(_) => None,
     };

@@ -9,7 +9,7 @@ use ande_consensus::{Heads, SubmitError, TransactionIngress};
 use ande_forks::ForkOutlook;
 use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, Hello, PeerHandler, PeerRefusal};
-use ande_primitives::{NodeId, Signature};
+use ande_primitives::{BatchHeader, NodeId, Signature};
 use async_trait::async_trait;
 use tokio::sync::{mpsc, watch};
 use tracing::debug;
@@ -26,6 +26,13 @@ pub(super) struct PeerService {
     pub(super) shares: mpsc::Sender<(NodeId, bytes::Bytes)>,
     /// None where there are no batches.
     pub(super) checkpoints: Option<CheckpointService>,
+}
+
+impl PeerService {
+    fn checkpoints(&self) -> Result<&CheckpointService, PeerRefusal> {
+        let none = || PeerRefusal::Invalid("this chain has no batches".into());
+        self.checkpoints.as_ref().ok_or_else(none)
+    }
 }
 
 #[async_trait]
@@ -63,14 +70,15 @@ impl PeerHandler for PeerService {
             .map_err(|_| PeerRefusal::Unavailable("the consensus engine takes no share now".into()))
     }
 
+    async fn compare_batch(&self, from: NodeId, header: BatchHeader) -> Result<(), PeerRefusal> {
+        self.checkpoints()?.compare_batch(from, &header).await
+    }
+
     async fn checkpoint(
         &self,
         from: NodeId,
         request: CheckpointRequest,
     ) -> Result<Signature, PeerRefusal> {
-        match &self.checkpoints {
-            Some(checkpoints) => checkpoints.checkpoint(from, request).await,
-            None => Err(PeerRefusal::Invalid("this chain has no batches".into())),
-        }
+        self.checkpoints()?.checkpoint(from, request).await
     }
 }

@@ -1,11 +1,14 @@
 //! Answers that are not from the asked peer.
 
+use std::sync::Arc;
+
 use alloy_primitives::{B256, Bytes};
 use ande_peer::{
-    HEADER_PEER, HEADER_SIGNATURE, PATH_HELLO, PeerError, PeerLimits, PeerTarget, answer_message,
-    content_digest,
+    HEADER_PEER, HEADER_SIGNATURE, PATH_BATCH, PATH_HELLO, PeerAuth, PeerError, PeerLimits,
+    PeerTarget, answer_message, content_digest, router,
 };
-use axum::{Router, response::IntoResponse};
+use axum::{Router, http::StatusCode, response::IntoResponse, routing::post};
+use tokio::sync::watch;
 
 use crate::fixture::{CHAIN, Node, batch, client, key, listen, serve, serve_with};
 
@@ -35,6 +38,25 @@ async fn impostor(status: u16, headers: Vec<(&'static str, String)>, body: Vec<u
     });
     let address = listen(app).await;
     PeerTarget::new(key(1).id(), &format!("http://{address}")).unwrap()
+}
+
+#[tokio::test]
+async fn only_a_node_that_does_not_know_the_question_is_assumed_to_have_a_batch() {
+    let (peer, header) = (client(2), batch(1).header);
+    let auth = PeerAuth::new(key(1), CHAIN, watch::channel(Arc::default()).1);
+    let first_release = Router::new()
+        .route(PATH_BATCH, post(async || StatusCode::NOT_FOUND))
+        .fallback_service(router(auth, Arc::new(Node::default())));
+    let url = format!("http://{}", listen(first_release).await);
+    peer.compare_batch(&PeerTarget::new(key(1).id(), &url).unwrap(), &header).await.unwrap();
+    for status in [200, 404, 503] {
+        assert!(
+            peer.compare_batch(&impostor(status, vec![], vec![]).await, &header).await.is_err()
+        );
+    }
+    let without_batches = serve().await;
+    let refused = peer.compare_batch(&without_batches.target, &header).await.unwrap_err();
+    assert!(matches!(refused, PeerError::Refused(_)), "{refused}");
 }
 
 #[tokio::test]

@@ -63,6 +63,7 @@ async fn count_peer_request(
         ande_peer::PATH_HELLO => "hello",
         ande_peer::PATH_TRANSACTIONS => "transactions",
         ande_peer::PATH_SHARE => "share",
+        ande_peer::PATH_BATCH => "batch",
         ande_peer::PATH_CHECKPOINT => "checkpoint",
         // Blocks are for everybody.
         _ => return next.run(request).await,

@@ -195,6 +195,11 @@ impl Rules {
         Decision::Sign
     }
 
+    pub(crate) fn checkpoints(&self, key: BatchKey) -> Vec<Checkpoint> {
+        let attempts = self.batches.get(&key).into_iter().flat_map(|it| it.attempts.values());
+        attempts.map(|record| record.checkpoint).collect()
+    }
+
     /// Takes over what was made durable.
     pub(crate) fn apply(&mut self, record: &Record) {
         match record {

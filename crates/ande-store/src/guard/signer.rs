@@ -5,7 +5,9 @@ use std::{io, path::Path, sync::Arc};
 use alloy_primitives::{Address, B256};
 use ande_consensus::{ConsensusSigner, SignError};
 use ande_failpoint::{corrupts, failpoint_blocking};
-use ande_primitives::{Checkpoint, Domain, Era, Height, Signature, ValidatorKey, Vote};
+use ande_primitives::{
+    BatchHeader, Checkpoint, Domain, Era, Height, Signature, ValidatorKey, Vote,
+};
 use async_trait::async_trait;
 use parking_lot::Mutex;
 
@@ -156,6 +158,11 @@ impl ConsensusSigner for GuardedSigner {
             move |signed| Record::Checkpoint(CheckpointRecord { checkpoint, signed }),
         )
         .await
+    }
+
+    async fn signed_checkpoints(&self, batch: &BatchHeader) -> Result<Vec<Checkpoint>, SignError> {
+        let key = (batch.batch_index, batch.era.0, batch.parent_batch_hash);
+        self.with_guard(move |guard| Ok(guard.rules.checkpoints(key))).await
     }
 
     async fn sign_engine(&self, tag: &str, message: &[u8]) -> Result<Signature, SignError> {

@@ -2,20 +2,16 @@
 
 use std::time::Duration;
 
-use ande_batcher::{BatcherError, History, HistorySource};
+use ande_batcher::{BatcherError, History, HistorySource, begin_after};
 use ande_celestia::test_support::LocalNode;
 use ande_l1::{BlobSource, L1Client, test_support::GENESIS};
-use ande_primitives::Block;
+use ande_primitives::{Block, Height};
+use ande_store::BatchState;
 
 use super::{Cluster, celestia_layer, open_store};
 
-/// All blocks, read from the settlement chain and the layer alone.
-pub async fn history(
-    cluster: &Cluster,
-    client: L1Client,
-    celestia: Option<&LocalNode>,
-) -> Result<Vec<Block>, BatcherError> {
-    let source = HistorySource {
+fn source(cluster: &Cluster, client: &L1Client, celestia: Option<&LocalNode>) -> HistorySource {
+    HistorySource {
         blobs: BlobSource::new(client.clone(), Vec::new(), Duration::from_secs(5)).unwrap(),
         layer: celestia.map(celestia_layer),
         client: client.clone(),
@@ -23,7 +19,33 @@ pub async fn history(
         coordinator: cluster.l1.coordinator,
         domain: cluster.l1.domain(),
         genesis_hash: GENESIS,
-    };
+    }
+}
+
+/// Stops a node, and leaves it its blocks and of all batches only a final one, as a snapshot does.
+pub async fn keep_only(cluster: &mut Cluster, node: usize, batch: u64) {
+    let l1_block = cluster.until(batch, BatchState::Finalized).await[node].l1_block.unwrap();
+    let store = cluster.nodes[node].store();
+    let commits = store.commits(Height(1)..=store.latest(), usize::MAX).await.unwrap();
+    cluster.nodes[node].stop().await;
+    let dir = cluster.nodes[node].dir.path().join("data");
+    std::fs::remove_dir_all(&dir).unwrap();
+    let store = open_store(&cluster.l1, &dir).await;
+    for commit in commits {
+        store.commit(&commit).await.unwrap();
+    }
+    let source = source(cluster, &cluster.l1.client(), None);
+    begin_after(&source, &store, (batch, l1_block), l1_block).await.unwrap();
+    store.close().await;
+}
+
+/// All blocks, read from the settlement chain and the layer alone.
+pub async fn history(
+    cluster: &Cluster,
+    client: L1Client,
+    celestia: Option<&LocalNode>,
+) -> Result<Vec<Block>, BatcherError> {
+    let source = source(cluster, &client, celestia);
     let latest = client.latest_number().await.unwrap();
     let until = client.block(latest.into()).await.unwrap().unwrap();
     let dir = tempfile::tempdir().unwrap();

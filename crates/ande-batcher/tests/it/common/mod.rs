@@ -8,6 +8,7 @@ use alloy_primitives::{Address, B256, Bytes, keccak256};
 use alloy_trie::root::ordered_trie_root_with_encoder;
 use ande_batcher::{
     Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, DataChoice, Ledger,
+    follow_cut_rules,
 };
 use ande_celestia::{BlobNamespace, CelestiaLayer, CelestiaOptions, test_support::LocalNode};
 use ande_consensus::{BatchRoom, ConsensusSigner, DataLayer};
@@ -19,8 +20,8 @@ use ande_peer::{
     CheckpointRequest, Hello, PeerAuth, PeerClient, PeerHandler, PeerRefusal, PeerTimeouts, router,
 };
 use ande_primitives::{
-    Block, Certificate, Commit, CommitSignature, DaPointer, Domain, Epoch, EpochSet, Era, Header,
-    Height, NodeId, Round, Signature, Skip, Vote, VoteKind,
+    BatchHeader, Block, Certificate, Commit, CommitSignature, DaPointer, Domain, Epoch, EpochSet,
+    Era, Header, Height, NodeId, Round, Signature, Skip, Vote, VoteKind,
 };
 use ande_store::{BatchRow, BatchState, ChainIdentity, GuardedSigner, Store};
 use ande_telemetry::Metrics;
@@ -194,6 +195,10 @@ impl PeerHandler for Handler {
         Ok(())
     }
 
+    async fn compare_batch(&self, from: NodeId, header: BatchHeader) -> Result<(), PeerRefusal> {
+        self.service.compare_batch(from, &header).await
+    }
+
     async fn checkpoint(
         &self,
         from: NodeId,
@@ -249,6 +254,7 @@ impl Node {
         let (client, pace) = (reader.client().clone(), reader.pace());
         let (view, reader) = reader.spawn(store.clone(), shutdown.clone());
         let room = watch::Sender::default();
+        follow_cut_rules(&store, &self.config.cut_rules(), &*signer).await.unwrap();
         let ledger = Ledger::new(
             store.clone(),
             L2_CHAIN_ID,

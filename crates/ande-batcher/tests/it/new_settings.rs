@@ -1,0 +1,54 @@
+//! Validators get other settings for the end of batches, one after the other.
+
+use std::time::Duration;
+
+use alloy_primitives::Bytes;
+use ande_batcher::BatcherConfig;
+use ande_l1::test_support::eventually;
+use ande_store::BatchState;
+
+use crate::common::{Cluster, config, log, request};
+
+/// Batch 1 ends at height 4 before, and at 3 after.
+async fn shorten_batches(cluster: &mut Cluster, node: usize) {
+    cluster.nodes[node].stop().await;
+    cluster.nodes[node].config.interval = Duration::from_secs(2);
+    cluster.restart(node).await;
+}
+
+#[tokio::test]
+async fn half_of_them_bind_themselves_to_nothing_and_with_the_next_one_posting_goes_on() {
+    log();
+    let takeover = Duration::from_millis(300);
+    let mut cluster = Cluster::start(4, BatcherConfig { takeover, ..config() }).await;
+    shorten_batches(&mut cluster, 0).await;
+    shorten_batches(&mut cluster, 1).await;
+    for node in &cluster.nodes {
+        node.that_knows_all().await;
+    }
+    cluster.blocks(4).await;
+    for node in &cluster.nodes {
+        let failures = &node.running.as_ref().unwrap().metrics.post_failures;
+        eventually("each has tried", async || (failures.get() > 0).then_some(())).await;
+    }
+    assert_eq!(cluster.tip().await, 0);
+
+    shorten_batches(&mut cluster, 2).await;
+    assert_eq!(cluster.until(1, BatchState::Included).await[0].header.end_height.0, 3);
+}
+
+#[tokio::test]
+async fn a_batch_that_was_signed_is_kept_and_those_after_it_are_cut_again() {
+    log();
+    let mut cluster = Cluster::start(1, BatcherConfig { enabled: false, ..config() }).await;
+    cluster.blocks(10).await;
+    cluster.until(3, BatchState::Created).await;
+    let first = cluster.nodes[0].row(1).await.unwrap();
+    let service = &cluster.nodes[0].running.as_ref().unwrap().service;
+    service.sign(request(&first, first.da, Bytes::new(), 0)).await.unwrap();
+
+    shorten_batches(&mut cluster, 0).await;
+    for (index, end) in [(1, 4), (2, 6), (3, 8), (4, 10)] {
+        assert_eq!(cluster.until(index, BatchState::Created).await[0].header.end_height.0, end);
+    }
+}
