@@ -3,15 +3,19 @@
 //! The contract gives a validator's node identity and RPC endpoint; the node itself, asked there,
 //! gives the address of its consensus port in an answer signed by that identity. Answers are
 //! stored, so that a cluster restarts while some members are down.
+//!
+//! Anybody can register the identity of another node. So all registered endpoints are asked, and the
+//! registration counts whose validator key the node names.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
+    collections::{BTreeMap, HashMap, HashSet},
     sync::Arc,
     time::Duration,
 };
 
+use alloy_primitives::Address;
 use ande_consensus::PeerAddress;
-use ande_l1::{L1View, ValidatorInfo};
+use ande_l1::{L1View, ValidatorInfo, ValidatorStatus};
 use ande_peer::{Hello, PeerClient, PeerTarget};
 use ande_primitives::NodeId;
 use ande_store::Store;
@@ -26,6 +30,14 @@ const ASK_INTERVAL: Duration = Duration::from_secs(1);
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
 /// Pause between the greetings of a node without a vote: there may be many such nodes.
 const LISTEN_INTERVAL: Duration = Duration::from_secs(30);
+
+/// What a registration says of a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Claim {
+    target: PeerTarget,
+    signer: Address,
+    has_exited: bool,
+}
 
 /// Follows the validator list and publishes what the rest of the node needs of it.
 #[derive(Debug)]
@@ -92,20 +104,19 @@ impl PeerDirectory {
             }
         };
         loop {
-            let validators = l1.borrow_and_update().validators.clone();
-            let targets = self.targets_of(&validators);
+            let claims = self.claims_of(&l1.borrow_and_update().validators);
+            let targets = targets_of(&claims);
             let ids = targets.iter().map(|target| target.node_id).collect();
             self.allowed.send_if_modified(|old| replace(old, Arc::new(ids)));
-            self.targets.send_if_modified(|old| replace(old, targets.clone()));
-            self.publish(&validators, &targets, &known);
+            self.publish(&claims, &known);
             self.ask(&targets, &mut known).await;
-            self.publish(&validators, &targets, &known);
+            self.publish(&claims, &known);
             let complete = targets.iter().all(|target| known.contains_key(&target.node_id));
             let pause = if complete { REFRESH_INTERVAL } else { ASK_INTERVAL };
             tokio::select! {
                 () = shutdown.cancelled() => return,
                 () = tokio::time::sleep(pause) => {}
-                () = self.list_changed(&mut l1, &targets) => {}
+                () = self.list_changed(&mut l1, &claims) => {}
             }
         }
     }
@@ -119,7 +130,8 @@ impl PeerDirectory {
         shutdown: CancellationToken,
     ) {
         loop {
-            let targets = self.targets_of(&l1.borrow_and_update().validators);
+            let claims = self.claims_of(&l1.borrow_and_update().validators);
+            let targets = targets_of(&claims);
             self.targets.send_if_modified(|old| replace(old, targets.clone()));
             let listen = async {
                 self.greet(&targets).await;
@@ -128,50 +140,55 @@ impl PeerDirectory {
             tokio::select! {
                 () = shutdown.cancelled() => return,
                 () = listen, if greets => {}
-                () = self.list_changed(&mut l1, &targets) => {}
+                () = self.list_changed(&mut l1, &claims) => {}
             }
         }
     }
 
-    /// Resolves when the validator list differs from `targets`.
-    async fn list_changed(&self, l1: &mut watch::Receiver<L1View>, targets: &[PeerTarget]) {
+    /// Resolves when the validator list differs from `claims`.
+    async fn list_changed(&self, l1: &mut watch::Receiver<L1View>, claims: &[Claim]) {
         loop {
             if l1.changed().await.is_err() {
                 std::future::pending::<()>().await;
             }
-            if self.targets_of(&l1.borrow_and_update().validators) != targets {
+            if self.claims_of(&l1.borrow_and_update().validators) != claims {
                 return;
             }
         }
     }
 
-    fn targets_of(&self, validators: &[ValidatorInfo]) -> Vec<PeerTarget> {
-        let mut seen = BTreeSet::from([self.me]);
-        validators
-            .iter()
-            .filter(|validator| seen.insert(validator.node_id))
-            .filter_map(|validator| {
-                PeerTarget::new(validator.node_id, &validator.rpc_endpoint)
-                    .inspect_err(|error| debug!(id = validator.id, %error, "unusable endpoint"))
-                    .ok()
-            })
-            .collect()
+    fn claims_of(&self, validators: &[ValidatorInfo]) -> Vec<Claim> {
+        let claim = |validator: &ValidatorInfo| {
+            let target = PeerTarget::new(validator.node_id, &validator.rpc_endpoint)
+                .inspect_err(|error| debug!(id = validator.id, %error, "unusable endpoint"))
+                .ok()?;
+            let has_exited = validator.status == ValidatorStatus::Exited;
+            Some(Claim { target, signer: validator.signer, has_exited })
+        };
+        validators.iter().filter(|it| it.node_id != self.me).filter_map(claim).collect()
     }
 
-    fn publish(
-        &self,
-        validators: &[ValidatorInfo],
-        targets: &[PeerTarget],
-        known: &HashMap<NodeId, String>,
-    ) {
-        let addresses = targets
-            .iter()
-            .filter_map(|&PeerTarget { node_id, .. }| {
-                let address = known.get(&node_id)?.clone();
-                let signer = validators.iter().find(|it| it.node_id == node_id)?.signer;
-                Some(PeerAddress { node_id, signer, address })
-            })
-            .collect();
+    /// One claim for each node: the one that it confirms, or else the first of who has not exited.
+    fn believed<'a>(&self, claims: &'a [Claim]) -> Vec<&'a Claim> {
+        let book = self.book.borrow();
+        let mut believed: Vec<&Claim> = claims.iter().collect();
+        believed.sort_by_key(|claim| {
+            let named = book.get(&claim.target.node_id).and_then(|hello| hello.signer);
+            (claim.target.node_id, named != Some(claim.signer), claim.has_exited)
+        });
+        believed.dedup_by_key(|claim| claim.target.node_id);
+        believed
+    }
+
+    fn publish(&self, claims: &[Claim], known: &HashMap<NodeId, String>) {
+        let believed = self.believed(claims);
+        let targets = believed.iter().map(|claim| claim.target.clone()).collect();
+        self.targets.send_if_modified(|old| replace(old, targets));
+        let address = |claim: &&Claim| {
+            let (node_id, signer) = (claim.target.node_id, claim.signer);
+            Some(PeerAddress { node_id, signer, address: known.get(&node_id)?.clone() })
+        };
+        let addresses = believed.iter().filter_map(address).collect();
         self.addresses.send_if_modified(|old| replace(old, addresses));
     }
 
@@ -201,6 +218,17 @@ impl PeerDirectory {
             known.insert(node_id, hello.p2p_address);
         }
     }
+}
+
+/// All that is claimed, each once.
+fn targets_of(claims: &[Claim]) -> Vec<PeerTarget> {
+    let mut seen = HashSet::new();
+    claims
+        .iter()
+        .map(|claim| &claim.target)
+        .filter(|target| seen.insert(*target))
+        .cloned()
+        .collect()
 }
 
 /// Replaces a value; tells whether it differed.

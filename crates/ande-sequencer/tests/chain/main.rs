@@ -3,6 +3,7 @@
 
 mod bridge;
 mod client;
+mod directory;
 mod evm;
 mod fixture;
 mod forced;
