@@ -1,9 +1,9 @@
 //! Keys, sets and blocks for unit tests.
 
-use alloy_primitives::{Address, B256};
+use alloy_primitives::{Address, B256, Bytes, keccak256};
 use ande_primitives::{
-    Committee, Domain, Epoch, EpochSet, Era, Member, QuorumFraction, ScheduleMode, ScheduleRules,
-    ValidatorKey,
+    Block, Committee, Domain, Epoch, EpochSet, Era, Header, Height, Member, QuorumFraction,
+    ScheduleMode, ScheduleRules, Skip, ValidatorKey,
 };
 
 /// Chain id of the L2 in unit tests.
@@ -32,4 +32,22 @@ pub(crate) fn set() -> EpochSet {
         committee: Committee::new(members).unwrap(),
         l1_block: 1,
     }
+}
+
+/// An empty block that follows nothing.
+pub(crate) fn block(height: u64) -> Block {
+    let header = Header {
+        l2_chain_id: CHAIN,
+        era: Era(0),
+        epoch: Epoch(0),
+        height: Height(height),
+        skip: Skip(0),
+        parent_hash: B256::ZERO,
+        proposer: Address::ZERO,
+        timestamp_ms: 0,
+        forced_up_to: 0,
+        forced_acc: B256::ZERO,
+        execution_hash: keccak256([]),
+    };
+    Block { header, execution: Bytes::new(), transactions: Vec::new().into() }
 }

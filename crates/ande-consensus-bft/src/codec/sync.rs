@@ -2,7 +2,7 @@
 
 use alloy_primitives::{B256, Bytes as ChainBytes};
 use alloy_rlp::{Decodable, Encodable, RlpDecodable, RlpEncodable};
-use ande_primitives::{MAX_BLOCK_BYTES, MAX_COMMITTEE};
+use ande_primitives::{Header, MAX_BLOCK_BYTES, MAX_COMMITTEE};
 use bytes::Bytes;
 use malachitebft_codec::{Codec as EngineCodec, HasEncodedLen};
 use malachitebft_core_types::{ExtendedCommitCertificate, ExtendedCommitSignature};
@@ -84,6 +84,10 @@ impl WireDecided {
         if self.block.len() > MAX_BLOCK_BYTES {
             return Err(CodecError::Bounds("a block above the size limit"));
         }
+        // The library compares only after the block was executed and stored.
+        if header_of(&self.block).is_none_or(|header| header.hash() != self.block_hash) {
+            return Err(CodecError::Bounds("a block that its certificate does not name"));
+        }
         let commit_signatures = self
             .signatures
             .0
@@ -101,6 +105,12 @@ impl WireDecided {
         };
         Ok(RawDecidedValue::new(self.block.0, certificate))
     }
+}
+
+/// The header of a block in canonical bytes, without reading its transactions.
+fn header_of(block: &[u8]) -> Option<Header> {
+    let mut fields = alloy_rlp::Header::decode_bytes(&mut block.get(1..)?, true).ok()?;
+    Header::decode(&mut fields).ok()
 }
 
 struct WireValues(Vec<WireDecided>);
@@ -199,5 +209,28 @@ impl EngineCodec<Response<Ctx>> for Codec {
 impl HasEncodedLen<Response<Ctx>> for Codec {
     fn encoded_len(&self, response: &Response<Ctx>) -> Result<usize, CodecError> {
         Ok(FRAME_BYTES + WireResponse::of(response)?.length())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ande_primitives::Canonical as _;
+
+    use super::*;
+    use crate::test_support::block;
+
+    #[test]
+    fn a_certificate_brings_only_the_block_that_it_names() {
+        let with = |bytes: Vec<u8>| WireDecided {
+            block: bytes.into(),
+            height: 4,
+            round: 0,
+            block_hash: block(4).hash(),
+            signatures: WireSigners(Vec::new()),
+        };
+        assert!(with(block(4).to_canonical()).open().is_ok());
+        for other in [block(5).to_canonical(), vec![9; 300], Vec::new()] {
+            assert!(with(other).open().is_err());
+        }
     }
 }

@@ -25,6 +25,7 @@ use crate::{
     context::{Address, BlockHash, Ctx, Height, Proposal, Vote},
     scheme::EngineSignature,
     shares::{Manifest, Share},
+    test_support::block,
     wire::{CHUNK_BYTES, Init, MAX_CHUNKS, Pass, ProposalPart, StreamKey, Wake},
 };
 
@@ -134,10 +135,13 @@ fn response() -> Response<Ctx> {
         let certificate = ExtendedCommitCertificate {
             height: Height(height),
             round: Round::new(0),
-            value_id: hash(1),
+            value_id: BlockHash(block(height).hash()),
             commit_signatures,
         };
-        RawDecidedValue::new(Bytes::from(vec![9; 300]), certificate)
+        RawDecidedValue::new(
+            ande_primitives::Canonical::to_canonical(&block(height)).into(),
+            certificate,
+        )
     };
     Response::ValueResponse(ValueResponse::new(Height(4), vec![decided(4), decided(5)]))
 }

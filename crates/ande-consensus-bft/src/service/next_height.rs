@@ -147,8 +147,8 @@ impl Service {
         if round > Round(0) {
             info!(height = height.0, round = round.0, %proposer, "round started after a timeout");
         }
-        self.retry_undecided();
         self.take_up_ahead();
+        self.retry_undecided();
     }
 }
 

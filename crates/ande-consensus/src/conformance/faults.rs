@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use ande_primitives::{Commit, Height, Skip};
+use ande_primitives::{Commit, Height, Round, Skip};
 
 use super::{Cluster, EngineFactory, Judge, Options, SignerMode};
 use crate::{EngineError, EnginePhase};
@@ -160,13 +160,17 @@ pub async fn catches_up_what_it_could_not_judge(factory: Arc<dyn EngineFactory>)
 /// Two are locked on a block and the third of its prevoters has failed. The fourth got the block too late to vote for it,
 /// and must do so when it is proposed again.
 pub async fn votes_for_a_late_block_that_is_proposed_again(factory: Arc<dyn EngineFactory>) {
-    let mut cluster = Cluster::new(factory, Options::four());
-    let first = cluster.scheduled(1);
+    let mut cluster = Cluster::started(factory, Options { busy: false, ..Options::four() });
+    cluster.wait_height(&ALL, 1).await;
+    let is_connected = |cluster: &Cluster, index| cluster.view(index).peers.len() == 3;
+    cluster.wait_for("all links", |it| ALL.into_iter().all(|index| is_connected(it, index))).await;
+    let first = cluster.index_of(cluster.chain(0).all()[0].block.header.proposer);
     let (late, failing) = ((first + 2) % 4, (first + 3) % 4);
     cluster.chain(late).set_judge(Judge::Late);
     cluster.signer(failing).set_mode(SignerMode::FirstPrevotes);
-    ALL.into_iter().for_each(|index| cluster.start(index));
-    cluster.wait_height(&[first], 1).await;
+    cluster.submit(&ALL, "work");
+    cluster.wait_height(&[first], 2).await;
+    assert!(cluster.chain(first).all()[1].certificate.round > Round(0));
     cluster.stop_all().await;
     cluster.check();
 }
