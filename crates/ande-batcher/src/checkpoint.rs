@@ -123,9 +123,7 @@ impl CheckpointService {
     /// See [`checkpoint`](Self::checkpoint).
     pub async fn sign(&self, request: CheckpointRequest) -> Result<Signature, PeerRefusal> {
         request.check_hashes().map_err(|reason| PeerRefusal::Invalid(reason.to_owned()))?;
-        self.compare_with_own(&request.header).await?;
-        let set = self.set(&request.header).await?;
-        self.check_membership(&set)?;
+        let set = self.set_to_sign_in(&request.header).await?;
         let checkpoint = request.checkpoint;
         self.check_data(request, &set).await?;
         self.signer.sign_checkpoint(&checkpoint).await.map_err(|error| match error {
@@ -136,8 +134,7 @@ impl CheckpointService {
 
     /// Whether this is the own batch of its number, and this node can sign it.
     pub(crate) async fn compare(&self, header: &BatchHeader) -> Result<(), PeerRefusal> {
-        self.compare_with_own(header).await?;
-        self.check_membership(&*self.set(header).await?)?;
+        self.set_to_sign_in(header).await?;
         let signed = self.signer.signed_checkpoints(header).await;
         let signed = signed.map_err(|error| PeerRefusal::Unavailable(error.to_string()))?;
         match signed.first().filter(|it| it.content_hash != header.content_hash()) {
@@ -149,11 +146,15 @@ impl CheckpointService {
         }
     }
 
-    fn check_membership(&self, set: &EpochSet) -> Result<(), PeerRefusal> {
-        let (me, epoch) = (self.signer.address(), set.epoch);
-        let outside =
-            || PeerRefusal::Invalid(format!("{me} is not in the committee of epoch {epoch}"));
-        set.committee.index_of(me).map(drop).ok_or_else(outside)
+    /// The set of a batch, if this node has cut the same and is a member.
+    async fn set_to_sign_in(&self, header: &BatchHeader) -> Result<Arc<EpochSet>, PeerRefusal> {
+        self.compare_with_own(header).await?;
+        let (set, me) = (self.set(header).await?, self.signer.address());
+        if set.committee.index_of(me).is_none() {
+            let reason = format!("{me} is not in the committee of epoch {}", set.epoch);
+            return Err(PeerRefusal::Invalid(reason));
+        }
+        Ok(set)
     }
 
     /// The own batch is cut now if the chain completes it.
