@@ -61,6 +61,11 @@ contract AndeTokenBridge is BridgeERC20, DayLimit {
         if (paid != 0) super._onReceive(to, paid);
     }
 
+    /// @dev A forgery may be among the debts. The successor says anew who gets what.
+    function _isRenewed() internal view override returns (bool) {
+        return BRIDGE.hasMoved();
+    }
+
     function _held() internal view override returns (uint256) {
         return token().balanceOf(address(this));
     }

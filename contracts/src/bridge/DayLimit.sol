@@ -9,8 +9,7 @@ abstract contract DayLimit {
     /// @dev Without it the last holders would never get all.
     uint256 private immutable FLOOR;
 
-    /// @notice What was claimed for an account and waits for another day.
-    mapping(address to => uint256) public owed;
+    mapping(bool renewed => mapping(address to => uint256)) private _owed;
     uint32 private _day;
     uint224 private _left;
 
@@ -18,6 +17,11 @@ abstract contract DayLimit {
 
     constructor(uint256 floor) {
         FLOOR = floor;
+    }
+
+    /// @notice What was claimed for an account and waits for another day.
+    function owed(address to) public view returns (uint256) {
+        return _owed[_isRenewed()][to];
     }
 
     /// @notice What may still leave today.
@@ -28,12 +32,17 @@ abstract contract DayLimit {
 
     function _held() internal view virtual returns (uint256);
 
+    /// @dev Whether what was owed before counts no more.
+    function _isRenewed() internal view virtual returns (bool) {
+        return false;
+    }
+
     /// @dev Adds to what `to` is owed, and takes out of that what is to be paid now.
     function _grant(address to, uint256 amount) internal returns (uint256 paid) {
-        (uint256 wanted, uint256 left) = (owed[to] + amount, leftToday());
+        (uint256 wanted, uint256 left) = (owed(to) + amount, leftToday());
         paid = Math.min(wanted, left);
         (_day, _left) = (uint32(block.timestamp / 1 days), uint224(left - paid));
-        owed[to] = wanted - paid;
+        _owed[_isRenewed()][to] = wanted - paid;
         emit Paid(to, paid, wanted - paid);
     }
 }

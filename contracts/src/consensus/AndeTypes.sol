@@ -170,6 +170,8 @@ struct EpochRecord {
     uint48 slashedWeight;
     /// True when downtime was judged.
     bool settled;
+    /// Weight of the tombstoned members whose last duty is this epoch.
+    uint48 tombstonedWeight;
 }
 
 /// @notice Set of an epoch that a halt made void, for evidence and unbonding.

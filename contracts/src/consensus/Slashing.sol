@@ -122,10 +122,34 @@ abstract contract Slashing is CandidateList, IAndeSlashing {
             SignatureLib.tryRecover(c.digestA, sigA) == signer && SignatureLib.tryRecover(c.digestB, sigB) == signer;
         require(both, InvalidEvidence());
 
-        uint256 weight = ValidatorSetLib.weightOf(word);
-        if (c.setIndex != 0) weight -= ValidatorSetLib.weightOf(CodeStoreLib.wordAt(set.ptr, c.setIndex - 1));
-        _epochRecords[c.epoch].slashedWeight += uint48(weight);
         _slashAndTombstone(ValidatorSetLib.idOf(word), c, rules);
+        _countWeight(ValidatorSetLib.idOf(word), c.epoch, set);
+    }
+
+    /// @dev An offender can choose the epoch of its offence, by bringing evidence against itself first. Not so its last one.
+    function _countWeight(uint32 id, uint64 epoch, EpochSet memory set) private {
+        Validator storage validator = _validators[id];
+        uint32 last = validator.lastDutyEpoch;
+        // Every validator counts once, and all stake together has fewer bits.
+        unchecked {
+            _epochRecords[epoch].slashedWeight += _weightIn(set, id);
+            (set,) = _setOf(last, validator.dutyEra);
+            _epochRecords[last].tombstonedWeight += _weightIn(set, id);
+        }
+    }
+
+    /// @dev 0 for who is no member.
+    function _weightIn(EpochSet memory set, uint32 id) private view returns (uint48) {
+        unchecked {
+            uint256 before = 0;
+            for (uint256 i = 0; i < set.size; ++i) {
+                uint256 word = CodeStoreLib.wordAt(set.ptr, i);
+                uint256 upTo = ValidatorSetLib.weightOf(word);
+                if (ValidatorSetLib.idOf(word) == id) return uint48(upTo - before);
+                before = upTo;
+            }
+            return 0;
+        }
     }
 
     /// @dev The member stays slashable until its claim, also while it leaves or sits in jail. The offence costs what it cost

@@ -19,7 +19,7 @@ import {
     Unauthorized,
     WrongStatus
 } from "./AndeErrors.sol";
-import {EpochSet, RegistryState, SignerKey, Validator, ValidatorStatus} from "./AndeTypes.sol";
+import {EpochRecord, EpochSet, RegistryState, SignerKey, Validator, ValidatorStatus} from "./AndeTypes.sol";
 import {CandidateList} from "./CandidateList.sol";
 
 /// @title ValidatorExits
@@ -170,12 +170,26 @@ abstract contract ValidatorExits is CandidateList, IAndeExits {
     function _correlationPenalty(Validator storage validator, uint256 stake) private view returns (uint256) {
         uint64 epoch = validator.slashEpoch;
         (EpochSet memory set,) = _setOf(epoch, validator.slashEra);
-        uint256 slashed = 0;
-        for (uint64 e = epoch < 3 ? 0 : epoch - 3; e <= epoch + 3; ++e) {
-            slashed += _epochRecords[e].slashedWeight;
-        }
+        (uint256 slashed,) = _weightAround(epoch);
+        (, uint256 tombstoned) = _weightAround(validator.lastDutyEpoch);
+        if (tombstoned > slashed) slashed = tombstoned;
         uint256 factor = ValidatorSetLib.correlationOf(ValidatorSetLib.loadRules(set.ptr, set.size));
-        uint256 penalty = (stake * factor * slashed) / set.totalWeight;
-        return penalty > stake ? stake : penalty;
+        // 96, 16 and 51 bits.
+        unchecked {
+            uint256 penalty = (stake * factor * slashed) / set.totalWeight;
+            return penalty > stake ? stake : penalty;
+        }
+    }
+
+    /// @dev Of those who equivocated within three epochs, and of the offenders whose duty ended there.
+    function _weightAround(uint64 epoch) private view returns (uint256 slashed, uint256 tombstoned) {
+        // Weights have 48 bits. Epochs have 32, so those that wrap around below 0 have no record.
+        unchecked {
+            for (uint64 e = epoch - 3; e != epoch + 4; ++e) {
+                EpochRecord storage record = _epochRecords[e];
+                slashed += record.slashedWeight;
+                tombstoned += record.tombstonedWeight;
+            }
+        }
     }
 }

@@ -11,7 +11,7 @@ import {GasFixture} from "./GasFixture.sol";
 /// forge-config: default.isolate = true
 contract GasTest is GasFixture {
     uint256 internal constant REGISTER_BUDGET = 230_000;
-    uint256 internal constant SLASH_BUDGET = 155_000;
+    uint256 internal constant SLASH_BUDGET = 180_000;
     uint256 internal constant ENQUEUE_BUDGET = 90_000;
     /// @dev Once there was a forced transaction every batch reads its accumulator, and while one waits its deadline.
     uint256 internal constant QUEUE_USED_BUDGET = 116_000;

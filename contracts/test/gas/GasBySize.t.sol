@@ -181,7 +181,7 @@ contract GasBySizeTest is GasFixture {
         token.mint(REPORTER, 1);
         submitTo(10);
         equivocate(0, 1, key(2));
-        _report(string.concat("submitVoteEvidence", suffix), 175_000);
+        _report(string.concat("submitVoteEvidence", suffix), 205_000);
         requestExit(3);
         _report(string.concat("requestExit", suffix), type(uint256).max);
         for (uint64 epoch = 0; epoch < 3; ++epoch) {

@@ -409,6 +409,19 @@ contract SlashingTest is DutiesFixture {
         assertEq(token.balanceOf(address(consensus)), consensus.bonded() + consensus.sinkOwed(), "I1");
     }
 
+    /// R77.
+    /// @notice Two of six equivocate in epoch 8, and are first with evidence of their own: distant epochs.
+    function test_correlation_cannotBeDodgedByOwnEvidence() external {
+        _launchWithCorrelation(6, 3);
+        finishEpochs(8);
+        equivocate(0, 0, key(1));
+        equivocate(4, indexOf(4, 2), key(2));
+        finishEpochs(4);
+        pass(10 * DAY);
+        assertEq(consensus.claimExit(1), 0, "everything");
+        assertEq(consensus.claimExit(2), 0, "everything");
+    }
+
     /// R89.
     /// @notice The factor is frozen with the set of the offence: no later change reaches back.
     function test_correlation_factorOfTheOffence() external {

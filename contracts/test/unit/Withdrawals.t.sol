@@ -322,6 +322,22 @@ contract WithdrawalsTest is BridgeFixture {
     }
 
     /// R122.
+    function test_tokens_thatAreOwed_endWhenTheSuccessorTakesOver() external {
+        deployTokenPair();
+        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 1000e18);
+        deliver();
+        VM.prank(INSIDE);
+        tokenGate.withdraw(OUTSIDE, 1000e18);
+        readLogs();
+        claim(0, settle());
+        assertEq(tokenBridge.owed(OUTSIDE), 900e18, "as after a forgery");
+        bridge.setSuccessor(address(this));
+        pass(60 * DAY);
+        tokenBridge.collect(OUTSIDE);
+        assertEq(token.balanceOf(OUTSIDE), 100e18, "no more than the first tenth");
+    }
+
+    /// R122.
     function test_tokens_thatKeepAFee_areRefused() external {
         FeeToken odd = new FeeToken();
         tokenBridge = new AndeTokenBridge(bridge, odd, INSIDE, 1);
