@@ -133,6 +133,14 @@ impl Message {
     }
 }
 
+/// A transaction needs the funds for its highest price, not only for the one that it would pay.
+pub(crate) fn offer_max_fee(tx: &mut TxEnv, max_fee: Option<u128>) {
+    if let Some(max_fee) = max_fee {
+        tx.gas_price = max_fee;
+        tx.gas_priority_fee.get_or_insert(0);
+    }
+}
+
 /// Refuses an override that would be left out.
 pub(crate) fn check_overrides(overrides: &StateOverride) -> Result<(), String> {
     match overrides.iter().find(|(_, account)| account.move_precompile_to.is_some()) {

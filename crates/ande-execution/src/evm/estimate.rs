@@ -8,7 +8,7 @@ use revm::{
 
 use super::{
     CallError, CallRequest, EvmReader, ReadError,
-    call::{Message, allowance},
+    call::{Message, allowance, offer_max_fee},
     words,
 };
 
@@ -40,7 +40,9 @@ impl EvmReader {
     pub fn estimate_gas(&self, request: CallRequest) -> Result<u64, CallError> {
         let cap = if request.gas_cap == 0 { u64::MAX } else { request.gas_cap };
         let asked = request.tx.gas.filter(|gas| *gas >= TRANSFER_GAS);
+        let max_fee = request.tx.max_fee_per_gas;
         let mut message = Message::new(&self.chain, request)?;
+        offer_max_fee(&mut message.tx, max_fee);
         let mut high = asked.unwrap_or(message.env.block_env.gas_limit);
         if message.tx.gas_price > 0 {
             high = high.min(allowance(&mut message.database, &message.tx)?);

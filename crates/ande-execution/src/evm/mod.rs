@@ -30,6 +30,7 @@ mod senders;
 mod simulate;
 mod spec;
 mod trace;
+mod trace_budget;
 mod transfers;
 mod words;
 

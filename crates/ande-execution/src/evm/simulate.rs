@@ -6,7 +6,7 @@ use alloy_evm::{
     Evm as _, EvmEnv, EvmFactory as _,
     eth::EthEvmFactory,
     overrides::{apply_block_overrides, apply_state_overrides},
-    rpc::TryIntoTxEnv as _,
+    rpc::{CallFeesError, EthTxEnvError, TryIntoTxEnv as _},
 };
 use alloy_primitives::{Address, B256, Bloom, Bytes, Log, TxKind, U256};
 use alloy_rpc_types_eth::{
@@ -23,8 +23,9 @@ use revm::{
 use super::{
     CallError, EvmReader, ReadError, SimulationError,
     block::next_header,
-    call::{Overlay, check_overrides},
+    call::{Overlay, check_overrides, offer_max_fee},
     spec::Spec,
+    system_contracts,
     transfers::LogsWithTransfers,
     words,
 };
@@ -99,6 +100,7 @@ impl EvmReader {
             validation: payload.validation,
             transfers: payload.trace_transfers,
         };
+        let system = system_code(&mut simulation.database)?;
         let mut simulated = Vec::with_capacity(blocks.len());
         for (number, timestamp, block) in blocks {
             let spec = self.chain.spec(timestamp);
@@ -116,7 +118,11 @@ impl EvmReader {
             );
             header.timestamp = timestamp;
             let block = simulation.run(spec, header, block, |header, database| {
-                self.prepare_block(header, database)
+                // Nobody pays for the calls before a block, so they run no code of the client.
+                match system_code(database)? == system {
+                    true => self.prepare_block(header, database),
+                    false => Ok(()),
+                }
             })?;
             parent = block.header.clone();
             let hash = parent.hash_slow();
@@ -125,6 +131,16 @@ impl EvmReader {
         }
         Ok(simulated)
     }
+}
+
+/// The hashes of the code that blocks call.
+fn system_code(database: &mut Overlay) -> Result<Vec<Option<B256>>, ReadError> {
+    let code = |(address, _)| {
+        let account = database.basic(address);
+        let account = account.map_err(|error| ReadError::State(error.to_string()))?;
+        Ok(account.map(|account| account.code_hash))
+    };
+    system_contracts().into_iter().map(code).collect()
 }
 
 /// The blocks with their numbers and times. Gaps between numbers are filled with empty blocks.
@@ -252,10 +268,15 @@ impl Simulation {
     ) -> Result<(), SimulationError> {
         let sender = call.from.unwrap_or_default();
         let (call, capped) = self.complete(call, gas_limit - progress.gas_used)?;
-        let tx = call
-            .clone()
-            .try_into_tx_env(env)
-            .map_err(|error| refused(INVALID, error.to_string()))?;
+        let mut tx = call.clone().try_into_tx_env(env).map_err(|error| match error {
+            EthTxEnvError::CallFees(CallFeesError::FeeCapTooLow) => {
+                refused(code::FEE_BELOW_BASE_FEE, error.to_string())
+            }
+            error => refused(INVALID, error.to_string()),
+        })?;
+        if self.validation {
+            offer_max_fee(&mut tx, call.max_fee_per_gas);
+        }
         let transaction = call
             .build_typed_simulate_transaction()
             .map_err(|error| refused(INVALID, error.to_string()))?;

@@ -6,26 +6,16 @@ use alloy_evm::{
 };
 use alloy_primitives::Bytes;
 use alloy_rpc_types_trace::geth::{GethDebugTracingOptions, GethTrace, TraceResult};
-use revm::{
-    DatabaseCommit as _, Inspector,
-    context::TxEnv,
-    context_interface::{ContextTr, context::ContextError},
-    interpreter::{Interpreter, interpreter_types::LoopControl as _},
-};
+use revm::{DatabaseCommit as _, context::TxEnv};
 use revm_inspectors::tracing::{DebugInspector, TraceLimits, TransactionContext};
 
 use super::{
     CallError, CallRequest, EvmReader, ReadError,
     call::{Message, Overlay},
     senders::{Candidate, NoSenders, candidates},
+    trace_budget::{Budget, MAX_TRACE_BYTES},
     words,
 };
-
-/// Most memory that the steps of one answer may take, in bytes.
-const MAX_TRACE_BYTES: usize = 256 << 20;
-
-/// Memory of a recorded step without its stack and memory.
-const STEP_BYTES: usize = 320;
 
 impl EvmReader {
     /// Runs a message under a tracer.
@@ -137,7 +127,7 @@ impl Tracer {
             EthEvmFactory::default().create_evm_with_inspector(&mut *database, env, inspector);
         let done = evm.transact(tx.clone());
         let (mut inspector, budget) = evm.into_inner().inspector;
-        self.left = budget.left;
+        self.left = budget.left();
         let done = done.map_err(|error| words::evm_error(error, &tx, &block))?;
         let trace = inspector
             .get_result(context, &tx, &block, &done, database)
@@ -174,60 +164,4 @@ fn inspector(options: &GethDebugTracingOptions, limit: usize) -> Result<DebugIns
         }
         other => other,
     })
-}
-
-/// Ends the execution when the recorded steps would take too much memory.
-#[derive(Debug)]
-struct Budget {
-    counts: bool,
-    stack: bool,
-    memory: bool,
-    left: usize,
-}
-
-impl Budget {
-    fn new(options: &GethDebugTracingOptions, left: usize) -> Self {
-        use alloy_rpc_types_trace::geth::{
-            GethDebugBuiltInTracerType as Kind, GethDebugTracerType,
-        };
-        let counts = match &options.tracer {
-            None => true,
-            Some(tracer) if tracer.as_str().is_empty() => true,
-            Some(GethDebugTracerType::BuiltInTracer(kind)) => {
-                matches!(kind, Kind::MuxTracer | Kind::Erc7562Tracer)
-            }
-            Some(_) => true,
-        };
-        let config = &options.config;
-        Self { counts, stack: config.is_stack_enabled(), memory: config.is_memory_enabled(), left }
-    }
-}
-
-impl<CTX: ContextTr> Inspector<CTX> for Budget {
-    fn step(&mut self, interp: &mut Interpreter, context: &mut CTX) {
-        if !self.counts {
-            return;
-        }
-        let mut cost = STEP_BYTES;
-        if self.stack {
-            cost += 32 * interp.stack.len();
-        }
-        if self.memory {
-            cost += interp.memory.len();
-        }
-        match self.left.checked_sub(cost) {
-            Some(left) => self.left = left,
-            None => {
-                if context.error().is_ok() {
-                    *context.error() = Err(ContextError::Custom(format!(
-                        "the trace exceeds {} MiB",
-                        MAX_TRACE_BYTES >> 20
-                    )));
-                }
-                interp.bytecode.action().take();
-                interp.bytecode.reset_action();
-                interp.halt_fatal();
-            }
-        }
-    }
 }

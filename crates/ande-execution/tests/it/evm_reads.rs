@@ -315,6 +315,25 @@ async fn struct_logs_show_every_step() {
 }
 
 #[tokio::test]
+async fn few_steps_that_record_much_are_refused_too() {
+    let reader = Node::new().reader();
+    // Reads 3,000 slots, and each step shows all before it.
+    let slots = "0x610bb85b8054506001900380600357";
+    // Calls nobody 300 times, with 1 MiB each time.
+    let inputs = "0x61012c5b5f5f621000005f60ff5afa506001900380600357";
+    let mux = r#"{"tracer": "muxTracer", "tracerConfig": {"callTracer": {}}}"#;
+    for (code, tracer) in [(slots, "{}"), (inputs, mux)] {
+        let to = Address::repeat_byte(9);
+        let code = AccountOverride::default().with_code(code.parse::<Bytes>().unwrap());
+        let mut request = ask(0, 1, to, &foreverCall {});
+        request.state_overrides = Some(StateOverride::from_iter([(to, code)]));
+        reader.call(request.clone()).unwrap();
+        let error = reader.trace_call(request, options(tracer)).map(drop).unwrap_err();
+        assert!(error.to_string().contains("the trace exceeds 256 MiB"), "{error}");
+    }
+}
+
+#[tokio::test]
 async fn the_other_tracers_answer() {
     let (node, payload, probe, child) = traced().await;
     let pre = traces(&node, &payload, Some(0), r#"{"tracer": "prestateTracer"}"#).remove(0);

@@ -8,6 +8,9 @@ use serde_json::Value;
 
 use crate::{RpcError, chain::Reference};
 
+/// Most values in the parameters of one call. A parsed value takes up to a hundred times its text.
+const MAX_VALUES: usize = 1 << 17;
+
 /// The parameters of one call: absent, `null` and `[]` are the same.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Args(Vec<Value>);
@@ -16,6 +19,9 @@ impl Args {
     pub(crate) fn parse(params: &Params<'_>, most: usize) -> Result<Self, RpcError> {
         let values: Option<Vec<Value>> = match params.as_str() {
             None => None,
+            Some(text) if has_too_many_values(text) => {
+                return Err(RpcError::InvalidParams(format!("more than {MAX_VALUES} values")));
+            }
             Some(text) => serde_json::from_str(text)
                 .map_err(|_| RpcError::InvalidParams("non-array args".into()))?,
         };
@@ -126,6 +132,11 @@ impl Args {
     }
 }
 
+fn has_too_many_values(text: &str) -> bool {
+    text.len() > MAX_VALUES
+        && memchr::memchr3_iter(b'[', b'{', b',', text.as_bytes()).count() > MAX_VALUES
+}
+
 fn tag(value: &Value, index: usize) -> Result<BlockNumberOrTag, RpcError> {
     let tag = match value.as_str() {
         Some("latest") => BlockNumberOrTag::Latest,
@@ -200,6 +211,13 @@ mod tests {
         }
         assert!(args("[1,2,3]").is_err());
         assert!(args("{\"a\":1}").is_err());
+    }
+
+    #[test]
+    fn long_texts_are_taken_and_many_values_are_not() {
+        assert!(args(&format!("[\"{}\"]", "0".repeat(4 * MAX_VALUES))).is_ok());
+        let error = args(&format!("[[{}[0]]]", "[0],".repeat(MAX_VALUES / 2))).map(drop);
+        assert_eq!(error, Err(RpcError::InvalidParams("more than 131072 values".into())));
     }
 
     #[test]

@@ -44,6 +44,7 @@ pub(crate) async fn trace_call(context: Arc<Context>, args: Args) -> Result<Geth
     let tx: TransactionRequest = args.object(0)?.ok_or_else(|| missing(0))?;
     let at = context.state_at(args.block(1)?).await?;
     let options: GethDebugTracingCallOptions = args.object(2)?.unwrap_or_default();
+    drop(args);
     let GethDebugTracingCallOptions { tracing_options, state_overrides, block_overrides, tx_index } =
         options;
     if tx_index.is_some() {

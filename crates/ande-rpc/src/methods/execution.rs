@@ -20,8 +20,9 @@ use crate::{
     context::Context,
 };
 
-/// The message in argument 0 on the block in argument 1, with overrides after it.
-async fn request(context: &Context, args: &Args) -> Result<CallRequest, RpcError> {
+/// The message in argument 0 on the block in argument 1, with overrides after it. The arguments do not
+/// wait with it for a core.
+async fn request(context: &Context, args: Args) -> Result<CallRequest, RpcError> {
     let tx: TransactionRequest = args.object(0)?.ok_or_else(|| missing(0))?;
     let at = context.state_at(args.block(1)?).await?;
     build(context, tx, at, args.object(2)?, args.object(3)?)
@@ -54,12 +55,12 @@ pub(crate) fn build(
 }
 
 pub(crate) async fn call(context: Arc<Context>, args: Args) -> Result<Bytes, RpcError> {
-    let request = request(&context, &args).await?;
+    let request = request(&context, args).await?;
     context.read_heavy(move |evm| Ok(evm.call(request)?)).await
 }
 
 pub(crate) async fn estimate_gas(context: Arc<Context>, args: Args) -> Result<U64, RpcError> {
-    let request = request(&context, &args).await?;
+    let request = request(&context, args).await?;
     context.read_heavy(move |evm| Ok(U64::from(evm.estimate_gas(request)?))).await
 }
 
@@ -67,7 +68,7 @@ pub(crate) async fn create_access_list(
     context: Arc<Context>,
     args: Args,
 ) -> Result<AccessListResult, RpcError> {
-    let request = request(&context, &args).await?;
+    let request = request(&context, args).await?;
     context.read_heavy(move |evm| Ok(evm.create_access_list(request)?)).await
 }
 
@@ -77,6 +78,7 @@ pub(crate) async fn simulate(
 ) -> Result<Vec<SimulatedBlock>, RpcError> {
     let payload: SimulatePayload = args.object(0)?.ok_or_else(|| missing(0))?;
     let at = context.state_at(args.block(1)?).await?;
+    drop(args);
     let (gas_cap, full) = (context.services.limits.call_gas, payload.return_full_transactions);
     let shown = move |simulated: ande_execution::SimulatedBlock| {
         let ande_execution::SimulatedBlock { header, transactions, senders, calls } = simulated;

@@ -193,7 +193,7 @@ pub(crate) async fn get_filter_changes(
             let (first, mut last) = match filter.block_option {
                 FilterBlockOption::Range { from_block, to_block } => (
                     from_block.and_then(|tag| tag.as_number()).map_or(from, |n| n.max(from)),
-                    to_block.and_then(|tag| tag.as_number()).map_or(latest, |n| n.min(latest)),
+                    logs::number_of(&context, to_block).min(latest),
                 ),
                 // A block that exists already.
                 FilterBlockOption::AtBlockHash(_) => return Ok(FilterChanges::Logs(Vec::new())),

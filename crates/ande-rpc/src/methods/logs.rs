@@ -26,6 +26,7 @@ const MEMBERS: [&str; 5] = ["fromBlock", "toBlock", "blockHash", "address", "top
 
 pub(crate) async fn get_logs(context: Arc<Context>, args: Args) -> Result<Vec<Log>, RpcError> {
     let filter = filter(&args, 0)?;
+    drop(args);
     search(&context, &filter).await
 }
 
@@ -63,16 +64,19 @@ pub(crate) fn range_of(
     if [from, to].contains(&Some(BlockNumberOrTag::Pending)) {
         return Err(RpcError::InvalidParams("pending logs are not supported".into()));
     }
-    let latest = context.heads().latest.0;
-    let number = |tag: Option<BlockNumberOrTag>| match tag.unwrap_or_default() {
-        BlockNumberOrTag::Number(number) => number,
-        tag => context.height_of_tag(tag).map_or(latest, |height| height.0),
-    };
-    let (from, to) = (number(from), number(to));
+    let (from, to) = (number_of(context, from), number_of(context, to));
     if from > to {
         return Err(RpcError::InvalidParams("invalid block range params".into()));
     }
     Ok(from..=to)
+}
+
+/// The block that a bound of a filter names now.
+pub(crate) fn number_of(context: &Context, bound: Option<BlockNumberOrTag>) -> u64 {
+    match bound.unwrap_or_default() {
+        BlockNumberOrTag::Number(number) => number,
+        tag => context.height_of_tag(tag).unwrap_or(context.heads().latest).0,
+    }
 }
 
 /// All logs that a filter matches.

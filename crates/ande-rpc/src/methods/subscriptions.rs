@@ -86,6 +86,11 @@ fn topic(context: &Context, params: &Params<'_>) -> Result<Topic, RpcError> {
                 Some(filter) => logs::parse(filter, 1)?,
                 None => LogFilter::default(),
             };
+            let to = filter.block_option.get_to_block();
+            if to.is_some_and(|to| to.is_safe() || to.is_finalized()) {
+                let text = "logs are pushed when they are certified; eth_newFilter waits for safe and finalized";
+                return Err(invalid(1, text));
+            }
             Ok(Topic::Logs(Box::new(filter)))
         }
         TRANSACTIONS => {

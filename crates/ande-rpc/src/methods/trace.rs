@@ -108,7 +108,7 @@ pub(crate) async fn filter(context: Arc<Context>, args: Args) -> Result<Vec<Trac
     let mut skip = filter.after.unwrap_or(0);
     let most =
         filter.count.map_or(usize::MAX, |count| usize::try_from(count).unwrap_or(usize::MAX));
-    let mut found = Vec::new();
+    let (mut found, mut bytes) = (Vec::new(), 0);
     for number in from..=to {
         for trace in of_block(&context, Height(number)).await?.unwrap_or_default() {
             if found.len() == most {
@@ -119,9 +119,14 @@ pub(crate) async fn filter(context: Arc<Context>, args: Args) -> Result<Vec<Trac
             }
             if skip > 0 {
                 skip -= 1;
-            } else {
-                found.push(trace);
+                continue;
             }
+            bytes += serde_json::to_vec(&trace).map_or(0, |json| json.len());
+            if bytes > context.services.limits.answer_bytes as usize {
+                let text = "the traces are larger than an answer may be, retry with fewer blocks";
+                return Err(RpcError::TooLarge(text.into()));
+            }
+            found.push(trace);
         }
     }
     Ok(found)

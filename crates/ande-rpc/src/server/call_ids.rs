@@ -11,6 +11,9 @@ use serde_json::value::RawValue;
 /// A call that cannot have an answer with its id: the library refuses it.
 const NO_CALL: &str = r#"{"id":null}"#;
 
+/// How the text begins that stands for an id; its number follows.
+const PLACEHOLDER: &str = "\"ande:id:";
+
 /// What took the place of the ids, in the order of the calls.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct ReplacedIds(Vec<String>);
@@ -43,7 +46,7 @@ pub(super) fn replace(body: Bytes) -> (Bytes, ReplacedIds) {
             _ if id.get().parse::<u64>().is_ok() => continue,
             _ => {
                 replaced.0.push(id.get().to_owned());
-                (id.get(), placeholder(replaced.0.len() - 1))
+                (id.get(), format!("{PLACEHOLDER}{}\"", replaced.0.len() - 1))
             }
         };
         // Both are parts of `text`.
@@ -62,17 +65,23 @@ impl ReplacedIds {
         self.0.is_empty()
     }
 
-    /// Puts the ids back into the answer.
+    /// Puts the ids back into the answer, in one pass: it may be large, and they many.
     pub(super) fn restore(&self, answer: &str) -> String {
-        self.0.iter().enumerate().fold(answer.to_owned(), |answer, (index, id)| {
-            answer.replacen(&format!("\"id\":{}", placeholder(index)), &format!("\"id\":{id}"), 1)
-        })
+        let member = format!("\"id\":{PLACEHOLDER}");
+        let mut parts = answer.split(&member);
+        let mut out = String::with_capacity(answer.len());
+        out.extend(parts.next());
+        for part in parts {
+            let replaced = part
+                .split_once('"')
+                .and_then(|(index, rest)| Some((self.0.get(index.parse::<usize>().ok()?)?, rest)));
+            match replaced {
+                Some((id, rest)) => out.extend(["\"id\":", id, rest]),
+                None => out.extend([member.as_str(), part]),
+            }
+        }
+        out
     }
-}
-
-/// The text, with its quotes, that stands for an id.
-fn placeholder(index: usize) -> String {
-    format!("\"ande:id:{index}\"")
 }
 
 /// Whether what follows `"id"` is a text, null or a whole number of 64 bits, or no value at all.
@@ -127,5 +136,7 @@ mod tests {
         let wanted = r#" [{"id":"ande:id:0"},{"id":2},{"id":null},{"id":null},{"id":"ande:id:1"}]"#;
         assert_eq!(request, wanted);
         assert_eq!(ids, ReplacedIds(vec!["-1".into(), "false".into()]));
+        let answer = r#"[{"id":"ande:id:1"},{"id":"ande:id:2"},{"id":"ande:id:0"}]"#;
+        assert_eq!(ids.restore(answer), r#"[{"id":false},{"id":"ande:id:2"},{"id":-1}]"#);
     }
 }

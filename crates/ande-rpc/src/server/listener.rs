@@ -5,7 +5,7 @@ use std::{
     io,
     pin::Pin,
     sync::Arc,
-    task::{Context, Poll, Waker},
+    task::{Context, Poll, Waker, ready},
     time::Duration,
 };
 
@@ -20,6 +20,7 @@ use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
     net::{TcpListener, TcpStream},
     sync::{OwnedSemaphorePermit, Semaphore},
+    time::Sleep,
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tower::{Service, ServiceExt as _};
@@ -32,6 +33,9 @@ use crate::context;
 
 /// Pause after a failed accept, usually for want of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+
+/// How long a client may take no byte of its answers, which wait in memory.
+const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Path of JSON-RPC.
 const RPC_PATH: &str = "/";
@@ -142,8 +146,8 @@ struct Connection<S> {
     open: Option<Gauge>,
     _slot: OwnedSemaphorePermit,
     arrivals: Arrivals,
-    /// An answer waits for the client to take it.
-    blocked: bool,
+    /// While an answer waits for the client to take it: until when.
+    blocked: Option<Pin<Box<Sleep>>>,
     /// Who wanted to read meanwhile.
     reader: Option<Waker>,
 }
@@ -154,18 +158,28 @@ impl<S> Connection<S> {
             open.inc();
         }
         let arrivals = Arrivals::default();
-        Self { stream, open, _slot: slot, arrivals, blocked: false, reader: None }
+        Self { stream, open, _slot: slot, arrivals, blocked: None, reader: None }
     }
 
-    /// Notes whether a write had to wait.
-    fn wrote<T>(&mut self, written: Poll<T>) -> Poll<T> {
-        self.blocked = written.is_pending();
-        if !self.blocked
-            && let Some(reader) = self.reader.take()
-        {
+    /// Notes whether a write had to wait, and fails it when that takes too long.
+    fn wrote(
+        &mut self,
+        cx: &mut Context<'_>,
+        written: Poll<io::Result<usize>>,
+    ) -> Poll<io::Result<usize>> {
+        let written = match written {
+            Poll::Ready(written) => written,
+            Poll::Pending => {
+                let sleep = || Box::pin(tokio::time::sleep(STALL_TIMEOUT));
+                ready!(self.blocked.get_or_insert_with(sleep).as_mut().poll(cx));
+                Err(io::ErrorKind::TimedOut.into())
+            }
+        };
+        self.blocked.take_if(|_| written.is_ok());
+        if let Some(reader) = self.reader.take() {
             reader.wake();
         }
-        written
+        Poll::Ready(written)
     }
 }
 
@@ -183,7 +197,10 @@ impl<S: AsyncRead + Unpin> AsyncRead for Connection<S> {
         cx: &mut Context<'_>,
         buf: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        if self.blocked {
+        if let Some(deadline) = &self.blocked {
+            if deadline.is_elapsed() {
+                return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
+            }
             self.reader = Some(cx.waker().clone());
             return Poll::Pending;
         }
@@ -203,7 +220,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Connection<S> {
         buf: &[u8],
     ) -> Poll<io::Result<usize>> {
         let written = Pin::new(&mut self.stream).poll_write(cx, buf);
-        self.wrote(written)
+        self.wrote(cx, written)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -220,7 +237,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Connection<S> {
         bufs: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let written = Pin::new(&mut self.stream).poll_write_vectored(cx, bufs);
-        self.wrote(written)
+        self.wrote(cx, written)
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -264,5 +281,16 @@ mod tests {
 
         drop((reading, writing));
         assert_eq!((open.get(), slots.available_permits()), (0, 1));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_client_that_takes_nothing_for_long_is_cut_off() {
+        let (_client, server) = tokio::io::duplex(8);
+        let slot = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
+        let (mut reading, mut writing) = tokio::io::split(Connection::new(server, slot, None));
+        let both = async { tokio::join!(writing.write_all(b"ten bytes!"), reading.read_u8()) };
+        let (wrote, read) = tokio::time::timeout(2 * STALL_TIMEOUT, both).await.unwrap();
+        assert_eq!(wrote.unwrap_err().kind(), io::ErrorKind::TimedOut);
+        assert_eq!(read.unwrap_err().kind(), io::ErrorKind::TimedOut);
     }
 }

@@ -177,6 +177,11 @@ async fn failures_have_geths_codes_and_texts() {
     let error = call(poor).await.unwrap_err();
     assert_eq!(error["code"], -32000);
     assert!(error["message"].as_str().unwrap().contains("insufficient funds"), "{error}");
+    // The price that it would pay is low, but a transaction needs the funds for its highest.
+    let own = wallet(11).address();
+    let dear = json!([{ "from": own, "to": own, "maxFeePerGas": U256::from(1) << 100 }]);
+    let error = node.call("eth_estimateGas", dear).await.unwrap_err();
+    assert!(error["message"].as_str().unwrap().contains("exceeds allowance"), "{error}");
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! Filters of polling clients.
 
 use alloy_primitives::{B256, keccak256};
+use ande_primitives::Height;
 use ande_rpc::{RpcApis, RpcLimits};
 use serde_json::{Value, json};
 
@@ -49,6 +50,20 @@ async fn filters_tell_of_everything_once() {
     }
     let error = node.call("eth_getFilterLogs", json!([blocks])).await.unwrap_err();
     assert_eq!(error["message"], "filter not found", "only log filters have logs");
+}
+
+#[tokio::test]
+async fn a_filter_up_to_finalized_tells_of_logs_when_they_are() {
+    let mut node = Node::start_evm().await;
+    let logs = node.call("eth_newFilter", json!([{ "toBlock": "finalized" }])).await.unwrap();
+    for nonce in 0..3 {
+        node.block(vec![log(11, nonce, 1)]).await;
+    }
+    assert_eq!(changes(&node, &logs).await.len(), 0);
+    for (finalized, new) in [(2, 2), (3, 1)] {
+        node.store.set_settled(Height(3), Height(finalized)).await.unwrap();
+        assert_eq!(changes(&node, &logs).await.len(), new);
+    }
 }
 
 #[tokio::test]

@@ -92,6 +92,11 @@ async fn what_no_chain_could_have_is_refused_with_its_code() {
             -38011,
         ),
         (call(json!({ "from": sender, "to": sender })), -38012),
+        (call(json!({ "from": sender, "to": sender, "maxFeePerGas": "0x1" })), -38012),
+        (
+            call(json!({ "from": sender, "to": sender, "maxFeePerGas": U256::from(1) << 100 })),
+            -38014,
+        ),
         (
             call(json!({ "from": sender, "to": sender, "gas": "0x5207", "maxFeePerGas": fee })),
             -38013,
@@ -116,6 +121,20 @@ async fn what_no_chain_could_have_is_refused_with_its_code() {
     // The same nonces and prices are no matter without validation.
     let free = json!({ "blockStateCalls": [{ "calls": [{ "from": sender, "to": sender, "nonce": "0x9" }] }] });
     assert!(simulate(&node, free).await.unwrap()[0].calls[0].status);
+}
+
+#[tokio::test]
+async fn the_unpaid_calls_before_a_block_run_no_code_of_the_client() {
+    let node = Node::start_evm().await;
+    let roots = alloy::eips::eip4788::BEACON_ROOTS_ADDRESS;
+    // Counts its calls, and returns how many there were before.
+    let counter = "0x5f54806001015f555f5260205ff3";
+    let block = json!({
+        "stateOverrides": { (roots.to_string()): { "code": counter, "state": {} } },
+        "calls": [{ "to": roots }],
+    });
+    let blocks = simulate(&node, json!({ "blockStateCalls": [block] })).await.unwrap();
+    assert_eq!(blocks[0].calls[0].return_data, Bytes::from(B256::ZERO.0));
 }
 
 #[tokio::test]

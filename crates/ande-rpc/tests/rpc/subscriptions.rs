@@ -66,9 +66,12 @@ async fn heads_and_logs_are_pushed_in_order() {
     assert!(head_id.starts_with("0x") && head_id.len() > 20, "{head_id}");
     let filter = json!(["logs", { "address": LOGGER, "topics": [B256::repeat_byte(2)] }]);
     let log_id = logs.subscribe(filter).await;
+    let mut later = Client::open(&node).await;
+    let later_id = later.subscribe(json!(["logs", { "fromBlock": "0x3" }])).await;
     for nonce in 0..3 {
         node.block(vec![log(11, nonce, 1), log(12, nonce, 2)]).await;
     }
+    assert_eq!(later.told(&later_id).await["blockNumber"], "0x3");
     let document: Value = serde_json::from_str(include_str!("schemas.json")).unwrap();
     for number in 1..=3u64 {
         let head = heads.told(&head_id).await;
@@ -215,6 +218,7 @@ async fn wrong_subscriptions_are_refused() {
         (json!([]), -32602),
         (json!([1]), -32602),
         (json!(["logs", { "address": 1 }]), -32602),
+        (json!(["logs", { "toBlock": "finalized" }]), -32602),
         (json!(["newHeads", 1, 2]), -32602),
         (json!(["newPendingTransactions", "yes"]), -32602),
         (json!(["novelties"]), -32601),
