@@ -175,9 +175,10 @@ impl Endpoint {
             },
             RpcError::NullResp => L1Error::Rpc { method, code: 0, message: "null".to_owned() },
             // The URL in a transport error may carry credentials.
-            RpcError::Transport(TransportErrorKind::HttpError(error)) => {
-                unreachable(format!("HTTP status {}", error.status))
-            }
+            RpcError::Transport(
+                TransportErrorKind::HttpError(error)
+                | TransportErrorKind::HttpErrorWithRetryAfter { error, .. },
+            ) => unreachable(format!("HTTP status {}", error.status)),
             RpcError::Transport(TransportErrorKind::Custom(_)) => {
                 unreachable("connection refused or broken".to_owned())
             }

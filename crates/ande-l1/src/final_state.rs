@@ -56,6 +56,8 @@ pub(crate) struct FinalState {
     is_beginning_known: bool,
     /// First epoch whose set is not stored; none before the stored sets were checked.
     next_epoch: Option<Epoch>,
+    /// Whether the endpoints did not tell the sets of an ended era.
+    lacks_ended_sets: bool,
     /// Whether the stored forced queue was compared with the contract's.
     forced_checked: bool,
     /// Whether there are more final entries than were read in one look.
@@ -77,6 +79,7 @@ impl FinalState {
             first,
             is_beginning_known: false,
             next_epoch: None,
+            lacks_ended_sets: false,
             forced_checked: false,
             forced_behind: false,
         }
@@ -87,35 +90,29 @@ impl FinalState {
         self.forced_behind
     }
 
-    /// A final block never goes away. If it did, nothing that is read now may be believed.
-    pub(crate) async fn check_block(&self, now: &L1Block) -> Result<(), PollError> {
+    /// The highest final block that was ever seen: `now`, unless the endpoints have fallen behind. A
+    /// final block never goes away. If it did, nothing that is read now may be believed.
+    pub(crate) async fn highest(&self, now: L1Block) -> Result<L1Block, PollError> {
         let Some(before) = self.store.l1_cursor().await? else {
-            self.store.put_l1_cursor(cursor(now)).await?;
-            return Ok(());
+            self.store.put_l1_cursor(cursor(&now)).await?;
+            return Ok(now);
         };
-        if before.hash == now.hash {
-            return Ok(());
-        }
-        let got = if before.number == now.number {
-            Some(now.hash)
-        } else {
-            let block = BlockNumberOrTag::Number(before.number);
-            self.client.block(block).await?.map(|block| block.hash)
+        let there = match before.number == now.number {
+            true => Some(now),
+            false => self.client.block(BlockNumberOrTag::Number(before.number)).await?,
         };
-        match got {
-            Some(hash) if hash == before.hash => {
-                // An endpoint that is behind the other one is no fault; the cursor only grows.
-                if now.number > before.number {
-                    self.store.put_l1_cursor(cursor(now)).await?;
-                }
-                Ok(())
+        match there {
+            Some(there) if there.hash == before.hash && now.number <= before.number => Ok(there),
+            Some(there) if there.hash == before.hash => {
+                self.store.put_l1_cursor(cursor(&now)).await?;
+                Ok(now)
             }
             None if now.number < before.number => {
                 Err(L1Error::UnknownBlock(format!("{} yet", before.number)).into())
             }
-            got => {
-                Err(L1Error::FinalReorg { number: before.number, expected: before.hash, got }
-                    .into())
+            there => {
+                let (expected, got) = (before.hash, there.map(|block| block.hash));
+                Err(L1Error::FinalReorg { number: before.number, expected, got }.into())
             }
         }
     }
@@ -248,12 +245,12 @@ impl FinalState {
         rules: &ScheduleRules,
         block: &L1Block,
     ) -> Result<(), PollError> {
+        if self.next_epoch.is_none() || self.lacks_ended_sets {
+            self.try_ended_sets(rules).await?;
+        }
         let first = match self.next_epoch {
             Some(epoch) => epoch,
-            None => {
-                self.store_ended_sets(rules).await?;
-                self.check_stored_sets(rules, block).await?
-            }
+            None => self.check_stored_sets(rules, block).await?,
         };
         for epoch in first.0..=last.0 {
             let set = self.read_set(Epoch(epoch), block).await?;
@@ -289,6 +286,26 @@ impl FinalState {
         let next = last.epoch.next();
         self.next_epoch = Some(next);
         Ok(next)
+    }
+
+    /// Endpoints without old states must not keep the present sets from a node that needs no others.
+    async fn try_ended_sets(&mut self, rules: &ScheduleRules) -> Result<(), PollError> {
+        let lacked = self.lacks_ended_sets;
+        self.lacks_ended_sets = match self.store_ended_sets(rules).await {
+            Ok(()) => false,
+            Err(PollError::L1(error @ L1Error::Rpc { .. })) => {
+                if !lacked {
+                    warn!(
+                        %error,
+                        "validator sets of an ended era cannot be read: to follow the chain through it, name archive \
+                         nodes in l1.rpc_urls, or begin with `ande snapshot fetch`"
+                    );
+                }
+                true
+            }
+            Err(error) => return Err(error),
+        };
+        Ok(())
     }
 
     /// Stores the sets of ended eras that are missing: a node that was not there needs them to

@@ -45,23 +45,19 @@ pub(crate) async fn read_forced(
     let delay = client.call(coordinator, &Coordinator::forcedDelayCall {}, at).await?;
     let mut entries = Vec::new();
     // Entries of one block come with one question.
-    let mut logs: (u64, Vec<Log>) = (0, Vec::new());
+    let mut logs = Vec::new();
     for index in from..to {
         let stored = client.call(coordinator, &Coordinator::forcedEntryCall { index }, at).await?;
-        if logs.0 != stored.l1Block {
-            let number = stored.l1Block;
-            let mut events = Vec::new();
-            if number <= block.number {
-                events = enqueued_in(client, coordinators, index..to, number..=number).await?;
-            }
-            if events.is_empty() {
-                // Contracts on Arbitrum's chains see the number of another chain's block.
-                let blocks = blocks_at(client, stored.enqueuedAt, block).await?;
-                events = enqueued_in(client, coordinators, index..to, blocks).await?;
-            }
-            logs = (number, events);
+        let number = stored.l1Block;
+        if log_of(index, &logs).is_none() && number <= block.number {
+            logs = enqueued_in(client, coordinators, index..to, number..=number).await?;
         }
-        let event = event_of(coordinator, index, &logs.1)?;
+        if log_of(index, &logs).is_none() {
+            // Contracts on Arbitrum's chains see the number of another chain's block, which many share.
+            let blocks = blocks_at(client, stored.enqueuedAt, block).await?;
+            logs = enqueued_in(client, coordinators, index..to, blocks).await?;
+        }
+        let event = event_of(coordinator, index, &logs)?;
         let entry = ForcedTransaction {
             index,
             sender: event.sender,
@@ -130,14 +126,15 @@ fn event_of(
     index: u64,
     logs: &[Log],
 ) -> Result<Coordinator::ForcedEnqueued, L1Error> {
-    let topic = topic_of(index);
-    let log = logs
-        .iter()
-        .find(|log| log.topics().get(1) == Some(&topic))
+    let log = log_of(index, logs)
         .ok_or_else(|| wrong(coordinator, format!("there is no event of entry {index}")))?;
     Coordinator::ForcedEnqueued::decode_log(&log.inner)
         .map(|log| log.data)
         .map_err(|error| wrong(coordinator, format!("event of entry {index}: {error}")))
+}
+
+fn log_of(index: u64, logs: &[Log]) -> Option<&Log> {
+    logs.iter().find(|log| log.topics().get(1) == Some(&topic_of(index)))
 }
 
 fn topic_of(index: u64) -> B256 {

@@ -56,8 +56,6 @@ pub(crate) struct Poller {
     final_due: bool,
     /// So many blocks at once no endpoint told the events of.
     refused_span: Option<u64>,
-    /// Highest final block seen by this process.
-    known_final: Option<L1Block>,
     /// When the latest state was read as a whole.
     read_at: Option<Instant>,
     /// Times between the last blocks.
@@ -88,7 +86,6 @@ impl Poller {
             final_read: None,
             final_due: false,
             refused_span: None,
-            known_final: None,
             read_at: None,
             block_times: VecDeque::new(),
             reported: None,
@@ -158,13 +155,11 @@ impl Poller {
             });
             return Ok(());
         }
-        let mut final_block = self.config.finality.final_block(&self.client, &latest).await?;
-        self.final_state.check_block(&final_block).await?;
+        let final_block = self.config.finality.final_block(&self.client, &latest).await?;
+        let final_block = self.final_state.highest(final_block).await?;
+        // Where blocks are final at once, one may have come between the two questions.
+        let latest = if final_block.number > latest.number { final_block } else { latest };
         let mut next = self.view.borrow().clone();
-        if let Some(known) = self.known_final.filter(|known| known.number > final_block.number) {
-            // An endpoint that fell behind is one of the majority now.
-            final_block = known;
-        }
         if !fresh {
             self.refused_span = None;
         }
@@ -194,7 +189,6 @@ impl Poller {
         next.latest_time = latest.timestamp;
         next.last_ok = Some(Instant::now());
         next.endpoints = self.client.endpoints();
-        self.known_final = Some(final_block);
         next.error = None;
         self.view.send_replace(next);
         Ok(())

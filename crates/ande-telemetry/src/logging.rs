@@ -8,6 +8,9 @@ use tracing_subscriber::{EnvFilter, fmt, layer::SubscriberExt as _, util::Subscr
 
 use crate::{TelemetryError, repeats::Repeats};
 
+/// Below `info` this library writes whole URLs, with their keys and passwords.
+const WITH_SECRETS: &str = "alloy_transport_http=info";
+
 /// Form of log lines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -57,7 +60,7 @@ pub fn init_tracing(config: &LogConfig) -> Result<(), TelemetryError> {
 }
 
 fn parse_filter(filter: &str) -> Result<EnvFilter, TelemetryError> {
-    EnvFilter::try_new(filter).map_err(|error| TelemetryError::Filter {
+    EnvFilter::try_new(format!("{filter},{WITH_SECRETS}")).map_err(|error| TelemetryError::Filter {
         filter: filter.to_owned(),
         reason: error.to_string(),
     })
@@ -72,6 +75,18 @@ mod tests {
         assert!(parse_filter("info,ande_l1=debug").is_ok());
         let refused = parse_filter("info,ande_l1=loud");
         assert!(matches!(refused, Err(TelemetryError::Filter { .. })), "{refused:?}");
+    }
+
+    #[test]
+    fn no_filter_shows_the_urls_of_endpoints() {
+        for filter in ["trace", "debug,alloy_transport_http=trace"] {
+            let registry = tracing_subscriber::registry().with(parse_filter(filter).unwrap());
+            tracing::subscriber::with_default(registry, || {
+                assert!(!tracing::debug_span!(target: "alloy", "other").is_disabled());
+                let span = tracing::debug_span!(target: "alloy_transport_http::reqwest", "url");
+                assert!(span.is_disabled(), "{filter}");
+            });
+        }
     }
 
     #[test]

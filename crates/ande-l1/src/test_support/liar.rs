@@ -45,6 +45,12 @@ pub enum Lie {
     Forgetful(u64),
     /// Every request is one too many.
     Throttled,
+    /// The same as a gateway says it: with the status 429, a time to wait, and no JSON.
+    Gateway,
+    /// Transactions that wait are not shown, as in a private pool.
+    Private,
+    /// It takes transactions, and its answers to them get lost.
+    Mute,
     /// Blocks have numbers that are so much higher than what contracts see, as on Arbitrum's chains.
     OwnNumbers(u64),
     /// It knows neither final blocks nor blobs.
@@ -116,6 +122,12 @@ impl Liar {
         self.url.clone()
     }
 
+    /// Requests so far.
+    #[must_use]
+    pub fn asked(&self) -> u64 {
+        self.shared.asked.load(Ordering::Relaxed)
+    }
+
     /// Lies so from now on.
     pub fn tell(&self, lie: Lie) {
         *self.shared.lie.lock().unwrap() = lie;
@@ -140,6 +152,9 @@ async fn answer(State(shared): State<Arc<Shared>>, Json(mut request): Json<Value
             }
         };
     }
+    if lie == Lie::Gateway {
+        return (StatusCode::TOO_MANY_REQUESTS, [("retry-after", "1")], "/v2/key").into_response();
+    }
     if let Some((code, message)) = refusal(&shared, lie, &request).await {
         let error = json!({"code": code, "message": message});
         return Json(json!({"jsonrpc": "2.0", "id": request["id"], "error": error}))
@@ -151,6 +166,9 @@ async fn answer(State(shared): State<Arc<Shared>>, Json(mut request): Json<Value
         return StatusCode::BAD_GATEWAY.into_response();
     };
     let method = request["method"].as_str().unwrap_or_default();
+    if lie == Lie::Mute && method == "eth_sendRawTransaction" {
+        return StatusCode::GATEWAY_TIMEOUT.into_response();
+    }
     bend_answer(method, &mut response["result"], lie, ahead);
     if response["result"].is_null() && response.get("error").is_some() {
         response.as_object_mut().unwrap().remove("result");
@@ -248,6 +266,9 @@ fn bend_answer(method: &str, result: &mut Value, lie: Lie, ahead: bool) {
                     one.get_mut(name).into_iter().for_each(|number| raise(number, more));
                 });
             }
+        }
+        (Lie::Private, "eth_getTransactionByHash") if result["blockNumber"].is_null() => {
+            *result = Value::Null;
         }
         (Lie::State, "eth_call") => flip(result),
         (Lie::State, "eth_getLogs") => *result = json!([]),

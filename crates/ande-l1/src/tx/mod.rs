@@ -16,4 +16,5 @@ pub use error::TxError;
 pub use fees::{FeePolicy, Fees, MIN_TIP, Prices};
 pub use manager::{TxConfig, TxManager};
 pub use request::{TxOutcome, TxRequest, TxStatus};
+pub use send::{Broadcast, classify as classify_refusal};
 pub use turn::{Queued, TxTurn};

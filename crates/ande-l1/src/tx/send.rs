@@ -6,7 +6,7 @@ use crate::{L1Client, L1Error};
 
 /// What became of a broadcast. The texts of the clients are in the tests.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Broadcast {
+pub enum Broadcast {
     /// Taken, or known already.
     Accepted,
     /// The nonce is used by a transaction in a block.
@@ -32,7 +32,8 @@ pub(super) async fn broadcast(client: &L1Client, raw: &Bytes) -> Broadcast {
 }
 
 /// What a refusal means. Unknown words prove nothing: the transaction may have arrived.
-pub(super) fn classify(message: &str) -> Broadcast {
+#[must_use]
+pub fn classify(message: &str) -> Broadcast {
     let text = message.to_ascii_lowercase();
     let has = |parts: &[&str]| parts.iter().any(|part| text.contains(part));
     if has(&["already known", "already imported", "alreadyknown", "known transaction"]) {

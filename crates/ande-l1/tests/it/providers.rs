@@ -26,6 +26,9 @@ async fn a_plan_with_few_logs_is_enough_even_after_a_long_outage() {
 
     provider.tell(Lie::Throttled);
     reader.until("refusals are shown", |view| !view.is_up()).await;
+    provider.tell(Lie::Gateway);
+    let is_status = |error: &str| error.contains("HTTP status 429");
+    reader.until("a gateway's too", |view| view.error.as_deref().is_some_and(is_status)).await;
     l1.force(b"two").await;
     for _ in 0..5 {
         l1.mine(100).await;
@@ -82,5 +85,18 @@ async fn forced_transactions_are_found_where_contracts_see_other_block_numbers()
     reader.until("both are final", |view| view.forced.tail == 2).await;
     let entries = store.forced(0, 2).await.unwrap();
     assert!(entries.iter().all(|entry| entry.l1_block < 1_000), "{entries:?}");
+    reader.stop().await;
+}
+
+#[tokio::test]
+async fn what_was_final_before_a_restart_stays_final() {
+    let (l1, store, _dir) = launched().await;
+    l1.mine(DEPTH).await;
+    let reader = Reader::with(l1.config(Finality::Depth(1)), &store);
+    let before = reader.until("launched", |view| view.launched).await;
+    reader.stop().await;
+    let reader = Reader::with(l1.config(Finality::Depth(DEPTH)), &store);
+    let after = reader.until("read again", |view| view.launched).await;
+    assert_eq!(after.final_block, before.final_block);
     reader.stop().await;
 }
