@@ -8,13 +8,14 @@ use eyre::{Result, bail};
 
 /// `1000`, `0.5`: whole tokens. Returns token wei.
 pub(crate) fn parse_tokens(text: &str) -> Result<U256> {
-    if text.starts_with(['-', '+']) || text.is_empty() {
-        bail!("{text:?} is no amount of tokens such as 1000 or 0.5");
-    }
-    match parse_ether(text) {
-        Ok(amount) if !amount.is_zero() => Ok(amount),
-        Ok(_) => bail!("the amount is zero"),
-        Err(_) => bail!("{text:?} is no amount of tokens such as 1000 or 0.5"),
+    // The library takes `_` for a decimal, and anything after the last one.
+    let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
+    let is_plain = whole.starts_with(|c: char| c.is_ascii_digit()) || text.starts_with('.');
+    let is_plain = is_plain && decimals.bytes().all(|byte| byte.is_ascii_digit());
+    match is_plain.then(|| parse_ether(text)) {
+        Some(Ok(amount)) if !amount.is_zero() => Ok(amount),
+        Some(Ok(_)) => bail!("the amount is zero"),
+        _ => bail!("{text:?} is no amount of tokens such as 1000 or 0.5"),
     }
 }
 
@@ -36,7 +37,10 @@ mod tests {
         for text in ["1000", "0.5", "1.000000000000000001"] {
             assert_eq!(format_tokens(parse_tokens(text).unwrap()), text);
         }
-        for text in ["", "0", "-1", "+1", "1e18", "ten", "0.0000000000000000001"] {
+        assert_eq!(wei("1_000"), wei("1000"));
+        let odd = ["1.000_5", "0.00000000000000000é", "1.000000000000000000x", "1.2.3", "1,5"];
+        for text in ["", "0", "-1", "+1", "1e18", "ten", "0.0000000000000000001"].iter().chain(&odd)
+        {
             assert!(parse_tokens(text).is_err(), "{text}");
         }
     }

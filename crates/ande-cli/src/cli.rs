@@ -15,7 +15,7 @@ use crate::{
     },
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},
-    output::{BadNews, Output, note},
+    output::{BadNews, Output, note, without_secrets},
 };
 
 const EXAMPLES: &str = "Examples:\n  \
@@ -167,7 +167,7 @@ pub fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if error.is::<BadNews>() => ExitCode::from(BAD_NEWS),
         Err(error) => {
-            note(&format!("{error:#}"));
+            note(&without_secrets(&format!("{error:#}")));
             ExitCode::from(FAILED)
         }
     }

@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use alloy::{
-    network::EthereumWallet,
     primitives::Address,
     providers::{DynProvider, Provider as _, ProviderBuilder},
     signers::local::PrivateKeySigner,
@@ -54,26 +53,11 @@ impl ChainArgs {
         Ok(self.config.as_ref().map(load).transpose()?)
     }
 
-    /// Finds the contract and asks it for its version.
+    /// Finds the contract and asks it for its version. What is given comes before the configuration.
     ///
     /// # Errors
     /// When nothing says where it is, the endpoint does not answer, or something else is there.
     pub(crate) async fn open(&self) -> Result<Deployment> {
-        let (url, address) = self.find()?;
-        let provider = ProviderBuilder::new().connect_http(url.clone()).erased();
-        connect(url, address, provider).await
-    }
-
-    /// [`ChainArgs::open`] with a key that pays for transactions.
-    pub(crate) async fn open_with(&self, signer: PrivateKeySigner) -> Result<Deployment> {
-        let (url, address) = self.find()?;
-        let wallet = EthereumWallet::from(signer);
-        let provider = ProviderBuilder::new().wallet(wallet).connect_http(url.clone()).erased();
-        connect(url, address, provider).await
-    }
-
-    /// Endpoint and contract; what is given comes before the configuration.
-    fn find(&self) -> Result<(Url, Address)> {
         let node = self.node()?;
         let l1 = match &node {
             Some(node) => {
@@ -95,13 +79,22 @@ impl ChainArgs {
             .consensus
             .or(l1.map(|l1| l1.consensus))
             .wrap_err("say which contract is meant: --config or --consensus")?;
-        Ok((url, address))
+        connect(url, address, l1.map(|l1| l1.chain_id)).await
     }
 }
 
-async fn connect(url: Url, address: Address, provider: DynProvider) -> Result<Deployment> {
-    let code = provider.get_code_at(address).await;
-    let code = code.wrap_err_with(|| format!("the settlement chain at {url} does not answer"))?;
+async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Result<Deployment> {
+    let provider = ProviderBuilder::new().connect_http(url.clone()).erased();
+    let got = provider.get_chain_id().await;
+    let got = got.wrap_err_with(|| format!("the settlement chain at {url} does not answer"))?;
+    // The same deployer gets the same addresses on every chain.
+    if let Some(wanted) = chain_id {
+        ensure!(
+            got == wanted,
+            "l1.chain_id is {wanted}, and {url} is of chain {got}; see --l1-rpc and CONSENSUS_RPC_URL"
+        );
+    }
+    let code = provider.get_code_at(address).await?;
     ensure!(!code.is_empty(), "there is no contract at {address} on the chain of {url}");
     let consensus = AndeConsensus::new(address, provider);
     let version = consensus.version().call().await;

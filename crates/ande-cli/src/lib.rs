@@ -8,7 +8,7 @@
 //! | `cli` | the command line: finds the command and gives the exit code |
 //! | `commands` | a file or folder for each command, called like it |
 //! | `deployment`, `config_file` | which chain and which node are meant: `--config`, `--l1-rpc`, `--consensus` |
-//! | `validators`, `events`, `send` | what the contracts say, and what is sent to them |
+//! | `validators`, `events`, `send`, `signed` | what the contracts say, and what is sent to them |
 //! | `nodes`, `diagnosis` | what nodes say of themselves, and what follows from it |
 //! | `output`, `amount`, `password` | how people are answered and asked |
 //! | `reference`, `exit_codes` | `docs/cli.md` and `docs/errors.md` |
@@ -26,6 +26,7 @@ mod output;
 mod password;
 mod reference;
 mod send;
+mod signed;
 mod validators;
 
 pub use cli::main;

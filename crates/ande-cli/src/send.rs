@@ -1,30 +1,20 @@
 //! Transactions to the contracts: sent and waited for, or shown as `cast` would send them.
 
-use std::time::Duration;
-
 use alloy::{
-    consensus::Transaction as _,
     contract::{CallBuilder, CallDecoder, Error as CallError},
-    network::TransactionResponse as _,
     primitives::{Address, B256},
-    providers::Provider,
+    providers::{Provider, ProviderBuilder, SendableTx},
     rpc::types::TransactionReceipt,
-    transports::TransportError,
+    signers::local::PrivateKeySigner,
 };
 use ande_contracts::Reverted;
-use eyre::{Report, Result, bail};
+use eyre::{Report, Result, bail, ensure};
 use serde::Serialize;
 
-/// How often a transaction is sent. A node that posts batches with the same key takes its nonce now
-/// and then.
-const SENDINGS: usize = 10;
-/// Time between two looks for its block.
-const LOOK: Duration = Duration::from_millis(500);
-/// Looks after which a transaction that nobody knows is given up.
-const UNKNOWN_LOOKS: usize = 6;
-/// What pools say of a nonce that another transaction has.
-const NONCE_TAKEN: [&str; 3] =
-    ["replacement transaction underpriced", "nonce too low", "already known"];
+use crate::signed::Signed;
+
+/// How many nonces are tried. A node that posts batches with the same key takes one now and then.
+const NONCES: usize = 10;
 
 /// A transaction, as a command.
 #[derive(Debug, Serialize)]
@@ -70,65 +60,40 @@ pub(crate) fn quoted(word: &str) -> String {
 /// What the contract says against it; then nothing was sent.
 pub(crate) async fn send<P: Provider, D: CallDecoder>(
     call: CallBuilder<P, D>,
+    payer: &PrivateKeySigner,
     cast: String,
 ) -> Result<Step> {
-    Ok(Step::done(cast, &send_for_receipt(call).await?))
+    Ok(Step::done(cast, &send_for_receipt(call, payer).await?))
 }
 
 /// As [`send`], for who needs the events.
 pub(crate) async fn send_for_receipt<P: Provider, D: CallDecoder>(
     call: CallBuilder<P, D>,
+    payer: &PrivateKeySigner,
 ) -> Result<TransactionReceipt> {
+    let call = call.from(payer.address());
     // Simulated first, so that a refusal costs nothing and has its reason.
     call.call_raw().await.map_err(refused)?;
-    for _ in 0..SENDINGS {
-        let hash = match call.send().await {
-            Ok(sent) => *sent.tx_hash(),
-            Err(error) if is_nonce_taken(&error) => {
-                tokio::time::sleep(LOOK).await;
-                continue;
-            }
-            Err(error) => return Err(refused(error)),
+    let chain = call.provider.root();
+    let wallet = ProviderBuilder::default()
+        .with_gas_estimation()
+        .with_simple_nonce_management()
+        .fetch_chain_id()
+        .wallet(payer.clone())
+        .connect_provider(chain.clone());
+    for _ in 0..NONCES {
+        let filled = wallet.fill(call.as_ref().clone()).await;
+        let SendableTx::Envelope(transaction) = filled.map_err(|error| refused(error.into()))?
+        else {
+            bail!("the transaction cannot be signed");
         };
-        let found = receipt(&call.provider, hash).await;
-        let Some(receipt) = found.map_err(|error| lost(error, hash))? else { continue };
-        if !receipt.status() {
-            bail!("transaction {hash} was reverted: others were faster; try again");
-        }
+        let signed = Signed { chain, from: payer.address(), transaction };
+        let Some(receipt) = signed.send().await? else { continue };
+        let hash = receipt.transaction_hash;
+        ensure!(receipt.status(), "transaction {hash} was reverted: others were faster; try again");
         return Ok(receipt);
     }
-    bail!("other transactions of this key took the nonce {SENDINGS} times; try again")
-}
-
-fn is_nonce_taken(error: &CallError) -> bool {
-    let text = error.to_string();
-    NONCE_TAKEN.iter().any(|said| text.contains(said))
-}
-
-/// The receipt, once there is one. None when another transaction got the nonce.
-async fn receipt<P: Provider>(
-    provider: &P,
-    hash: B256,
-) -> Result<Option<TransactionReceipt>, TransportError> {
-    let (mut place, mut unknown) = (None, 0);
-    loop {
-        if let Some(receipt) = provider.get_transaction_receipt(hash).await? {
-            return Ok(Some(receipt));
-        }
-        match provider.get_transaction_by_hash(hash).await? {
-            Some(sent) => place = Some((sent.from(), sent.nonce())),
-            None => unknown += 1,
-        }
-        let is_over = match place {
-            Some((from, nonce)) => provider.get_transaction_count(from).await? > nonce,
-            None => unknown >= UNKNOWN_LOOKS,
-        };
-        if is_over {
-            // It may have been this one, a moment ago.
-            return provider.get_transaction_receipt(hash).await;
-        }
-        tokio::time::sleep(LOOK).await;
-    }
+    bail!("other transactions of this key took the nonce {NONCES} times; try again")
 }
 
 /// What the contract says, in words.
@@ -137,11 +102,6 @@ pub(crate) fn refused(error: CallError) -> Report {
         Some(data) => Report::msg(format!("the contract refuses: {}", Reverted::decode(data))),
         None => Report::new(error),
     }
-}
-
-fn lost(error: TransportError, hash: B256) -> Report {
-    Report::new(error)
-        .wrap_err(format!("sent as {hash}, but whether it is in a block is not known; look it up"))
 }
 
 /// The steps as text.

@@ -11,7 +11,7 @@ use alloy::{
     rpc::types::TransactionRequest,
     signers::local::PrivateKeySigner,
 };
-use ande_l1::test_support::{Plan, TestL1, TestValidator, eventually};
+use ande_l1::test_support::{Liar, Lie, Plan, TestL1, TestValidator, eventually};
 use serde_json::Value;
 
 const PLAN: Plan = Plan { rotation: 5, windows: 4, min_validators: 2 };
@@ -245,4 +245,40 @@ async fn a_nonce_that_another_transaction_took_is_no_loss() {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     // The other one, approval and stake.
     assert_eq!(provider.get_transaction_count(address).await.unwrap(), nonce + 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_transaction_that_is_not_shown_or_confirmed_is_not_signed_again() {
+    let dir = tempfile::tempdir().unwrap();
+    let l1 = TestL1::start(PLAN).await;
+    let mine = TestValidator::new(1, "http://127.0.0.1:1");
+    l1.register(&mine).await;
+    let address = mine.key.address();
+    let provider = ProviderBuilder::new().connect_http(l1.anvil.url());
+    let endpoint = Liar::start(l1.anvil.url()).await;
+    l1.rpc("evm_setAutomine", (false,)).await;
+    for (lie, place) in [(Lie::Private, "http://a.example:1"), (Lie::Mute, "http://b.example:1")] {
+        endpoint.tell(lie);
+        let (nonce, before) =
+            (provider.get_transaction_count(address).await.unwrap(), endpoint.asked());
+        let mut tool = Command::new(env!("CARGO_BIN_EXE_ande"))
+            .args(["validator", "update", "--l1-rpc", endpoint.url().as_str()])
+            .args(["--consensus", &l1.consensus.to_string(), "--endpoint", place])
+            .args(["--node-id", &mine.node.id().to_string()])
+            .args(["--key", &key_file(dir.path(), &mine)])
+            .env_remove("ANDE_CONFIG")
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
+        eventually("the tool has looked often", async || {
+            (endpoint.asked() > before + 40 || tool.try_wait().unwrap().is_some()).then_some(())
+        })
+        .await;
+        l1.mine(1).await;
+        assert_eq!(provider.get_transaction_count(address).await.unwrap(), nonce + 1, "{lie:?}");
+        let output =
+            tokio::task::spawn_blocking(|| tool.wait_with_output().unwrap()).await.unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    }
 }

@@ -3,7 +3,6 @@
 use alloy::{
     primitives::{Address, Bytes, U256},
     providers::{DynProvider, Provider as _, ProviderBuilder},
-    signers::local::PrivateKeySigner,
 };
 use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeGate::AndeGateInstance};
 use ande_execution::GATE;
@@ -38,13 +37,11 @@ pub(super) struct Ends {
 }
 
 impl Endpoints {
-    /// Connects, with a key that pays on both chains.
-    pub(super) async fn open(&self, key: Option<PrivateKeySigner>) -> Result<Ends> {
+    /// Connects to both.
+    pub(super) async fn open(&self) -> Result<Ends> {
         let Self { node, l1_rpc } = self;
-        let [l2, l1] = [node, l1_rpc].map(|url| match key.clone() {
-            Some(key) => ProviderBuilder::new().wallet(key).connect_http(url.clone()).erased(),
-            None => ProviderBuilder::new().connect_http(url.clone()).erased(),
-        });
+        let [l2, l1] =
+            [node, l1_rpc].map(|url| ProviderBuilder::new().connect_http(url.clone()).erased());
         let code = l2.get_code_at(GATE).await;
         let code =
             code.wrap_err_with(|| format!("the rollup at {node} does not answer; see --node"))?;
@@ -66,7 +63,7 @@ impl Endpoints {
 pub(super) struct Deposit {
     pub(super) block_number: Option<u64>,
     delivered: bool,
-    retry: Option<Bytes>,
+    pub(super) retry: Option<Bytes>,
 }
 
 impl Deposit {

@@ -49,7 +49,7 @@ struct Status {
 
 impl StatusArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
-        let ends = self.endpoints.open(None).await?;
+        let ends = self.endpoints.open().await?;
         match (self.deposit, self.withdrawal) {
             (Some(number), _) => output.show(&ends.deposit(number).await?, |it| it.words() + "\n"),
             (_, Some(number)) => {

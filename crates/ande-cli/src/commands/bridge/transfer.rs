@@ -6,24 +6,27 @@ use alloy::{
     contract::RawCallBuilder,
     primitives::{Address, Bytes, U256},
     providers::{DynProvider, Provider as _},
+    signers::local::PrivateKeySigner,
     sol_types::{SolCall as _, SolEvent},
 };
 use ande_contracts::{AndeBridge, AndeGate};
 use clap::Args;
-use eyre::{ContextCompat as _, Result, bail, ensure};
+use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use serde::Serialize;
 
 use super::ends::{Deposit, Endpoints, Ends, State, Withdrawal};
 use crate::{
     amount::parse_tokens,
     deployment::signer,
-    output::{Output, note},
+    output::{BadNews, Output, note},
     password::Password,
     send::{Step, cast_line, describe, quoted, send, send_for_receipt},
 };
 
 /// Time between two looks at a message that is waited for.
 const LOOK: Duration = Duration::from_secs(1);
+/// Looks in a row that may fail.
+const FAILED_LOOKS: usize = 30;
 
 /// Who sends, and where.
 #[derive(Debug, Args)]
@@ -39,7 +42,7 @@ struct Sender {
     /// Print what would be sent, as a `cast` command, and send nothing
     #[arg(long)]
     dry_run: bool,
-    /// Go on until it has arrived on the other chain
+    /// Go on until it has arrived on the other chain; the exit code is 3 when some of it has not
     #[arg(long, conflicts_with = "dry_run")]
     wait: bool,
     #[command(flatten)]
@@ -75,66 +78,97 @@ struct Done {
     steps: Vec<Step>,
     number: Option<u64>,
     state: String,
+    /// It was waited for, and did not arrive whole.
+    #[serde(skip)]
+    is_short: bool,
 }
 
 impl Done {
     fn show(&self, what: &str, output: Output) -> Result<()> {
         let state = self.number.map(|number| format!("{what} {number}: {}\n", self.state));
-        output.show(self, |_| describe(&self.steps) + &state.unwrap_or_default())
+        output.show(self, |_| describe(&self.steps) + &state.unwrap_or_default())?;
+        if self.is_short { Err(BadNews.into()) } else { Ok(()) }
+    }
+}
+
+/// Looks again at a message after a pause. A long wait outlives a short outage, and a node that is a block behind.
+async fn look_again<T>(look: impl AsyncFn() -> Result<T>) -> Result<T> {
+    let mut failed = 0;
+    loop {
+        tokio::time::sleep(LOOK).await;
+        match look().await {
+            Err(_) if failed < FAILED_LOOKS => failed += 1,
+            found => return found,
+        }
     }
 }
 
 impl Sender {
-    async fn open(&self) -> Result<(Ends, Option<Address>)> {
+    /// Both chains, and the key that pays.
+    async fn open(&self) -> Result<(Ends, Option<PrivateKeySigner>)> {
         let key = match (&self.key, &self.keystore) {
             (Some(file), _) => Some(ande_node::read_validator_key(file)?),
             (None, Some(keystore)) => Some(self.password.open(keystore)?),
             (None, None) if self.dry_run => None,
             (None, None) => bail!("say who pays: --key or --keystore"),
         };
-        Ok((self.endpoints.open(key.as_ref().map(signer)).await?, key.map(|key| key.address())))
+        Ok((self.endpoints.open().await?, key.as_ref().map(signer)))
     }
 
     /// Sends a message; its event says which number it got.
     async fn message<E: SolEvent>(
         &self,
         call: RawCallBuilder<&DynProvider>,
+        key: Option<&PrivateKeySigner>,
         cast: String,
         number: fn(E) -> u64,
     ) -> Result<Done> {
-        if self.dry_run {
+        let Some(key) = key.filter(|_| !self.dry_run) else {
             return Ok(Done { steps: vec![Step::planned(cast)], ..Done::default() });
-        }
-        let receipt = send_for_receipt(call).await?;
+        };
+        let receipt = send_for_receipt(call, key).await?;
         let number = receipt.decoded_log::<E>().map(|event| number(event.data));
-        Ok(Done { steps: vec![Step::done(cast, &receipt)], number, state: String::new() })
+        Ok(Done { steps: vec![Step::done(cast, &receipt)], number, ..Done::default() })
     }
 
     /// Takes a withdrawal one step further; with `--wait` to its end.
-    async fn claim(&self, ends: &Ends, number: u64, done: &mut Done) -> Result<()> {
-        let (mut found, mut said) = (ends.withdrawal(number).await?, None);
+    async fn claim(
+        &self,
+        (ends, key): (&Ends, Option<&PrivateKeySigner>),
+        (number, mut found): (u64, Withdrawal),
+        done: &mut Done,
+    ) -> Result<()> {
+        let mut said = None;
         while self.wait && found.state < State::Ready {
             if said.replace(found.state) != Some(found.state) {
                 note(&format!("withdrawal {number} {}", found.words()));
             }
-            tokio::time::sleep(LOOK).await;
-            found = ends.withdrawal(number).await?;
+            found = look_again(async || ends.withdrawal(number).await).await?;
+        }
+        if said.is_some() && found.state == State::Claimed && found.owed.is_zero() {
+            // Anybody may claim for its recipient.
+            (done.number, done.state) = (Some(number), found.words());
+            return Ok(());
         }
         let (bridge, input) = (*ends.bridge.address(), next_input(ends, number, &found).await?);
         let cast = format!(
             "cast send {bridge} {input} --rpc-url {}",
             quoted(self.endpoints.l1_rpc.as_str())
         );
-        if self.dry_run {
+        let Some(key) = key.filter(|_| !self.dry_run) else {
             done.steps.push(Step::planned(cast));
             return Ok(());
-        }
+        };
         let call = RawCallBuilder::new_raw(ends.bridge.provider(), input).to(bridge);
-        done.steps.push(send(call, cast).await?);
+        done.steps.push(send(call, key, cast).await?);
         done.number = Some(number);
         done.state = match found.state {
             State::Posted => "its root is recorded; claim again after the delay".to_owned(),
-            _ => ends.withdrawal(number).await?.words(),
+            _ => {
+                let claimed = ends.withdrawal(number).await?;
+                done.is_short = self.wait && !claimed.owed.is_zero();
+                claimed.words()
+            }
         };
         Ok(())
     }
@@ -180,7 +214,8 @@ impl TransferArgs {
     }
 
     pub(super) async fn deposit(self, output: Output) -> Result<()> {
-        let (ends, own) = self.sender.open().await?;
+        let (ends, key) = self.sender.open().await?;
+        let own = key.as_ref().map(PrivateKeySigner::address);
         let Ends { bridge, gate } = &ends;
         let to = self.receiver(own, bridge.provider(), gate.provider()).await?;
         let value = self.amount.saturating_add(bridge.fee().call().await?);
@@ -191,24 +226,29 @@ impl TransferArgs {
             &self.sender.endpoints.l1_rpc,
         );
         let call = bridge.deposit(to).value(value).clear_decoder();
-        let mut done =
-            self.sender.message(call, cast, |sent: AndeBridge::Sent| sent.number).await?;
+        let mut done = self
+            .sender
+            .message(call, key.as_ref(), cast, |sent: AndeBridge::Sent| sent.number)
+            .await?;
         if let Some(number) = done.number {
             let mut found = Deposit::default();
             if self.sender.wait {
                 note(&format!("deposit {number} {}", found.words()));
             }
             while self.sender.wait && found.block_number.is_none() {
-                tokio::time::sleep(LOOK).await;
-                found = ends.deposit(number).await?;
+                found = look_again(async || ends.deposit(number).await)
+                    .await
+                    .wrap_err_with(|| format!("deposit {number} is sent: do not send it again"))?;
             }
+            done.is_short = found.retry.is_some();
             done.state = found.words();
         }
         done.show("deposit", output)
     }
 
     pub(super) async fn withdraw(self, output: Output) -> Result<()> {
-        let (ends, own) = self.sender.open().await?;
+        let (ends, key) = self.sender.open().await?;
+        let own = key.as_ref().map(PrivateKeySigner::address);
         let Ends { bridge, gate } = &ends;
         let to = self.receiver(own, gate.provider(), bridge.provider()).await?;
         let held = bridge.provider().get_balance(*bridge.address()).await?;
@@ -223,14 +263,21 @@ impl TransferArgs {
             &self.sender.endpoints.node,
         );
         let call = gate.withdraw(to).value(self.amount).clear_decoder();
-        let mut done = self.sender.message(call, cast, |sent: AndeGate::Sent| sent.number).await?;
+        let mut done = self
+            .sender
+            .message(call, key.as_ref(), cast, |sent: AndeGate::Sent| sent.number)
+            .await?;
         if let Some(number) = done.number {
             done.state = format!("sent; after the delay: ande bridge claim {number}");
             if self.sender.wait {
                 note(&format!("withdrawal {number} is sent"));
-                // Behind a load balancer the next node may be a block behind.
-                tokio::time::sleep(LOOK).await;
-                self.sender.claim(&ends, number, &mut done).await?;
+                let claimed = async {
+                    let found = look_again(async || ends.withdrawal(number).await).await?;
+                    self.sender.claim((&ends, key.as_ref()), (number, found), &mut done).await
+                };
+                claimed.await.wrap_err_with(|| {
+                    format!("withdrawal {number} is sent: go on with `ande bridge claim {number}`")
+                })?;
             }
         }
         done.show("withdrawal", output)
@@ -243,8 +290,9 @@ fn words(to: Address, value: U256) -> [String; 3] {
 
 impl ClaimArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
-        let ((ends, _), mut done) = (self.sender.open().await?, Done::default());
-        self.sender.claim(&ends, self.number, &mut done).await?;
+        let ((ends, key), mut done) = (self.sender.open().await?, Done::default());
+        let found = ends.withdrawal(self.number).await?;
+        self.sender.claim((&ends, key.as_ref()), (self.number, found), &mut done).await?;
         done.show("withdrawal", output)
     }
 }

@@ -7,6 +7,7 @@ use alloy::{
     eips::BlockId,
     primitives::{Address, B256, Bytes, U256},
     providers::Provider,
+    signers::local::PrivateKeySigner,
 };
 use ande_contracts::AndeToken;
 use ande_node::config::NodeConfig;
@@ -81,6 +82,7 @@ pub(super) enum Duty {
 /// Who owns a validator, or is about to register one.
 pub(super) struct Owner {
     deployment: Deployment,
+    signer: PrivateKeySigner,
     pub(super) address: Address,
     pub(super) dry_run: bool,
 }
@@ -89,7 +91,7 @@ impl Owner {
     pub(super) async fn open(chain: &ChainArgs, key: &OwnerKey) -> Result<Self> {
         let signer = signer(&key.read(chain)?);
         let address = signer.address();
-        Ok(Self { deployment: chain.open_with(signer).await?, address, dry_run: key.dry_run })
+        Ok(Self { deployment: chain.open().await?, signer, address, dry_run: key.dry_run })
     }
 
     pub(super) async fn duty(self, duty: Duty) -> Result<(Self, Vec<Step>)> {
@@ -213,7 +215,7 @@ impl Owner {
         call: CallBuilder<P, D>,
         cast: String,
     ) -> Result<Step> {
-        if self.dry_run { Ok(Step::planned(cast)) } else { send(call, cast).await }
+        if self.dry_run { Ok(Step::planned(cast)) } else { send(call, &self.signer, cast).await }
     }
 
     /// Lets the contract take the stake, unless it may already.
