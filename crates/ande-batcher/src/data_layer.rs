@@ -58,11 +58,23 @@ async fn put(index: u64, key: B256, data: &Bytes, layer: &dyn DataLayer, store: 
     let failed = |source| BatcherError::Layer { index, source };
     let head = layer.height().await.map_err(failed)?;
     let begun = store.meta(BEGUN).await?.and_then(|bytes| Begun::decode(&bytes));
-    if let Some(begun) = begun.filter(|begun| begun.data == key)
-        && let Some(found) = layer.find(data, begun.after, head).await.map_err(failed)?
-    {
-        info!(batch = index, height = found.height, "data was put on the data layer before");
-        return Ok(found);
+    if let Some(begun) = begun.filter(|begun| begun.data == key) {
+        match layer.find(data, begun.after, head).await {
+            Ok(Some(found)) => {
+                info!(
+                    batch = index,
+                    height = found.height,
+                    "data was put on the data layer before"
+                );
+                return Ok(found);
+            }
+            Ok(None) => {}
+            // It may never tell of those heights again. To pay twice is better than not to post.
+            Err(DataLayerError::Refused(reason)) => {
+                info!(batch = index, reason, "data that may have been put before is put again");
+            }
+            Err(error) => return Err(failed(error)),
+        }
     }
     store.put_meta(BEGUN, &Begun { data: key, after: head }.encode()).await?;
     failpoint("batcher-before-put").await;

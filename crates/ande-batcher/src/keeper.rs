@@ -53,6 +53,8 @@ pub(crate) struct Keeper {
 #[derive(Debug, Default)]
 pub(crate) struct Turns {
     freezing: Waiting,
+    /// Epoch that this node froze last.
+    frozen: Option<(Era, u64)>,
     reporting: Waiting,
     accusing: Waiting,
     settling: Waiting,
@@ -159,7 +161,7 @@ impl Keeper {
         };
         // Everyone with the proof may bring it; the offender is not waited for.
         let rank_of = |signer| keeper_rank(&set.committee, *task, signer);
-        let mut rank = rank_of(self.own).unwrap_or(u32::MAX);
+        let mut rank = rank_of(self.own).unwrap_or(set.committee.size() as u32);
         if rank_of(*signer).is_some_and(|offenders| offenders < rank) {
             rank -= 1;
         }
@@ -239,14 +241,19 @@ impl Keeper {
         let set = self.set(open).await?;
         let Some(rank) = keeper_rank(&set.committee, last.0, self.own) else { return Ok(false) };
         let next = last.0 + 1;
+        // The view shows it only when it is final. Should it get lost, the next member's turn comes.
+        if self.turns.frozen == Some((view.era, next)) {
+            return Ok(false);
+        }
         let wait = step(self.takeover, view);
         if !self.turns.freezing.is_over(next, rank.saturating_add(1), wait) {
             return Ok(false);
         }
         let input = AndeConsensus::freezeEpochCall { epoch: next }.abi_encode();
-        match self.send(&format!("freeze:{next}"), input.into()).await? {
+        match self.send(&format!("freeze:{}:{next}", view.era), input.into()).await? {
             Sent::Done => {
                 info!(epoch = next, "validator set of the epoch frozen");
+                self.turns.frozen = Some((view.era, next));
                 Ok(true)
             }
             // Somebody was faster, or no batch of the epoch is accepted yet.

@@ -18,7 +18,10 @@ impl Keeper {
     /// After a halt: says that this validator is there, without which the relaunch does not seat it.
     pub(super) async fn confirm_presence(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         let halted = !view.launched && view.era > Era(0) && keeps_votes(view);
-        let own = view.validator_of(self.own).filter(|own| own.status == ValidatorStatus::Active);
+        let has_place = |own: &&ValidatorInfo| {
+            matches!(own.status, ValidatorStatus::Active | ValidatorStatus::Jailed)
+        };
+        let own = view.validator_of(self.own).filter(has_place);
         let Some(own) = own.filter(|_| halted && self.turns.present != Some(view.era)) else {
             return Ok(false);
         };

@@ -202,6 +202,22 @@ async fn a_proposer_that_misses_its_windows_is_jailed() {
     let at = alloy::eips::BlockId::latest();
     let skipped = cluster.l1.client().call(cluster.l1.consensus, &call, at).await.unwrap();
     assert_eq!(skipped, 2);
+
+    // After a halt it says that it is there, as the others do.
+    let consensus = AndeConsensus::new(cluster.l1.consensus, cluster.l1.bank());
+    eventually("the chain is halted", async || {
+        cluster.l1.rpc("evm_increaseTime", (2 * 86_400,)).await;
+        cluster.l1.mine(1).await;
+        consensus.declareHalt().call().await.ok()
+    })
+    .await;
+    consensus.declareHalt().send().await.unwrap().get_receipt().await.unwrap();
+    eventually("all four are there", async || {
+        cluster.l1.mine(1).await;
+        let said = consensus.PresenceConfirmed_filter().from_block(0).query().await.unwrap();
+        (said.len() == 4).then_some(())
+    })
+    .await;
 }
 
 /// The contract leaves freezing to its users from the 17th candidate on, while the running set still
