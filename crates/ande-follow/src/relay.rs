@@ -24,6 +24,8 @@ use crate::sources::CONNECT;
 
 /// Longest wait for the acknowledgement of one validator.
 const ANSWER: Duration = Duration::from_secs(5);
+/// Pause after no validator took a transaction that this node has acknowledged.
+const AGAIN: Duration = Duration::from_secs(1);
 /// Codes of JSON-RPC with which a transaction is refused for good. With others another node may take it.
 const REFUSED: [i64; 2] = [-32_000, -32_602];
 
@@ -68,6 +70,18 @@ impl Relay {
     ) -> Result<Self, PeerError> {
         let http = ande_peer::http_client(CONNECT)?;
         Ok(Self { http, validators, first: AtomicUsize::new(0), pool, me })
+    }
+
+    /// Hands on what the pool had before: a node that was a validator may be the only one that has it.
+    pub async fn pass_on_pooled(&self) {
+        for entry in self.pool.content(None) {
+            let hash = keccak256(&entry.raw);
+            while self.pool.pending(hash).is_some()
+                && let Err(SubmitError::Unavailable(_)) = self.pass_on(&entry.raw).await
+            {
+                tokio::time::sleep(AGAIN).await;
+            }
+        }
     }
 
     async fn ask(&self, validator: Url, request: &serde_json::Value) -> reqwest::Result<Answer> {

@@ -16,23 +16,52 @@ pub enum DataDirError {
         "the data directory {0} is not empty: move it away, and leave the sign guard where it is"
     )]
     Occupied(PathBuf),
+    /// A file system is mounted there.
+    #[error(
+        "the data directory {0} is a mount point, and the new one is made beside it: let data_dir name a directory in it"
+    )]
+    MountPoint(PathBuf),
     /// The file system refuses.
     #[error(transparent)]
     File(#[from] FileError),
 }
 
-/// Refuses a directory that has something in it.
+/// Refuses a directory that has something in it, or whose place cannot be taken.
 pub(crate) fn check_vacant(dir: &Path) -> Result<(), DataDirError> {
     match std::fs::read_dir(dir).map(|mut entries| entries.next().is_none()) {
-        Ok(true) => Ok(()),
+        Ok(true) => check_movable(dir),
         Ok(false) => Err(DataDirError::Occupied(dir.into())),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(FileError::when("read", dir)(error).into()),
     }
 }
 
+fn check_movable(dir: &Path) -> Result<(), DataDirError> {
+    let (place, aside) = (place(dir), draft_of(dir, "empty"));
+    match std::fs::rename(&place, &aside).and_then(|()| std::fs::rename(&aside, &place)) {
+        Err(error) if error.kind() == io::ErrorKind::ResourceBusy => {
+            Err(DataDirError::MountPoint(dir.into()))
+        }
+        moved => Ok(moved.map_err(FileError::when("replace", dir))?),
+    }
+}
+
+/// Where a data directory is made: on the disk that it will be on.
+pub(crate) fn draft_of(dir: &Path, ending: &str) -> PathBuf {
+    place(dir).with_added_extension(ending)
+}
+
+/// Where a directory is, or will be, to which a link may lead.
+fn place(dir: &Path) -> PathBuf {
+    match (std::fs::read_link(dir), dir.parent()) {
+        (Ok(target), Some(parent)) => parent.join(target).components().collect(),
+        _ => dir.to_owned(),
+    }
+}
+
 /// Gives the finished directory its name.
 pub(crate) fn publish(draft: &Path, dir: &Path) -> Result<(), DataDirError> {
+    let (draft, dir) = (&place(draft), &place(dir));
     std::fs::rename(draft, dir).map_err(FileError::when("put the new data directory at", dir))?;
     let parent = match dir.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
@@ -45,6 +74,20 @@ pub(crate) fn publish(draft: &Path, dir: &Path) -> Result<(), DataDirError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_link_leads_to_the_new_directory() {
+        let dir = tempfile::tempdir().unwrap();
+        let (link, disk) = (dir.path().join("data"), dir.path().join("disk"));
+        std::fs::create_dir_all(disk.join("chain")).unwrap();
+        std::os::unix::fs::symlink("disk/chain/", &link).unwrap();
+        check_vacant(&link).unwrap();
+        let draft = draft_of(&link, "new");
+        assert_eq!(draft, disk.join("chain.new"));
+        std::fs::create_dir_all(draft.join("state")).unwrap();
+        publish(&draft, &link).unwrap();
+        assert!(link.is_symlink() && link.join("state").exists());
+    }
 
     #[test]
     fn only_an_empty_place_is_taken() {

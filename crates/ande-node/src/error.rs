@@ -84,6 +84,11 @@ pub enum NodeError {
     /// The settlement chain does not answer.
     #[error("the validator sets cannot be read from the settlement chain: {0}")]
     Sets(String),
+    /// The forks of the chain are not known.
+    #[error(
+        "config.forkContractAddress of the genesis cannot be read at a final block; start again when it can"
+    )]
+    UnreadForks(#[source] L1Error),
     /// The deployment is not this node's.
     #[error("the deployment on the settlement chain does not fit this node")]
     Deployment(#[from] DeploymentError),

@@ -9,6 +9,7 @@ use ande_execution::{
     MAX_GENESIS_BYTES, NoneExecutor, NoneGenesis, Payload, state::StateOptions,
 };
 use ande_pool::{AccountSource, UnknownAccounts};
+use ande_primitives::Height;
 use ande_sequencer::{EvmAccounts, Ordering, SenderCache, StoreIndex};
 use ande_store::Store;
 use tokio::sync::watch;
@@ -104,6 +105,13 @@ pub(crate) struct Execution {
 }
 
 impl Execution {
+    /// Lets the states before a final block go, as far as the configuration does.
+    pub(crate) fn keep_from(&self, settled: Height) {
+        if let Some(reader) = self.reader() {
+            reader.keep_from(settled.0);
+        }
+    }
+
     /// Reads the state, if there is one.
     pub(crate) fn reader(&self) -> Option<EvmReader> {
         self.evm.as_ref().map(EmbeddedExecutor::reader)

@@ -5,7 +5,7 @@ use ande_execution::{
     state::{StateOptions, StateStore},
 };
 use ande_forks::{Fork, ForkSchedule, date};
-use ande_l1::{ContractForks, ForkContract, L1Reader};
+use ande_l1::{ContractForks, ForkContract, L1Error, L1Reader};
 use ande_primitives::{Height, with_causes};
 use ande_store::Store;
 use serde::{Deserialize, Serialize};
@@ -58,7 +58,14 @@ impl Forks {
             read: read.unwrap_or_default(),
         };
         if forks.contract.is_some() {
-            forks.read_again(&L1Reader::connect(config.l1.clone())?).await;
+            match forks.read_newer(&L1Reader::connect(config.l1.clone())?).await {
+                Ok(_) => {}
+                // It may have said anything, and nothing of it is known here.
+                Err(error) if error.is_transient() && forks.read.block == 0 => {
+                    return Err(NodeError::UnreadForks(error));
+                }
+                Err(error) => warn_unread(&error),
+            }
         } else {
             forks.read.announced = None;
         }
@@ -75,22 +82,18 @@ impl Forks {
 
     /// Asks the contract at the newest final block; whether that was a newer one.
     pub(crate) async fn read_again(&mut self, reader: &L1Reader) -> bool {
-        let Some(contract) = self.contract else { return false };
+        self.read_newer(reader).await.inspect_err(warn_unread).unwrap_or(false)
+    }
+
+    async fn read_newer(&mut self, reader: &L1Reader) -> Result<bool, L1Error> {
+        let Some(contract) = self.contract else { return Ok(false) };
         let client = reader.client().by_majority();
-        match async { contract.read(&client, &reader.final_block().await?).await }.await {
-            Ok(read) if read.block > self.read.block => {
-                self.read = read;
-                true
-            }
-            Ok(_) => false,
-            Err(error) => {
-                warn!(
-                    error = with_causes(&error),
-                    "config.forkContractAddress of the genesis cannot be read at a final block"
-                );
-                false
-            }
+        let read = contract.read(&client, &reader.final_block().await?).await?;
+        let is_newer = read.block > self.read.block;
+        if is_newer {
+            self.read = read;
         }
+        Ok(is_newer)
     }
 
     /// Remembers them for the next start.
@@ -99,6 +102,13 @@ impl Forks {
         let bytes = serde_json::to_vec(&stored).map_err(NodeError::StoredForks)?;
         Ok(store.put_meta(KEY, &bytes).await?)
     }
+}
+
+fn warn_unread(error: &L1Error) {
+    warn!(
+        error = with_causes(error),
+        "config.forkContractAddress of the genesis cannot be read at a final block"
+    );
 }
 
 /// `before` is none for a chain of a program without forks, and for a state that was copied.

@@ -50,8 +50,9 @@ pub(crate) async fn next_height(chain: Option<&ChainReader>) -> Result<Height, N
     Ok(tip.map_or(Height(0), |tip| tip.block.height()).next())
 }
 
-/// Begins a sign guard for this phase where there is one of another. That one stays, with another ending. Interrupted, it
-/// goes on at the next start.
+/// Puts the sign guard of this phase in place where there is one of another. That one stays, with another ending, and
+/// comes back with its phase: a node without data goes through all phases again. Interrupted, it goes on at the next
+/// start.
 ///
 /// # Errors
 /// The files cannot be written.
@@ -72,7 +73,10 @@ pub(crate) fn fit_guard(
     };
     if !guard.exists() {
         // Where none is, nobody knows what the key has signed, and the next height is closed.
-        return if next.exists() { std::fs::rename(next, guard).map_err(moved) } else { Ok(()) };
+        if !next.exists() {
+            return Ok(());
+        }
+        std::fs::rename(&next, guard).map_err(moved)?;
     }
     let others = [
         configured.clone(),
@@ -85,9 +89,13 @@ pub(crate) fn fit_guard(
     if next.exists() {
         std::fs::remove_file(&next).map_err(moved)?;
     }
+    let [own, other] = [now.settles(), !now.settles()]
+        .map(|settles| guard.with_added_extension(if settles { "contract" } else { "cluster" }));
+    if own.exists() {
+        std::fs::hard_link(own, &next).map_err(moved)?;
+    }
     drop(GuardedSigner::open(key.clone(), now.domain(), &next)?);
-    let ending = if now.settles() { "cluster" } else { "contract" };
-    std::fs::rename(guard, guard.with_added_extension(ending)).map_err(moved)?;
+    std::fs::rename(guard, other).map_err(moved)?;
     std::fs::rename(next, guard).map_err(moved)
 }
 
@@ -139,12 +147,12 @@ pub(crate) async fn watch_others(
 #[cfg(test)]
 mod tests {
     use ande_consensus::ConsensusSigner as _;
-    use ande_primitives::Era;
 
     use super::*;
     use crate::{
         cluster::tests::cluster,
         config::{Mode, RawCluster, usable},
+        snapshot::sample::vote,
     };
 
     /// A data directory can come from another node: the guard alone says of which phase it is.
@@ -162,7 +170,7 @@ mod tests {
 
         fit_guard(&configured, &configured, Some(&key)).unwrap();
         assert!(!guard.exists(), "a lost guard is noticed by those who open it");
-        open(&configured).unwrap().close_votes(Era(0), Height(7)).await.unwrap();
+        open(&configured).unwrap().sign_vote(&vote(7, 0)).await.unwrap();
         fit_guard(&settled, &settled, Some(&key)).unwrap();
         assert!(open(&settled).is_err(), "without phases none makes room");
         fit_guard(&configured, &settled, Some(&key)).unwrap();
@@ -170,6 +178,16 @@ mod tests {
         assert!(!new.is_new() && new.domain() == &settled.domain());
         drop(new);
         assert!(guard.with_added_extension("cluster").exists());
+
+        // The data is lost, and the node goes through both phases again.
+        open(&settled).unwrap().sign_vote(&vote(700, 0)).await.unwrap();
+        for (phase, height) in
+            [(&configured, 7), (&settled, 700), (&configured, 7), (&settled, 700)]
+        {
+            fit_guard(&configured, phase, Some(&key)).unwrap();
+            let signed = open(phase).unwrap().high_water().map(|high| high.height);
+            assert_eq!(signed, Some(Height(height)));
+        }
 
         // Interrupted between the two renames.
         std::fs::rename(guard, guard.with_added_extension("next")).unwrap();

@@ -5,6 +5,7 @@ use std::{path::Path, sync::Arc};
 use alloy_primitives::B256;
 use ande_batcher::{History, HistorySource, PostedBlocks};
 use ande_l1::{BlobSource, L1Reader, read_beginning};
+use ande_primitives::Height;
 use ande_sequencer::{Replay, SenderCache};
 use ande_store::Store;
 use serde::Serialize;
@@ -13,7 +14,7 @@ use crate::{
     config::NodeConfig,
     contract_start::begin_unguarded,
     data_layer,
-    draft_dir::{check_vacant, publish},
+    draft_dir::{check_vacant, draft_of, publish},
     error::NodeError,
     execution::{self, Genesis},
     node::identity,
@@ -57,7 +58,7 @@ pub async fn restore(
     told: impl FnMut(&Rebuilt, u64),
 ) -> Result<Rebuilt, NodeError> {
     let data_dir = &config.data_dir;
-    let draft = data_dir.with_added_extension(DRAFT);
+    let draft = draft_of(data_dir, DRAFT);
     let drafted = NodeConfig { data_dir: draft.clone(), ..config.clone() };
     let config = match &config.later_contract {
         None => {
@@ -150,6 +151,8 @@ async fn fill(
     let mut history = History::open(source, store.clone(), from, until).await?;
     let execution =
         execution::open(genesis, None, &config, &store, Arc::new(SenderCache::new())).await?;
+    // All that is read here is final.
+    execution.keep_from(Height(u64::MAX));
     let mut replay = Replay::of_stored(&store, &*execution.executor).await?;
     let mut rebuilt = Rebuilt { l1_block: until.number, ..Rebuilt::default() };
     while let Some(batch) = history.next().await? {

@@ -48,15 +48,23 @@ pub(crate) async fn resync(config: &NodeConfig) -> Result<Height, NodeError> {
     let height = ande_sequencer::recover(&store, &*execution.executor).await?;
     execution.close().await;
     store.close().await;
-    remove(&replaced).map_err(|source| NodeError::Resync {
-        reason: "the new state is complete, but the old one cannot be removed",
-        source: Some(source),
-    })?;
+    // Half of it must not pass for the old state.
+    let removed = state.with_added_extension("removed");
+    remove(&removed)
+        .and_then(|()| set_aside(&replaced, &removed))
+        .and_then(|()| remove(&removed))
+        .map_err(|source| NodeError::Resync {
+            reason: "the new state is complete, but the old one cannot be removed",
+            source: Some(source),
+        })?;
     Ok(height)
 }
 
 fn set_aside(state: &Path, replaced: &Path) -> io::Result<()> {
-    remove(replaced)?;
+    // An earlier attempt has not ended: the state is what it made.
+    if replaced.exists() {
+        return remove(state);
+    }
     match std::fs::rename(state, replaced) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),
@@ -68,5 +76,21 @@ pub(crate) fn remove(dir: &Path) -> io::Result<()> {
     match std::fs::remove_dir_all(dir) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_second_attempt_keeps_the_state_from_before_the_first() {
+        let dir = tempfile::tempdir().unwrap();
+        let (state, replaced) = (dir.path().join(STATE_DIR), dir.path().join(REPLACED));
+        for content in ["whole", "begun"] {
+            std::fs::create_dir_all(state.join(content)).unwrap();
+            set_aside(&state, &replaced).unwrap();
+            assert!(replaced.join("whole").exists() && !state.exists());
+        }
     }
 }

@@ -12,11 +12,11 @@ use crate::error::NodeError;
 /// How long a settlement chain that cannot be read is asked again.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Has them stored as a node does that starts with nothing. Returns whether the chain has sets.
+/// Has them stored as a node does that starts with nothing. Returns what was read.
 ///
 /// # Errors
 /// The settlement chain cannot be read.
-pub(crate) async fn store_sets(reader: L1Reader, store: &Store) -> Result<bool, NodeError> {
+pub(crate) async fn store_sets(reader: L1Reader, store: &Store) -> Result<L1View, NodeError> {
     let stop = CancellationToken::new();
     let (view, task) = reader.spawn(store.clone(), stop.clone());
     let read = wait(view).await;
@@ -28,14 +28,27 @@ pub(crate) async fn store_sets(reader: L1Reader, store: &Store) -> Result<bool, 
     read
 }
 
-async fn wait(mut view: watch::Receiver<L1View>) -> Result<bool, NodeError> {
+async fn wait(mut view: watch::Receiver<L1View>) -> Result<L1View, NodeError> {
     let gone = |_| NodeError::Service("settlement reader");
-    let is_read = |view: &L1View| view.last_ok.is_some();
-    view.wait_for(|view| is_read(view) || view.error.is_some()).await.map_err(gone)?;
-    let has_sets =
-        async { view.wait_for(is_read).await.map(|view| view.last_frozen_epoch.is_some()) };
-    match tokio::time::timeout(PATIENCE, has_sets).await {
-        Ok(has_sets) => has_sets.map_err(gone),
-        Err(_) => Err(NodeError::Sets(view.borrow().error.clone().unwrap_or_default())),
+    let failure = |view: &L1View| view.error.clone().or_else(|| view.final_error.clone());
+    let is_read = |view: &L1View| view.last_ok.is_some() && view.final_error.is_none();
+    view.wait_for(|view| is_read(view) || failure(view).is_some()).await.map_err(gone)?;
+    let read = async { view.wait_for(is_read).await.map(|view| view.clone()) };
+    match tokio::time::timeout(PATIENCE, read).await {
+        Ok(read) => read.map_err(gone),
+        Err(_) => Err(NodeError::Sets(failure(&view.borrow()).unwrap_or_default())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_final_state_that_cannot_be_read_is_not_one_without_sets() {
+        let (last_ok, final_error) = (Some(std::time::Instant::now()), Some("pruned".to_owned()));
+        let (_open, view) = watch::channel(L1View { last_ok, final_error, ..L1View::default() });
+        let error = wait(view).await.unwrap_err();
+        assert!(matches!(&error, NodeError::Sets(reason) if reason == "pruned"), "{error}");
     }
 }

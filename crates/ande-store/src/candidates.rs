@@ -112,6 +112,17 @@ impl Store {
         .map_err(StoreError::sql("read candidates"))?;
         row.as_ref().map(decode).transpose()
     }
+
+    /// Drops the candidates up to a height, which a new era decides anew.
+    ///
+    /// # Errors
+    /// The database cannot be written.
+    pub async fn drop_candidates(&self, height: Height) -> Result<(), StoreError> {
+        let failed = || StoreError::sql("drop candidates");
+        let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
+        prune(&mut tx, to_sql("block height", height.0)?).await?;
+        tx.commit().await.map_err(failed())
+    }
 }
 
 /// Drops candidates up to a height.

@@ -133,7 +133,9 @@ pub enum ExecutionClientError {
     #[error("the execution client failed and is being brought back to the chain")]
     Returning,
     /// A committed block that the client needs is stored nowhere.
-    #[error("the execution client needs block {0}, which is not stored here")]
+    #[error(
+        "the execution client needs block {0}, which is not stored here: give it the data of another client of this chain, or remove [execution_client]"
+    )]
     NotStored(u64),
     /// The client lacks a block whose requests this node does not have.
     #[error("the execution client needs the requests of block {0}, whose receipts are not here")]

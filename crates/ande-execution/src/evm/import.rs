@@ -34,8 +34,7 @@ pub fn finish_import(
             signed.as_ref().is_ok_and(|signed| {
                 let sender = signed.tx.signer();
                 let created = signed.tx.is_create().then(|| sender.create(signed.tx.nonce()));
-                receipt.sender == sender
-                    && receipt.contract_address.is_none_or(|address| Some(address) == created)
+                receipt.sender == sender && receipt.contract_address == created
             })
         });
     if !is_true {

@@ -41,14 +41,7 @@ impl Members {
     /// The database cannot be used.
     pub(crate) async fn open(config: &NodeConfig, store: Store) -> Result<Self, NodeError> {
         contract_start::keep(config, &store).await?;
-        let clusters = known(&config.clusters, &store).await?;
-        let members = Self {
-            file: config.file.clone(),
-            until: config.later_contract.as_ref().map(|contract| contract.first),
-            view: watch::Sender::new(view(&clusters, store.latest().next())),
-            clusters: watch::Sender::new(clusters),
-            store,
-        };
+        let members = Self::known(config, store).await?;
         // The process may have ended between this block and what it says.
         if let Some(tip) = members.store.tip().await? {
             members.read(&tip.block).await?;
@@ -57,6 +50,18 @@ impl Members {
             members.write(&members.clusters.borrow());
         }
         Ok(members)
+    }
+
+    /// Those of configuration and database, whatever the last block says.
+    pub(crate) async fn known(config: &NodeConfig, store: Store) -> Result<Self, NodeError> {
+        let clusters = known(&config.clusters, &store).await?;
+        Ok(Self {
+            file: config.file.clone(),
+            until: config.later_contract.as_ref().map(|contract| contract.first),
+            view: watch::Sender::new(view(&clusters, store.latest().next())),
+            clusters: watch::Sender::new(clusters),
+            store,
+        })
     }
 
     /// The list, which changes with the clusters.
@@ -126,7 +131,8 @@ impl Members {
         }
     }
 
-    async fn read(&self, block: &Block) -> Result<(), NodeError> {
+    /// Takes the changes in a certified block.
+    pub(crate) async fn read(&self, block: &Block) -> Result<(), NodeError> {
         let genesis = self.store.identity().genesis_hash;
         for transaction in block.transactions.iter() {
             if let Some((signer, change)) = ClusterChange::read(transaction, genesis) {

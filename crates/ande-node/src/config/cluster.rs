@@ -257,7 +257,8 @@ impl Checker {
             let first = Height(raw.first_height);
             if index == 0 && first != Height(1) && raw.fallback.is_none() {
                 self.problem(format!("{key}: first_height = {first}, but a chain begins with 1"));
-            } else if first <= last {
+            } else if first < last || first <= Height(1) && index > 0 {
+                // The same height is that of a cluster that replaces one which made no block.
                 self.problem(format!("{key}: first_height = {first} is not above that before it"));
             }
             last = first;

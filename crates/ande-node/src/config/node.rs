@@ -44,7 +44,7 @@ pub struct RawConfig {
     /// Who decides which blocks there are, and who makes them.
     pub mode: Option<Mode>,
     /// Who makes the chain from a height on: needed where no contract of `[l1]` says it, or none below
-    /// `l1.first_height`, and equal on all nodes. Members change by one more `[[cluster]]` with a later height; the earlier ones stay, for
+    /// `l1.first_height`, and equal on all nodes. Members change by one more `[[cluster]]` at the end; the earlier ones stay, for
     /// nodes that read the chain from its beginning.
     pub cluster: Vec<RawCluster>,
     /// Directory of everything durable. Relative paths start at the configuration file.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ande_consensus::TransactionIngress;
 use ande_follow::Relay;
 
-use super::{Node, chain::ChainServices};
+use super::{Node, chain::ChainServices, services::Services};
 use crate::error::NodeError;
 
 /// Where transactions of clients go: into the pool of a validator, from a follower to one.
@@ -15,10 +15,17 @@ use crate::error::NodeError;
 pub(super) fn ingress(
     node: &Node,
     chain: &ChainServices,
+    services: &mut Services,
 ) -> Result<Arc<dyn TransactionIngress>, NodeError> {
     let pool = chain.ingress.clone();
     if node.signer.is_some() {
         return Ok(pool);
     }
-    Ok(Arc::new(Relay::new(node.directory.targets(), pool, node.keys.node.id())?))
+    let relay = Arc::new(Relay::new(node.directory.targets(), pool, node.keys.node.id())?);
+    let (passing, stop) = (relay.clone(), node.stop.clone());
+    services.spawn_steady("relay", async move {
+        stop.run_until_cancelled(passing.pass_on_pooled()).await;
+        stop.cancelled().await;
+    });
+    Ok(relay)
 }

@@ -1,6 +1,6 @@
 //! What a node remembers: its chain, and what its key signed last.
 
-use std::sync::Arc;
+use std::{path::Path, sync::Arc};
 
 use alloy_primitives::B256;
 use ande_consensus_bft::BftConfig;
@@ -9,7 +9,7 @@ use ande_store::{GuardedSigner, HighWater, Store};
 use tracing::warn;
 
 use super::{identity, keys::Keys};
-use crate::{config::NodeConfig, eras, error::NodeError};
+use crate::{config::NodeConfig, eras, error::NodeError, resync::remove};
 
 pub(super) struct Storage {
     pub(super) store: Store,
@@ -31,17 +31,37 @@ impl Storage {
         keys: &Keys,
         genesis_hash: B256,
     ) -> Result<Self, NodeError> {
+        // First what may fail or take long: that a guard is new is known only to the start that makes it.
+        let store = eras::open_store(config, identity(config, genesis_hash)).await?;
         let key = keys.validator.clone();
         let signer = key
             .map(|key| GuardedSigner::open(key, config.domain(), &config.keys.guard))
             .transpose()?;
-        let store = eras::open_store(config, identity(config, genesis_hash)).await?;
         if let Some(signer) = &signer {
             close_unguarded_height(signer, &store).await?;
         }
-        let has_forgotten = !BftConfig::has_log(&config.data_dir.join(eras::ENGINE_DIR));
+        let signed = signer.as_ref().and_then(GuardedSigner::high_water);
+        let engine_dir = config.data_dir.join(eras::ENGINE_DIR);
+        fit_log(&engine_dir, signed, &store).await?;
+        let has_forgotten = !BftConfig::has_log(&engine_dir);
         Ok(Self { era: store.era(), store, signer: signer.map(Arc::new), has_forgotten })
     }
+}
+
+/// Removes a log of the engine that does not go with what was signed last.
+async fn fit_log(dir: &Path, signed: Option<HighWater>, store: &Store) -> Result<(), NodeError> {
+    let (Some(high), next) = (signed, store.latest().next()) else { return Ok(()) };
+    // The engine would take the signatures of the ended era out of it instead of making new ones.
+    let is_ended = high.height == next && high.era < store.era_of(next);
+    if is_ended {
+        store.drop_candidates(next).await?;
+    }
+    // It is from a backup, and does not know what this node is bound to.
+    let is_old = high.height > next && high.era >= store.era_of(high.height);
+    if is_ended || is_old {
+        remove(dir).map_err(|source| NodeError::Rewind { source })?;
+    }
+    Ok(())
 }
 
 /// The engine's log is lost, and with it which block this node is bound to. Two thirds of the votes
@@ -85,22 +105,24 @@ async fn close_unguarded_height(signer: &GuardedSigner, store: &Store) -> Result
 #[cfg(test)]
 mod tests {
     use ande_consensus::ConsensusSigner as _;
-    use ande_primitives::{
-        Committee, Epoch, Height, QuorumFraction, Round, ValidatorKey, Vote, VoteKind,
-    };
+    use ande_primitives::{Committee, Height, QuorumFraction, ValidatorKey};
     use ande_store::EraStart;
 
     use super::*;
-    use crate::snapshot::sample::{domain, identity, set};
+    use crate::snapshot::sample::{domain, identity, set, vote};
 
-    fn vote(height: u64, round: u32) -> Vote {
-        Vote {
-            era: Era(0),
-            epoch: Epoch(0),
-            height: Height(height),
-            round: Round(round),
-            kind: VoteKind::Prevote,
-            block_hash: B256::ZERO,
+    #[tokio::test]
+    async fn a_log_from_a_backup_counts_as_lost() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(&dir.path().join("data"), identity()).await.unwrap();
+        let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
+        let signer = GuardedSigner::open(key, domain(), &dir.path().join("guard")).unwrap();
+        let log = dir.path().join(eras::ENGINE_DIR);
+        std::fs::create_dir(&log).unwrap();
+        for (height, stays) in [(1, true), (2, false)] {
+            signer.sign_vote(&vote(height, 0)).await.unwrap();
+            fit_log(&log, signer.high_water(), &store).await.unwrap();
+            assert_eq!(log.exists(), stays);
         }
     }
 

@@ -33,7 +33,7 @@ pub(super) fn start(
     services: &mut Services,
 ) -> Result<(), NodeError> {
     let Node { config, keys, store, stop, .. } = node;
-    let ingress = follow::ingress(node, chain)?;
+    let ingress = follow::ingress(node, chain, services)?;
     let rpc = RpcServices {
         info: NodeInfo { is_successor: listeners.are_given, ..node_info(node) },
         store: store.clone(),

@@ -11,6 +11,29 @@ use crate::snapshot::SnapshotError;
 /// Pieces that are asked for together. A file has them in this order, so the number never changes.
 const TOGETHER: usize = 8;
 
+/// Most blocks that come with a state, and most bytes of their transactions: they are in memory before any is proved.
+pub(super) const MOST_BLOCKS: u64 = 100_000;
+const MOST_BYTES: usize = 4 << 30;
+
+/// The blocks that come with a state, while they come.
+#[derive(Default)]
+pub(super) struct Blocks {
+    pub(super) all: Vec<Commit>,
+    bytes: usize,
+}
+
+impl Blocks {
+    pub(super) fn with(mut self, commit: Commit) -> Result<Self, SnapshotError> {
+        let held = |transaction: &Bytes| size_of::<Bytes>() + transaction.len();
+        self.bytes += commit.block.transactions.iter().map(held).sum::<usize>();
+        if self.bytes > MOST_BYTES || self.all.len() as u64 > MOST_BLOCKS {
+            return Err(SnapshotError::TooManyBlocks);
+        }
+        self.all.push(commit);
+        Ok(self)
+    }
+}
+
 /// What comes before the pieces.
 #[derive(Clone, Debug)]
 pub(super) struct Beginning {

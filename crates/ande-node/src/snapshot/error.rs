@@ -136,6 +136,9 @@ pub enum SnapshotError {
     /// The blocks that come with a state do not reach back far enough.
     #[error("the state comes with too few blocks: take it from another node")]
     TooFewBlocks,
+    /// They do not fit into memory.
+    #[error("the state comes with too many blocks: take it when more of them are settled")]
+    TooManyBlocks,
     /// All pieces came, and yet they are not the state.
     #[error(
         "what was copied is not the state of the block; the next copy begins anew, best from another node"

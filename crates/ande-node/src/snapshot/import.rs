@@ -16,9 +16,9 @@ use ande_store::{ChainIdentity, Store, StoreError};
 use serde::Serialize;
 
 use crate::{
-    cluster,
+    cluster::{self, Members},
     config::NodeConfig,
-    draft_dir::{check_vacant, publish},
+    draft_dir::{check_vacant, draft_of, publish},
     error::NodeError,
     execution::{self, Genesis},
     file_error::FileError,
@@ -68,7 +68,7 @@ pub async fn import_snapshot(
     let wrong = |source| SnapshotError::Header { path: file.into(), source };
     let parts = PartReader::open(input).map_err(wrong)?;
     check_vacant(&config.data_dir)?;
-    let draft = config.data_dir.with_added_extension(DRAFT);
+    let draft = draft_of(&config.data_dir, DRAFT);
     discard(&draft, identity).await?;
     let drafted = NodeConfig { data_dir: draft.clone(), ..config.clone() };
     let made = match parts.magic() {
@@ -122,10 +122,12 @@ async fn import_chain(
     }
     let store = Store::open(&config.data_dir, identity).await?;
     let made = async {
-        learn_sets(config, &store, Height(0)).await?;
+        let settlement = learn_sets(config, &store, Height(0)).await?;
+        let members = members(config, &store).await?;
         let senders = Arc::new(SenderCache::new());
         let execution = execution::open(genesis, None, config, &store, senders).await?;
-        let imported = fill(&store, &*execution.executor, snapshot, told).await;
+        execution.keep_from(settlement.map_or(Height(u64::MAX), |it| it.settled));
+        let imported = fill(&store, &*execution.executor, members, snapshot, told).await;
         execution.close().await;
         imported
     };
@@ -134,13 +136,19 @@ async fn import_chain(
     made
 }
 
-/// Stores the validator sets with which blocks from the first one on are proved. Returns what reads the
-/// settlement chain, if there is one.
+/// The settlement chain of a snapshot.
+pub(super) struct Settlement {
+    pub(super) reader: L1Reader,
+    /// Last block of the last final batch.
+    settled: Height,
+}
+
+/// Stores the validator sets with which blocks from the first one on are proved.
 pub(super) async fn learn_sets(
     config: &NodeConfig,
     store: &Store,
     first: Height,
-) -> Result<Option<L1Reader>, SnapshotError> {
+) -> Result<Option<Settlement>, SnapshotError> {
     if !config.settles() {
         cluster::store_sets(&config.clusters, store).await?;
         return Ok(None);
@@ -149,9 +157,21 @@ pub(super) async fn learn_sets(
     let genesis_hash = store.identity().genesis_hash;
     let deployed = reader.check_deployment(config.chain.l2_chain_id, genesis_hash).await;
     deployed.map_err(NodeError::from)?;
-    match store_sets(reader.clone().beginning_with(first), store).await? {
-        true => Ok(Some(reader)),
-        false => Err(SnapshotError::NotLaunched),
+    let view = store_sets(reader.clone().beginning_with(first), store).await?;
+    match view.last_frozen_epoch.and(view.final_tip) {
+        Some(tip) => Ok(Some(Settlement { reader, settled: tip.end_height })),
+        None => Err(SnapshotError::NotLaunched),
+    }
+}
+
+/// What takes note of changes of the cluster in the blocks, where no contract names the validators.
+pub(super) async fn members(
+    config: &NodeConfig,
+    store: &Store,
+) -> Result<Option<Members>, NodeError> {
+    match config.settles() {
+        true => Ok(None),
+        false => Members::known(config, store.clone()).await.map(Some),
     }
 }
 
@@ -159,6 +179,7 @@ pub(super) async fn learn_sets(
 async fn fill<E: Executor + ?Sized>(
     store: &Store,
     executor: &E,
+    members: Option<Members>,
     mut snapshot: SnapshotReader<impl BufRead>,
     mut told: impl FnMut(Height, Height),
 ) -> Result<Imported, SnapshotError> {
@@ -187,6 +208,9 @@ async fn fill<E: Executor + ?Sized>(
                 }
                 error => NodeError::from(error).into(),
             })?;
+            if let Some(members) = &members {
+                members.read(&commit.block).await?;
+            }
             transactions += commit.block.transactions.len() as u64;
             told(height, header.last);
         }
@@ -228,7 +252,7 @@ mod tests {
         let executor = NoneExecutor::new(genesis(), Arc::new(StoreIndex(store.clone())));
         let snapshot = SnapshotReader::open(bytes).unwrap();
         let mut heights = Vec::new();
-        let result = fill(&store, &executor, snapshot, |at, of| heights.push((at, of))).await;
+        let result = fill(&store, &executor, None, snapshot, |at, of| heights.push((at, of))).await;
         let latest = store.latest();
         assert_eq!(heights.last().map_or(Height(0), |(at, _)| *at), latest);
         store.close().await;

@@ -14,7 +14,7 @@ use url::Url;
 
 use crate::snapshot::{
     SnapshotError,
-    copy::{Beginning, FinalBatch, Pieces},
+    copy::{Beginning, Blocks, FinalBatch, MOST_BLOCKS, Pieces},
 };
 
 /// To open a connection.
@@ -23,8 +23,6 @@ const CONNECT: Duration = Duration::from_secs(5);
 const TRANSFER: Duration = Duration::from_secs(60);
 /// Largest piece that is read.
 pub(super) const MAX_PIECE_BYTES: usize = 64 << 20;
-/// Most blocks that come with a state.
-const MOST_BLOCKS: u64 = 100_000;
 /// How often a piece is asked for, and the pause between.
 const TRIES: usize = 4;
 const PAUSE: Duration = Duration::from_secs(2);
@@ -102,7 +100,9 @@ impl Remote {
             return Err(failed(&self.url, reason));
         }
         let blocks = (first.0.max(1)..=last.0).map(|height| self.block(Height(height)));
-        let blocks = futures::stream::iter(blocks).buffered(AT_ONCE).try_collect().await?;
+        let blocks = futures::stream::iter(blocks).buffered(AT_ONCE);
+        let add = |blocks: Blocks, commit| std::future::ready(blocks.with(commit));
+        let blocks = blocks.try_fold(Blocks::default(), add).await?.all;
         let record = self.record().await?;
         let batch = batch.map(|(batch, _)| batch);
         Ok(Beginning { blocks, accounts: self.offer.accounts, record, batch })
@@ -128,8 +128,9 @@ impl Remote {
             let request =
                 json!({ "jsonrpc": "2.0", "id": 1, "method": "ande_getBatch", "params": [asked] });
             let answer = self.http.post(self.url.clone()).json(&request).timeout(TRANSFER).send();
-            let answer = async { answer.await?.json::<Answer>().await };
             let answer = answer.await.map_err(|error| failed(&self.url, error.to_string()))?;
+            let answer: Answer = serde_json::from_slice(&self.body(answer).await?)
+                .map_err(|error| failed(&self.url, error.to_string()))?;
             let Some(batch) = answer.result else { return Ok(None) };
             let BatchHeights { start_height, end_height } = batch.header;
             if batch.state == "finalized"
@@ -162,13 +163,18 @@ impl Remote {
         let url = ande_peer::join(&self.url, path);
         let failed = |reason: String| failed(&self.url, reason);
         let response = self.http.get(url).timeout(TRANSFER).send().await;
-        let mut response = response.map_err(|error| failed(error.to_string()))?;
+        let response = response.map_err(|error| failed(error.to_string()))?;
         match response.status() {
             StatusCode::OK => {}
             StatusCode::GONE => return Err(SnapshotError::Gone(self.url.clone())),
             StatusCode::NOT_FOUND => return Err(failed("it gives no states".to_owned())),
             other => return Err(failed(format!("it answers with status {other}"))),
         }
+        self.body(response).await
+    }
+
+    async fn body(&self, mut response: reqwest::Response) -> Result<Bytes, SnapshotError> {
+        let failed = |reason: String| failed(&self.url, reason);
         let mut bytes = Vec::new();
         while let Some(part) = response.chunk().await.map_err(|error| failed(error.to_string()))? {
             bytes.extend_from_slice(&part);

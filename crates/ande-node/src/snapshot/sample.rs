@@ -6,7 +6,8 @@ use ande_execution::{
 };
 use ande_primitives::{
     Block, Certificate, Commit, CommitSignature, Committee, Domain, Epoch, EpochSet, Era, Header,
-    Height, Member, QuorumFraction, Round, ScheduleMode, ScheduleRules, Skip, ValidatorKey,
+    Height, Member, QuorumFraction, Round, ScheduleMode, ScheduleRules, Skip, ValidatorKey, Vote,
+    VoteKind,
 };
 use ande_store::ChainIdentity;
 use async_trait::async_trait;
@@ -138,4 +139,16 @@ pub(crate) fn written(commits: &[Commit]) -> Vec<u8> {
         writer.commit(commit).unwrap();
     }
     writer.finish().unwrap()
+}
+
+/// A prevote for nothing.
+pub(crate) fn vote(height: u64, round: u32) -> Vote {
+    Vote {
+        era: Era(0),
+        epoch: Epoch(0),
+        height: Height(height),
+        round: Round(round),
+        kind: VoteKind::Prevote,
+        block_hash: B256::ZERO,
+    }
 }

@@ -17,7 +17,7 @@ use url::Url;
 
 use crate::{
     config::NodeConfig,
-    draft_dir::{check_vacant, publish},
+    draft_dir::{check_vacant, draft_of, publish},
     error::NodeError,
     execution::{Genesis, STATE_DIR},
     file_error::FileError,
@@ -26,7 +26,7 @@ use crate::{
     snapshot::{
         Exported, Imported, Refusal, SnapshotError,
         copy::{Beginning, Pieces, Tables, copy},
-        import::{discard, learn_sets},
+        import::{Settlement, discard, learn_sets, members},
         links::Links,
         new_file::NewFile,
         parts::PartReader,
@@ -54,7 +54,7 @@ pub async fn fetch_snapshot(
 ) -> Result<Imported, SnapshotError> {
     let genesis = with_state(config, Genesis::read(config)?)?;
     check_vacant(&config.data_dir)?;
-    let draft = config.data_dir.with_added_extension(DRAFT);
+    let draft = draft_of(&config.data_dir, DRAFT);
     let before = std::fs::read(draft.join(OFFER)).ok();
     let before: Option<StateOffer> = before.and_then(|text| serde_json::from_slice(&text).ok());
     let mut remote = Remote::connect(source, before).await?;
@@ -179,7 +179,7 @@ async fn make(
     let store = Store::open(&config.data_dir, identity).await?;
     let made = async {
         let first = beginning.blocks.first().map_or(Height(0), |commit| commit.block.height());
-        let reader = learn_sets(config, &store, first).await?;
+        let settlement = learn_sets(config, &store, first).await?;
         prove(&mut beginning.blocks, identity, &store).await?;
         let headers = beginning.blocks.iter().map(header_of).collect::<Result<Vec<_>, _>>()?;
         let last = last_block(&beginning)?;
@@ -192,7 +192,12 @@ async fn make(
                 _ => {}
             }
         }
-        if let Some(reader) = &reader {
+        if let Some(members) = members(config, &store).await? {
+            for commit in &beginning.blocks {
+                members.read(&commit.block).await?;
+            }
+        }
+        if let Some(Settlement { reader, .. }) = &settlement {
             match beginning.batch {
                 Some(batch) => {
                     let source = history_source(config, reader, identity.genesis_hash)?;

@@ -13,7 +13,7 @@ use ande_store::ChainIdentity;
 
 use crate::snapshot::{
     SnapshotError,
-    copy::{Beginning, FinalBatch, Missing, Pieces, Sink},
+    copy::{Beginning, Blocks, FinalBatch, Missing, Pieces, Sink},
     format::read_commit,
     parts::{FormatError, Magic, PartReader, PartWriter},
     remote::MAX_PIECE_BYTES,
@@ -106,15 +106,21 @@ impl<R: BufRead> StateReader<R> {
 
     pub(super) fn beginning(&mut self) -> Result<Beginning, SnapshotError> {
         let StateHeader { first, last, accounts, batch_index, batch_l1_block, .. } = self.header;
-        let mut blocks = Vec::new();
+        let mut blocks = Blocks::default();
         for height in (first.0..=last.0).map(Height) {
             let commit = read_commit(&mut self.parts);
-            blocks.push(commit.map_err(|source| SnapshotError::Damaged { height, source })?);
+            let commit = commit.map_err(|source| SnapshotError::Damaged { height, source })?;
+            blocks = blocks.with(commit)?;
         }
         let record = self.parts.bytes("the receipts", MAX_PIECE_BYTES);
         let record = record.map_err(|source| self.damaged(source))?.into();
         let batch = FinalBatch { index: batch_index, l1_block: batch_l1_block };
-        Ok(Beginning { blocks, accounts, record, batch: (batch_index > 0).then_some(batch) })
+        Ok(Beginning {
+            blocks: blocks.all,
+            accounts,
+            record,
+            batch: (batch_index > 0).then_some(batch),
+        })
     }
 
     /// Compares the hash at the end.

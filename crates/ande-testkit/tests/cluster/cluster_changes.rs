@@ -10,7 +10,10 @@ use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;
 
-use crate::modes::{agree, leads, name_members};
+use crate::{
+    modes::{agree, leads, name_members},
+    snapshot::done as snapshot,
+};
 
 const LIMIT: Duration = Duration::from_secs(30);
 
@@ -63,6 +66,7 @@ async fn one_node_becomes_three_and_their_leader_leaves() -> Result<()> {
                 }
                 cluster.cluster().nodes().iter().map(|node| node.rpc_url()).collect()
             };
+            let first_config = std::fs::read(cluster.node(2)?.config_file())?;
             // Nobody is asked who has no say.
             let (done, said) = change(cluster, 1, &["promote", &urls[1]]).await?;
             ensure!(!done && said.contains("is no member"), "{said}");
@@ -82,6 +86,15 @@ async fn one_node_becomes_three_and_their_leader_leaves() -> Result<()> {
             let seen = cluster.observe(2).await?;
             ensure!(seen.phase() == "following", "who was removed is {}", seen.phase());
             let report = load.finish().await?;
+
+            // A snapshot has the changes that a configuration lacks.
+            let file = cluster.dir().join("chain.snapshot");
+            snapshot("export", cluster.node(1)?.dir(), &file).await?;
+            cluster.kill(2).await?;
+            std::fs::remove_dir_all(cluster.node(2)?.dir().join("data"))?;
+            std::fs::write(cluster.node(2)?.config_file(), first_config)?;
+            snapshot("import", cluster.node(2)?.dir(), &file).await?;
+            cluster.restart(2)?;
             cluster.wait_included(&report.acknowledged).await?;
             agree(cluster).await.map(|_| ())
         })

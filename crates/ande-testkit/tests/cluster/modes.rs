@@ -323,6 +323,50 @@ async fn followers_wait_for_their_single_leader_until_another_is_named() -> Resu
         .await
 }
 
+/// The last node votes for the open height in one era, and must vote for it again in the next. One of the lost ones comes
+/// back without a place, and with a transaction that nobody else has.
+#[tokio::test]
+async fn a_lost_majority_is_replaced_in_a_height_that_has_begun() -> Result<()> {
+    TestCluster::start(plan(Mode::Raft))
+        .await?
+        .observed(async |cluster| {
+            let mut wallet = cluster.wallet().await?;
+            let (first, second) = (wallet.next_transfer()?, wallet.next_transfer()?);
+            cluster.wait_in_sync(LIMIT).await?;
+            cluster.kill(0).await?;
+            cluster.processes().node_mut(2)?.stop().await?;
+            cluster.submit(&cluster.rpc(1)?, &second).await?;
+            cluster.kill(1).await?;
+            cluster.restart(2)?;
+            let rpc = cluster.rpc(2)?;
+            let taken = async || Ok(cluster.submit(&rpc, &first).await.ok());
+            wait_until("the last node takes a transaction", LIMIT, taken).await?;
+            let open = rpc.height().await? + 1;
+            let guard =
+                cluster.cluster().nodes()[2].config_file().with_file_name("validator.key.guard");
+            for members in [&[0, 2][..], &[2]] {
+                cluster.processes().node_mut(2)?.stop().await?;
+                let before = std::fs::read(&guard)?;
+                for index in [1, 2] {
+                    name_members(cluster, index, open, members)?;
+                }
+                cluster.restart(2)?;
+                let voted = async || Ok((std::fs::read(&guard)? != before).then_some(()));
+                wait_until("it votes in the new era", LIMIT, voted).await?;
+            }
+            let included = async || Ok(rpc.transaction_height(first.hash).await.ok().flatten());
+            wait_until("it makes blocks alone", LIMIT, included).await?;
+            let header = cluster.chain(2)?.block(open).await?.wrap_err("no block")?.header;
+            ensure!(header.era.0 == 2, "era {}", header.era);
+
+            cluster.restart(1)?;
+            let included = async || Ok(rpc.transaction_height(second.hash).await?);
+            wait_until("what the follower acknowledged is in a block", LIMIT, included).await?;
+            Ok(())
+        })
+        .await
+}
+
 #[tokio::test]
 async fn members_change_at_a_height_while_the_chain_runs() -> Result<()> {
     TestCluster::start(plan(Mode::Raft))

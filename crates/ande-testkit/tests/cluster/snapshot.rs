@@ -21,7 +21,7 @@ async fn snapshot(verb: &str, dir: &Path, file: &Path) -> Result<Output> {
 }
 
 /// What it answered.
-async fn done(verb: &str, dir: &Path, file: &Path) -> Result<Value> {
+pub(crate) async fn done(verb: &str, dir: &Path, file: &Path) -> Result<Value> {
     let output = snapshot(verb, dir, file).await?;
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "{verb}: {errors}");
