@@ -26,6 +26,8 @@ use crate::sources::CONNECT;
 const ANSWER: Duration = Duration::from_secs(5);
 /// Pause after no validator took a transaction that this node has acknowledged.
 const AGAIN: Duration = Duration::from_secs(1);
+/// How long a transaction that could be in a block waits before another validator gets it.
+const RESEND: Duration = Duration::from_secs(10);
 /// Codes of JSON-RPC with which a transaction is refused for good. With others another node may take it.
 const REFUSED: [i64; 2] = [-32_000, -32_602];
 
@@ -72,16 +74,37 @@ impl Relay {
         Ok(Self { http, validators, first: AtomicUsize::new(0), pool, me })
     }
 
-    /// Hands on what the pool had before: a node that was a validator may be the only one that has it.
-    pub async fn pass_on_pooled(&self) {
+    /// Hands on what the pool had before, of which a node that was a validator may have the only copy. Then, for ever,
+    /// what waits for long goes to another validator: the one that acknowledged it may keep it to itself.
+    pub async fn run(&self) {
         for entry in self.pool.content(None) {
-            let hash = keccak256(&entry.raw);
-            while self.pool.pending(hash).is_some()
-                && let Err(SubmitError::Unavailable(_)) = self.pass_on(&entry.raw).await
+            while self.is_pooled(&entry.raw)
+                && let Err(SubmitError::Unavailable(_)) =
+                    self.pass_on(&entry.raw, self.first()).await
             {
                 tokio::time::sleep(AGAIN).await;
             }
         }
+        loop {
+            let mut waiting = self.pool.content(None);
+            waiting.retain(|entry| entry.executable);
+            tokio::time::sleep(RESEND).await;
+            let mut next = Some(self.first() + 1);
+            for entry in waiting.iter().filter(|entry| self.is_pooled(&entry.raw)) {
+                let place = next.take().unwrap_or_else(|| self.first());
+                if let Err(SubmitError::Unavailable(_)) = self.pass_on(&entry.raw, place).await {
+                    break;
+                }
+            }
+        }
+    }
+
+    fn is_pooled(&self, raw: &Bytes) -> bool {
+        self.pool.pending(keccak256(raw)).is_some()
+    }
+
+    fn first(&self) -> usize {
+        self.first.load(Ordering::Relaxed)
     }
 
     async fn ask(&self, validator: Url, request: &serde_json::Value) -> reqwest::Result<Answer> {
@@ -89,39 +112,54 @@ impl Relay {
         request.send().await?.json().await
     }
 
-    async fn pass_on(&self, raw: &Bytes) -> Result<B256, SubmitError> {
+    /// Asks the validators from a place on. One that refuses may be behind, or lie: the next one has the last word.
+    async fn pass_on(&self, raw: &Bytes, first: usize) -> Result<B256, SubmitError> {
         let hash = keccak256(raw);
         let params = [alloy_primitives::hex::encode_prefixed(raw)];
         let request = json!({ "jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction", "params": params });
         let validators = self.validators.borrow().clone();
-        let first = self.first.load(Ordering::Relaxed);
+        let mut refusal = None;
         for place in (0..validators.len()).map(|step| (first + step) % validators.len()) {
-            let validator = &validators[place].url;
+            let (validator, is_last) = (&validators[place].url, refusal.is_some());
             match self.ask(validator.clone(), &request).await {
                 Ok(Answer { result: Some(taken), .. }) if taken == hash => {
                     self.first.store(place, Ordering::Relaxed);
                     return Ok(hash);
                 }
                 Ok(Answer { error: Some(error), .. }) if REFUSED.contains(&error.code) => {
-                    return Err(SubmitError::Rejected(error.message));
+                    refusal.get_or_insert(SubmitError::Rejected(error.message));
                 }
                 Ok(Answer { error, .. }) => {
                     let reason = error.map(|error| error.message);
                     debug!(%validator, ?reason, "this validator does not take the transaction");
                 }
-                Err(error) => debug!(%validator, %error, "this validator does not answer"),
+                Err(error) => {
+                    debug!(%validator, %error, "this validator does not answer");
+                    // The client may give up before one answers. The next one shall not wait here again.
+                    let next = (place + 1) % validators.len();
+                    let _ = self.first.compare_exchange(
+                        place,
+                        next,
+                        Ordering::Relaxed,
+                        Ordering::Relaxed,
+                    );
+                }
+            }
+            if is_last {
+                break;
             }
         }
-        Err(SubmitError::Unavailable(
-            "no validator acknowledged the transaction; send it again".to_owned(),
-        ))
+        Err(refusal.unwrap_or_else(|| {
+            let text = "no validator acknowledged the transaction; send it again";
+            SubmitError::Unavailable(text.to_owned())
+        }))
     }
 }
 
 #[async_trait]
 impl TransactionIngress for Relay {
     async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError> {
-        let hash = self.pass_on(&raw).await?;
+        let hash = self.pass_on(&raw, self.first()).await?;
         // A validator has it: whether it finds a place here too changes nothing.
         drop(self.pool.submit_from(self.me, vec![raw]).await);
         Ok(hash)
@@ -149,5 +187,82 @@ impl TransactionIngress for Relay {
 
     fn arrivals(&self) -> Option<broadcast::Receiver<B256>> {
         self.pool.arrivals()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::{Json, Router, routing::post};
+    use parking_lot::Mutex;
+    use serde_json::Value;
+    use tokio::sync::mpsc;
+
+    use super::*;
+
+    const RAW: Bytes = Bytes::from_static(b"a transaction");
+
+    /// Keeps everything for ever.
+    #[derive(Default)]
+    struct Pool(Mutex<Vec<Bytes>>);
+
+    #[async_trait]
+    impl TransactionIngress for Pool {
+        async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError> {
+            self.0.lock().push(raw.clone());
+            Ok(keccak256(raw))
+        }
+
+        async fn submit_from(&self, _: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>> {
+            futures::future::join_all(raws.into_iter().map(|raw| self.submit(raw))).await
+        }
+
+        fn pending(&self, hash: B256) -> Option<Bytes> {
+            self.0.lock().iter().find(|raw| keccak256(raw) == hash).cloned()
+        }
+
+        fn status(&self) -> PoolStatus {
+            PoolStatus::default()
+        }
+
+        fn content(&self, _: Option<Address>) -> Vec<PooledEntry> {
+            let entry =
+                |raw| PooledEntry { sender: Address::ZERO, nonce: 0, raw, executable: true };
+            self.0.lock().iter().cloned().map(entry).collect()
+        }
+    }
+
+    /// A relay to validators that always answer the same, and the places of those that it asks.
+    async fn relay(answers: &[&Value]) -> (Relay, mpsc::UnboundedReceiver<usize>) {
+        let (note, asked) = mpsc::unbounded_channel();
+        let id = ande_primitives::NodeKey::from_seed(&[1; 32]).id();
+        let mut targets = Vec::new();
+        for (place, answer) in answers.iter().map(|&answer| answer.clone()).enumerate() {
+            let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let url = format!("http://{}", listener.local_addr().unwrap());
+            targets.push(PeerTarget::new(id, &url).unwrap());
+            let note = note.clone();
+            let answer = post(async move || {
+                note.send(place).unwrap();
+                Json(answer)
+            });
+            tokio::spawn(axum::serve(listener, Router::new().route("/", answer)).into_future());
+        }
+        (Relay::new(watch::channel(targets).1, Arc::new(Pool::default()), id).unwrap(), asked)
+    }
+
+    #[tokio::test]
+    async fn no_single_validator_decides_what_becomes_of_a_transaction() {
+        let yes = json!({ "result": keccak256(&RAW) });
+        let no = json!({ "error": { "code": -32_000, "message": "no" } });
+        let (refused, _asked) = relay(&[&no, &no, &yes]).await;
+        assert!(matches!(refused.submit(RAW).await, Err(SubmitError::Rejected(_))));
+
+        let (relay, mut asked) = relay(&[&no, &yes, &yes]).await;
+        relay.submit(RAW).await.unwrap();
+        let third = async { while asked.recv().await != Some(2) {} };
+        tokio::select! {
+            () = relay.run() => unreachable!("it never ends"),
+            got = tokio::time::timeout(3 * RESEND, third) => got.expect("another one gets it"),
+        }
     }
 }

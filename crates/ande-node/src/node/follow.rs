@@ -24,8 +24,7 @@ pub(super) fn ingress(
     let relay = Arc::new(Relay::new(node.directory.targets(), pool, node.keys.node.id())?);
     let (passing, stop) = (relay.clone(), node.stop.clone());
     services.spawn_steady("relay", async move {
-        stop.run_until_cancelled(passing.pass_on_pooled()).await;
-        stop.cancelled().await;
+        stop.run_until_cancelled(passing.run()).await;
     });
     Ok(relay)
 }
