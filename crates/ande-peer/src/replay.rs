@@ -27,6 +27,11 @@ pub(crate) struct ReplayCache {
 }
 
 impl ReplayCache {
+    /// Whether it was taken before.
+    pub(crate) fn knows(&self, nonce: &Nonce) -> bool {
+        self.seen.contains(nonce)
+    }
+
     /// Takes the nonce of a request whose signature and time are good.
     pub(crate) fn take(&mut self, nonce: Nonce, time_ms: u64, now_ms: u64) -> Fresh {
         // Clocks of one peer hardly go back, so the front is the oldest up to one window.

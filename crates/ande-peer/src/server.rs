@@ -308,7 +308,8 @@ impl Server {
             bucket: TokenBucket::new(limits.requests_per_second, limits.burst, Instant::now()),
             in_flight: Arc::new(Semaphore::new(limits.in_flight_per_peer)),
         });
-        if !state.bucket.take(Instant::now()) {
+        // Whoever has seen a request can send it again: that must not cost its signer anything.
+        if !state.replay.knows(&nonce) && !state.bucket.take(Instant::now()) {
             return Err(TurnedAway(429, "too many requests"));
         }
         match state.replay.take(nonce, time_ms, now) {

@@ -40,7 +40,8 @@ async fn shares_of_blocks_arrive_with_their_sender_unless_they_are_too_long() {
 
 #[tokio::test]
 async fn a_good_request_made_by_hand_is_accepted_once() {
-    let server = serve().await;
+    let limits = PeerLimits { requests_per_second: 0, burst: 2, ..PeerLimits::default() };
+    let server = serve_with(Node::default(), limits).await;
     let body = body();
     let headers = head(&body).headers(&key(2));
     let (status, text) = raw(&server, PATH_TRANSACTIONS, headers.clone(), body.clone()).await;
@@ -51,6 +52,8 @@ async fn a_good_request_made_by_hand_is_accepted_once() {
         assert_eq!(text, "the request was already received");
     }
     assert_eq!(server.node.count(), 1);
+    // The copies have cost its signer nothing.
+    client(2).send_transactions(&server.target, &[Bytes::from_static(b"tx")]).await.unwrap();
 }
 
 #[tokio::test]

@@ -140,8 +140,8 @@ pub(crate) async fn get_transaction_proof(
     }
     // All blocks of the batch are needed.
     context.commit_at(header.start_height).await?;
-    let mut hashes: Vec<B256> = Vec::new();
-    let mut position = None;
+    let _place = context.heavy_reads.acquire().await;
+    let (mut blocks, mut count, mut position) = (Vec::new(), 0, None);
     let mut next = header.start_height;
     while next <= header.end_height {
         let commits = store.commits(next..=header.end_height, PROOF_CHUNK_BYTES).await?;
@@ -149,12 +149,17 @@ pub(crate) async fn get_transaction_proof(
         next = last.block.height().next();
         for commit in commits {
             if commit.block.height() == located.height {
-                position = Some(hashes.len() + located.index as usize);
+                position = Some(count + located.index as usize);
             }
-            hashes.extend(commit.block.transactions.hashes());
+            count += commit.block.transactions.len();
+            blocks.push(commit.block.transactions);
         }
     }
-    let proof = position.and_then(|index| Some((index, inclusion_proof(&hashes, index)?)));
+    let proof = tokio::task::spawn_blocking(move || {
+        let hashes: Vec<B256> = blocks.iter().flat_map(|block| block.hashes()).copied().collect();
+        position.and_then(|index| Some((index, inclusion_proof(&hashes, index)?)))
+    });
+    let proof = proof.await.map_err(|_| RpcError::Internal("the proof did not end"))?;
     Ok(proof.map(|(index, proof)| TransactionProof {
         batch_index: header.batch_index,
         batch_hash: header.content_hash(),

@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use axum::{
     Router,
     extract::Request,
-    http::{HeaderName, Method, header},
+    http::{HeaderName, Method, StatusCode, header},
     response::{IntoResponse, Response},
     routing::get,
 };
@@ -56,6 +56,10 @@ where
             if is_wanted(&request) {
                 return Ok(file("text/html; charset=utf-8", INDEX));
             }
+            if is_of_a_page(&request) {
+                let text = "web pages cannot call the ops listener";
+                return Ok((StatusCode::FORBIDDEN, text).into_response());
+            }
             rpc.oneshot(request).await
         }
     })
@@ -65,6 +69,15 @@ where
 /// upgrade.
 fn is_wanted(request: &Request) -> bool {
     request.method() == Method::GET && !request.headers().contains_key(header::UPGRADE)
+}
+
+/// Whether a call comes from a page in a browser. Any page may open a WebSocket to this machine, and only
+/// programs are meant to drain or pause a node. Some of their WebSocket libraries name an origin too.
+fn is_of_a_page(request: &Request) -> bool {
+    let headers = request.headers();
+    let agent = headers.get(header::USER_AGENT);
+    let is_browser = agent.is_some_and(|agent| agent.as_bytes().starts_with(b"Mozilla/"));
+    headers.contains_key(header::ORIGIN) && (is_browser || request.method() == Method::POST)
 }
 
 fn file(kind: &'static str, body: &'static str) -> Response {

@@ -20,10 +20,16 @@ struct Socket(TcpStream);
 impl Socket {
     /// Opens a session; returns the head of the answer with it.
     async fn open(address: SocketAddr) -> (Self, String) {
+        Self::open_with(address, "").await
+    }
+
+    async fn open_with(address: SocketAddr, headers: &str) -> (Self, String) {
         let mut stream = TcpStream::connect(address).await.unwrap();
-        let request = "GET / HTTP/1.1\r\nhost: x\r\nupgrade: websocket\r\nconnection: upgrade\r\n\
-                       sec-websocket-version: 13\r\n\
-                       sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n";
+        let request = format!(
+            "GET / HTTP/1.1\r\nhost: x\r\nupgrade: websocket\r\nconnection: upgrade\r\n\
+             sec-websocket-version: 13\r\n{headers}\
+             sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
+        );
         stream.write_all(request.as_bytes()).await.unwrap();
         let mut head = Vec::new();
         while !head.ends_with(b"\r\n\r\n") {
@@ -138,4 +144,17 @@ async fn oversized_messages_are_refused() {
     assert_eq!(socket.answer().await["error"]["code"], -32007);
     assert_eq!(socket.call("eth_chainId", json!([])).await["result"], "0x181e");
     assert_eq!(node.get("/healthz").await.status(), 200);
+}
+
+#[tokio::test]
+async fn web_pages_get_no_socket_to_the_ops_listener() {
+    let node = Node::start().await;
+    let program = "origin: http://elsewhere.example\r\n";
+    let page = format!("{program}user-agent: Mozilla/5.0\r\n");
+    for (address, headers, status) in
+        [(node.ops, &*page, "403"), (node.ops, program, "101"), (node.ws, &*page, "101")]
+    {
+        let (_, head) = Socket::open_with(address, headers).await;
+        assert!(head.starts_with(&format!("HTTP/1.1 {status}")), "{headers}: {head}");
+    }
 }
