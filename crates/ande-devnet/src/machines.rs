@@ -59,10 +59,12 @@ pub struct Machine {
 pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machine>> {
     let listeners = listeners(&options.endpoints)?;
     fs::create_dir_all(dir).wrap_err_with(|| format!("cannot make {}", dir.display()))?;
+    let of_first = dir.join("node-1").join(GENESIS_FILE);
     let (genesis, l2_chain_id) = match &options.genesis {
         Some(path) => given(path)?,
+        // A chain may run with the one that is there.
+        None if of_first.exists() => given(&of_first)?,
         None => {
-            // A chain may run with the one that is there.
             if !genesis_file(dir).exists() {
                 write_genesis(dir, Executor::Evm, L2_CHAIN_ID)?;
             }
@@ -214,7 +216,11 @@ mod tests {
         assert_eq!(configs[0].p2p.advertise, "10.0.0.1:30303");
         assert_eq!(configs[2].p2p.advertise, "10.0.0.2:30304");
         assert_eq!(configs[2].rpc.listen, "0.0.0.0:8547".parse().unwrap());
+        let of_first = machines[0].dir.join(GENESIS_FILE);
+        let genesis = fs::read_to_string(&of_first).unwrap() + "\n";
+        fs::write(&of_first, &genesis).unwrap();
         assert_eq!(init_machines(dir.path(), &options).unwrap(), machines, "keys stay");
+        assert_eq!(fs::read_to_string(&of_first).unwrap(), genesis, "and the genesis");
     }
 
     #[test]

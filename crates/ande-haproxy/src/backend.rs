@@ -112,7 +112,9 @@ impl Endpoint {
         if !plain {
             return Err(EndpointError::Extra);
         }
-        let port = url.port().unwrap_or(default_port);
+        // HAProxy refuses the whole file for one server with port 0.
+        let port = Some(url.port().unwrap_or(default_port)).filter(|port| *port != 0);
+        let port = port.ok_or(EndpointError::Url)?;
         let host = match url.host().ok_or(EndpointError::Host)? {
             Host::Domain(name) => {
                 let word = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
@@ -203,6 +205,7 @@ mod tests {
             ("http://a b:80", Url),
             ("http://node\n    stats admin if TRUE:80", Url),
             ("http://node:99999", Url),
+            ("http://node:0", Url),
             ("http://user:secret@node:80", Extra),
             ("http://node/rpc", Extra),
             ("http://node?x", Extra),

@@ -3,6 +3,7 @@
 
 use std::{
     io::{Error, ErrorKind, Result, Write as _},
+    os::unix::fs::{MetadataExt as _, fchown},
     path::Path,
 };
 
@@ -17,7 +18,7 @@ pub fn read_text(path: &Path) -> Result<Zeroizing<String>> {
 }
 
 /// Replaces a text file as a whole: after an interruption it is the old or the new one. `check` hears where
-/// the new text is before. A link stays one, and the file keeps its permissions.
+/// the new text is before. A link stays one, and the file keeps its permissions, and its owner where this user may give it.
 ///
 /// # Errors
 /// The file cannot be written, or the check fails. It is as it was.
@@ -31,7 +32,10 @@ pub fn replace_text<E: From<Error>>(
     let mut draft = tempfile::NamedTempFile::new_in(dir)?;
     draft.write_all(text.as_bytes())?;
     check(draft.path())?;
-    draft.as_file().set_permissions(std::fs::metadata(&path)?.permissions())?;
+    let old = std::fs::metadata(&path)?;
+    // Only root may give a file away, and it is root whose file a node could not read.
+    let _ = fchown(draft.as_file(), Some(old.uid()), Some(old.gid()));
+    draft.as_file().set_permissions(old.permissions())?;
     draft.as_file().sync_all()?;
     draft.persist(&path).map_err(Error::from)?;
     Ok(())

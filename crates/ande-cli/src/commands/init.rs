@@ -184,7 +184,10 @@ impl ClusterOptions {
             "--block-time must be at least {SHORTEST_BLOCK:?}"
         );
         if self.genesis.is_none() {
-            note("no --genesis: everybody knows the keys of this chain's accounts");
+            note(match self.dir.join("node-1").exists() {
+                true => "no --genesis: that of node-1 stays",
+                false => "no --genesis: everybody knows the keys of this chain's accounts",
+            });
         }
         let options = MachinesOptions {
             mode: self.mode,

@@ -3,11 +3,13 @@
 use std::{path::PathBuf, time::Duration};
 
 use alloy::{
+    eips::BlockId,
     primitives::Address,
     providers::{Provider as _, ProviderBuilder},
 };
 use ande_contracts::AndeConsensus;
 use ande_devnet::parse_duration;
+use ande_l1::L1Reader;
 use ande_node::{
     Agreement, agreement,
     config::{ClusterConfig, Mode, NodeConfig},
@@ -21,7 +23,13 @@ use serde::Serialize;
 use url::Url;
 
 use super::{newcomer, rpc};
-use crate::{config_file::ConfigFile, output::Output};
+use crate::{
+    config_file::ConfigFile,
+    output::{Output, note},
+};
+
+/// Longest wait for a node.
+const ANSWER: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
@@ -99,7 +107,12 @@ impl Propose {
         match owner(&config).await {
             Ok(owner) => ensure!(owner == key.address(), "the owner of the contract is {owner}"),
             // The chain stands when the validators that it knows have had their turns.
-            Err(_) => first = first.min(last_named_height(&config).await?.next()),
+            Err(_) => {
+                first = first.min(last_named_height(&config).await?.next());
+                note(&format!(
+                    "the settlement chain does not answer: the new members begin with block {first}"
+                ));
+            }
         }
         let cluster = propose_fallback(&config, first, self.mode, members, &key).await?;
         std::fs::write(&self.file, file_text(&cluster))
@@ -125,6 +138,14 @@ impl Agree {
             named == Some(owner),
             "the owner of the contract is {owner}, and another one signed this"
         );
+        if let Ok(latest) = height(&rpc(&config)?).await
+            && latest >= cluster.first.0
+        {
+            let first = cluster.first;
+            note(&format!(
+                "the chain has gone on: this fallback makes blocks {first} to {latest} void"
+            ));
+        }
         if !self.dry_run {
             let key = config.keys.validator.as_ref().wrap_err("this node has no validator key")?;
             cluster = sign_fallback(&config, cluster, &read_configured_key(key)?)?;
@@ -137,15 +158,17 @@ impl Agree {
 
 /// The last block of a node.
 async fn height(url: &Url) -> Result<u64> {
-    let latest = ProviderBuilder::new().connect_http(url.clone()).get_block_number().await;
-    latest.wrap_err_with(|| format!("{url} does not answer"))
+    let provider = ProviderBuilder::new().connect_http(url.clone());
+    let latest =
+        async { eyre::Ok(tokio::time::timeout(ANSWER, provider.get_block_number()).await??) };
+    latest.await.wrap_err_with(|| format!("{url} does not answer"))
 }
 
 /// Who owns the contract now.
 async fn owner(config: &NodeConfig) -> Result<Address> {
-    let url = config.l1.rpc_urls.first().wrap_err("no contract makes this chain")?;
-    let provider = ProviderBuilder::new().connect_http(url.clone());
-    let owner = AndeConsensus::new(config.l1.consensus, provider).owner().call().await;
+    let client = L1Reader::connect(config.l1.clone())?.client().by_majority();
+    let owner =
+        client.call(config.l1.consensus, &AndeConsensus::ownerCall {}, BlockId::latest()).await;
     owner.wrap_err("the settlement chain does not say who owns the contract: name the owner with --owner if you know it")
 }
 

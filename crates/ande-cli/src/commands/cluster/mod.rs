@@ -212,7 +212,8 @@ impl Change {
         let latest = latest.wrap_err("the node on this machine does not answer")?;
         let blocks = delay.as_millis().div_ceil(config.chain.block_time.as_millis().max(1));
         let next = ClusterConfig {
-            first: Height(latest + 1 + u64::try_from(blocks)?),
+            // The change before may not count yet.
+            first: Height(latest + 1 + u64::try_from(blocks)?).max(last.first.next()),
             era: last.era.next(),
             mode,
             rotation_interval: last.rotation_interval.filter(|_| mode.has_rotation()),

@@ -23,7 +23,7 @@ pub(super) async fn members(
         findings.fault(
             "not-a-member",
             format!("no member of the last [[cluster]] has signer {signer} and node_id {node}"),
-            "use the keys that belong to this node, or write these into [[cluster]] on all nodes",
+            "it follows the others until `ande cluster add` names it; if it is a member, give it its own keys",
         );
     }
     let others = cluster.members.iter().filter(|member| member.signer != signer);
