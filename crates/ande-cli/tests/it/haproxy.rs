@@ -193,6 +193,8 @@ async fn what_executes_has_the_time_of_a_node_and_runs_once() {
         assert!(Instant::now() < deadline, "the load balancer does not serve");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
+    // Clients open connections that they need only later.
+    let mut spare = TcpStream::connect(&rpc).unwrap();
     for body in [
         "{\"method\":\"eth_call\",\"params\":[\"slow\"]}",
         " [{\"method\":\"eth_chainId\"},{\"method\":\"eth_getLogs\",\"params\":[\"slow\"]}]",
@@ -204,6 +206,10 @@ async fn what_executes_has_the_time_of_a_node_and_runs_once() {
     // A follower behind it waits for the next block.
     let block = http.get(format!("http://{rpc}/blocks/7?wait=slow")).send().await.unwrap();
     assert_eq!(block.status().as_u16(), 200);
+    spare.write_all(b"GET /status HTTP/1.1\r\nhost: lb\r\n\r\n").unwrap();
+    let mut status = [0; 12];
+    spare.read_exact(&mut status).unwrap();
+    assert_eq!(String::from_utf8_lossy(&status), "HTTP/1.1 404");
     // What the load balancer itself says can be read by clients, and by pages.
     let (status, headers, text) = ask("{\"method\":\"admin_drain\"}").await.unwrap();
     let answer: Value = serde_json::from_str(&text).unwrap();
