@@ -16,7 +16,7 @@ use std::{
 
 use hyper::rt::{Sleep, Timer};
 
-/// Longest time between two requests; clients give up unused connections after 90 seconds or less.
+/// Longest time without a request; clients give up unused connections after 90 seconds or less.
 pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// How often something came over a connection.
@@ -56,7 +56,7 @@ impl Timer for HeaderTimer {
 
     fn sleep_until(&self, deadline: Instant) -> Pin<Box<dyn Sleep>> {
         let limit = deadline.saturating_duration_since(self.now());
-        // Who only connects has the time of headers.
+        // The first headers have begun when the library asks.
         let is_idle = self.has_asked.swap(true, Ordering::Relaxed);
         let wait = if is_idle { self.idle.max(limit) } else { limit };
         Box::pin(HeaderSleep {
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_sends_nothing_or_byte_after_byte_is_cut_off() {
+    async fn who_sends_byte_after_byte_is_cut_off() {
         // An hour would end the test.
         let timer = HeaderTimer::new(Arrivals::default(), Duration::from_secs(3600));
         timer.sleep(LIMIT).await;

@@ -4,7 +4,10 @@ use std::{
     convert::Infallible,
     io,
     pin::Pin,
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
     task::{Context, Poll, Waker, ready},
     time::Duration,
 };
@@ -13,7 +16,7 @@ use ande_telemetry::Gauge;
 use axum::{Router, body::Body, extract::Request, response::Response};
 use hyper::body::Incoming;
 use hyper_util::{
-    rt::{TokioExecutor, TokioIo},
+    rt::{TokioExecutor, TokioIo, TokioTimer},
     server::conn::auto,
 };
 use tokio::{
@@ -107,18 +110,27 @@ where
     }
 
     async fn serve(self: Arc<Self>, connection: Connection<TcpStream>) {
-        let acceptor = self.clone();
+        let (acceptor, was_used) = (self.clone(), Arc::new(AtomicBool::new(false)));
+        let used = was_used.clone();
         let answer = hyper::service::service_fn(move |request: hyper::Request<Incoming>| {
+            used.store(true, Ordering::Relaxed);
             let acceptor = acceptor.clone();
             async move { acceptor.front.answer(request.map(Body::new)).await }
         });
-        let mut builder = auto::Builder::new(TokioExecutor::new()).http1_only();
+        // The library waits without a limit for the bytes that tell HTTP/1 from HTTP/2.
+        let never_used = async {
+            tokio::time::sleep(IDLE_TIMEOUT.max(self.head_timeout)).await;
+            !was_used.load(Ordering::Relaxed)
+        };
+        let mut builder = auto::Builder::new(TokioExecutor::new());
         let timer = HeaderTimer::new(connection.arrivals.clone(), IDLE_TIMEOUT);
         builder.http1().timer(timer).header_read_timeout(self.head_timeout);
+        builder.http2().timer(TokioTimer::new()).keep_alive_interval(IDLE_TIMEOUT);
         let serving = builder.serve_connection_with_upgrades(TokioIo::new(connection), answer);
         let mut serving = std::pin::pin!(serving);
         let finished = tokio::select! {
             result = serving.as_mut() => Some(result),
+            true = never_used => return,
             () = self.shutdown.cancelled() => None,
         };
         let result = match finished {

@@ -170,6 +170,34 @@ async fn a_head_that_does_not_arrive_is_cut_off() {
 }
 
 #[tokio::test]
+async fn a_connection_waits_two_minutes_for_its_first_request() {
+    let node = Node::start().await;
+    let later = async |seconds| {
+        tokio::time::pause();
+        tokio::time::advance(Duration::from_secs(seconds)).await;
+        tokio::time::resume();
+    };
+    let connect = async || tokio::net::TcpStream::connect(node.rpc).await.unwrap();
+    let (mut spare, _silent, mut undecided) = (connect().await, connect().await, connect().await);
+    // Requests of both versions of HTTP may begin so.
+    undecided.write_all(b"P").await.unwrap();
+    until(|| node.metrics.rpc_connections.get() == 3).await;
+    let mut ask = async || {
+        spare.write_all(b"HEAD /healthz HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
+        let mut answer = Vec::new();
+        while !answer.ends_with(b"\r\n\r\n") {
+            answer.push(spare.read_u8().await.unwrap());
+        }
+        assert!(answer.starts_with(b"HTTP/1.1 200"));
+    };
+    later(90).await;
+    ask().await;
+    later(31).await;
+    until(|| node.metrics.rpc_connections.get() == 1).await;
+    ask().await;
+}
+
+#[tokio::test]
 async fn calls_and_requests_have_time_limits() {
     let limits = RpcLimits { call_timeout: Duration::from_secs(1), ..RpcLimits::default() };
     let node = Node::start_with(limits).await;
