@@ -9,7 +9,9 @@ use eyre::{Context as _, ContextCompat as _, Result, ensure};
 /// Longest wait for a step. The client takes 50 ms of an idle core per transaction.
 const LIMIT: Duration = Duration::from_secs(60);
 /// Transactions per second.
-const LOAD: u32 = 2;
+const LOAD: u32 = 1;
+/// The client must be faster than the chain to catch up, and needs 1.5 s for a block on a busy machine.
+const BLOCK_TIME: Duration = Duration::from_secs(2);
 /// The last one that the client knows.
 const CLIENT_FORK: Fork = Fork::Prague;
 /// Position of the node with the client.
@@ -39,8 +41,12 @@ async fn wait_block(cluster: &TestCluster, client: &ExecutionClient, height: u64
 
 #[tokio::test]
 async fn a_node_whose_execution_client_is_killed_follows_and_votes_again() -> Result<()> {
-    // External clients need a second per block.
-    let plan = Plan { fork: CLIENT_FORK, block_time: Duration::from_secs(1), ..Plan::default() };
+    let plan = Plan {
+        fork: CLIENT_FORK,
+        block_time: BLOCK_TIME,
+        propose_timeout: 2 * BLOCK_TIME,
+        ..Plan::default()
+    };
     TestCluster::start(plan)
         .await?
         .observed(async |cluster| {
@@ -89,7 +95,7 @@ async fn a_node_whose_execution_client_is_killed_follows_and_votes_again() -> Re
 /// A counter of a node.
 pub(crate) async fn counter(cluster: &TestCluster, index: usize, name: &str) -> Result<u64> {
     let url = format!("{}/metrics", cluster.cluster().nodes()[index].ops_url());
-    let text = reqwest::get(url).await?.error_for_status()?.text().await?;
+    let text = cluster.get(url).await?.error_for_status()?.text().await?;
     let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
     line.wrap_err_with(|| format!("no metric {name}"))?.parse().wrap_err("a counter")
 }
@@ -121,7 +127,7 @@ async fn blocks_that_a_client_builds_are_certified_beside_those_of_the_embedded_
     // Every node proposes often. Its client has the time that it needs on a busy machine.
     let plan = Plan {
         fork: CLIENT_FORK,
-        block_time: Duration::from_secs(1),
+        block_time: BLOCK_TIME,
         rotation: 2,
         propose_timeout: Duration::from_secs(10),
         ..Plan::default()

@@ -61,13 +61,19 @@ async fn churn(cluster: &TestCluster) -> Result<Infallible> {
             Ok(cluster.observe(witness).await?.count("/consensus/timeouts"))
         };
         let before = passed_over().await?;
-        let _frozen =
-            Frozen::new(cluster.cluster().nodes()[victim].pid().wrap_err("not started")?)?;
+        let frozen = Frozen::new(cluster.cluster().nodes()[victim].pid().wrap_err("not started")?)?;
         wait_until("the frozen proposer is passed over", PASSED_OVER, async || {
             let now = passed_over().await?;
             Ok((now.is_some() && now != before).then_some(()))
         })
         .await?;
+        drop(frozen);
+        // Until it has caught up it takes itself for the proposer. Frozen again at once, it would be down.
+        wait_until("another node proposes", PASSED_OVER, async || {
+            Ok(cluster.proposer().await.ok().filter(|next| *next != victim))
+        })
+        .await?;
+        cluster.wait_height(victim, cluster.height().await, PASSED_OVER).await?;
     }
 }
 
