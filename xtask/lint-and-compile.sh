@@ -29,4 +29,15 @@ case " $* " in
     rm -rf "$results"
     ;;
 esac
+
+# A program of tests runs once: optimising it takes longer than that saves. No profile can say so.
+case " $* " in
+*" --test "*)
+    for argument; do
+        shift
+        [ "$argument" != opt-level=1 ] || argument=opt-level=0
+        set -- "$@" "$argument"
+    done
+    ;;
+esac
 exec "$@"

@@ -23,6 +23,8 @@ pub(crate) enum Profile {
 /// have and so build it differently from `cargo xtask devnet`.
 pub(crate) const PRODUCT: [&str; 5] =
     ["--workspace", "--exclude", "xtask", "--exclude", "ande-generate"];
+/// Builds programs as `cargo test` builds what it runs.
+pub(crate) const AS_TESTS: [&str; 2] = ["--profile", "test"];
 /// The same random tests in every run of the checks; a plain `forge test` tries others.
 const FUZZ_SEED: &str = "0x1";
 /// Lets the cluster tests stop the node at the steps of posting a batch, and post to Celestia.
@@ -55,6 +57,8 @@ pub(crate) fn run(profile: Profile) -> Result<()> {
         || {
             let mut tasks = linting(cargo());
             tasks.args(["test", "--package", "xtask", "--package", "ande-generate", "--locked"]);
+            // Their libraries are there already.
+            tasks.args(["--profile", "dev"]);
             step("lint and test (tasks)", &mut tasks)?;
             execution_client()?;
             build()
@@ -110,7 +114,12 @@ fn execution_client() -> Result<()> {
 /// dependencies switch on features: apart, everything would be compiled twice.
 fn build() -> Result<()> {
     let mut build = linting(cargo());
-    build.arg("build").args(PRODUCT).args(["--all-targets", "--locked"]).args(FEATURES);
+    build
+        .arg("build")
+        .args(PRODUCT)
+        .args(["--all-targets", "--locked"])
+        .args(AS_TESTS)
+        .args(FEATURES);
     step("lint and build", &mut build)
 }
 

@@ -5,7 +5,7 @@ use std::{fs, process::Command};
 use eyre::Result;
 
 use crate::{
-    check::{FEATURES, PRODUCT},
+    check::{AS_TESTS, FEATURES, PRODUCT},
     setup,
     steps::{cargo, root, step, target_dir},
 };
@@ -39,7 +39,7 @@ pub(crate) fn run() -> Result<()> {
         cargo.args([command, "--locked"]).args(PRODUCT).args(FEATURES).args(["--test", "cluster"]);
         cargo
     };
-    step("build this one", product("build").arg("--bins"))?;
+    step("build this one", product("build").arg("--bins").args(AS_TESTS))?;
     step(
         "upgrade a cluster",
         product("test")

@@ -12,7 +12,7 @@ use tempfile::TempDir;
 use crate::{ChainApi, Plan};
 
 /// Clusters that run at the same time on this machine, as many as `.config/nextest.toml` starts.
-const CLUSTERS: usize = 2;
+const CLUSTERS: usize = 3;
 const TURN: Duration = Duration::from_millis(100);
 /// What is shown of each log.
 const LOG_LINES: usize = 40;
@@ -83,7 +83,7 @@ impl TestCluster {
         let turn = turn().await?;
         let start = Instant::now();
         let cluster = Cluster::start(plan.config(dir.path())?, &narrator(start)).await?;
-        let http = reqwest::Client::builder().no_proxy().build()?;
+        let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build()?;
         Ok(Self { cluster, http, start, dir, restored: false, _turn: turn })
     }
 
@@ -142,6 +142,14 @@ impl TestCluster {
     /// When a client cannot be made.
     pub fn rpcs(&self) -> Result<Vec<Rpc>> {
         (0..self.size()).map(|index| self.rpc(index)).collect()
+    }
+
+    /// A page of a node.
+    ///
+    /// # Errors
+    /// When the node does not answer.
+    pub async fn get(&self, url: String) -> reqwest::Result<reqwest::Response> {
+        self.http.get(url).header("connection", "close").send().await
     }
 
     /// Consensus data of a node.

@@ -27,7 +27,7 @@ async fn drain(cluster: &TestCluster, more: &[&str]) -> Result<(i32, Value)> {
 /// What node 0 says to load balancers.
 async fn lbz(cluster: &TestCluster) -> Option<u16> {
     let url = format!("{}/lbz", cluster.cluster().nodes()[0].rpc_url());
-    reqwest::get(url).await.ok().map(|answer| answer.status().as_u16())
+    cluster.get(url).await.ok().map(|answer| answer.status().as_u16())
 }
 
 #[tokio::test]

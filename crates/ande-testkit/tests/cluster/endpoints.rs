@@ -27,7 +27,7 @@ async fn read_over(cluster: &mut TestCluster, index: usize, liars: &[Liar]) -> R
 /// How the first endpoint of a node compares with the others.
 async fn standing(cluster: &TestCluster, index: usize) -> Option<String> {
     let url = format!("{}/status", cluster.cluster().nodes()[index].ops_url());
-    let status: Value = reqwest::get(url).await.ok()?.json().await.ok()?;
+    let status: Value = cluster.get(url).await.ok()?.json().await.ok()?;
     status["l1"]["endpoints"][0]["standing"].as_str().map(str::to_owned)
 }
 

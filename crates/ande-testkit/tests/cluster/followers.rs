@@ -66,7 +66,7 @@ async fn followers_have_the_chain_and_acknowledge_what_validators_have() -> Resu
             wait_until("the followers are ready", BUSY, async || {
                 for follower in [first, last] {
                     let url = format!("{}/readyz", cluster.cluster().nodes()[follower].rpc_url());
-                    if !reqwest::get(url).await.is_ok_and(|answer| answer.status().is_success()) {
+                    if !cluster.get(url).await.is_ok_and(|answer| answer.status().is_success()) {
                         return Ok(None);
                     }
                 }

@@ -41,7 +41,7 @@ pub(crate) async fn configure(cluster: &mut TestCluster, index: usize, more: Val
 }
 
 pub(crate) async fn status(cluster: &TestCluster, node: usize) -> Result<Value> {
-    Ok(reqwest::get(format!("{}/status", cluster.node(node)?.ops_url())).await?.json().await?)
+    Ok(cluster.get(format!("{}/status", cluster.node(node)?.ops_url())).await?.json().await?)
 }
 
 /// What the status of a node has at `pointer`, once that is as wanted.

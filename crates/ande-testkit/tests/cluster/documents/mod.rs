@@ -14,8 +14,8 @@ use tokio::process::Command;
 
 /// Whole tokens of a newcomer.
 const STAKE: u64 = 1000;
-/// The contracts are compiled where nobody has yet.
-const LIMIT: Duration = Duration::from_secs(300);
+/// The contracts are compiled where nobody has yet, by up to three tests at a time.
+const LIMIT: Duration = Duration::from_secs(450);
 
 /// A document of the repository.
 pub(crate) fn read(document: &str) -> Result<String> {
@@ -36,15 +36,16 @@ pub(crate) fn can_run(cluster: &TestCluster) -> bool {
     missing.is_none()
 }
 
-/// `PATH` with the programs of the repository.
+/// `PATH` with the programs of the repository before those of the machine.
 pub(crate) fn path() -> Result<String> {
-    let mut path = std::env::var_os("PATH").unwrap_or_default();
+    let mut path = std::ffi::OsString::new();
     for program in
         [foundry_binary("cast")?, foundry_binary("forge")?, cli_binary()?, node_binary()?]
     {
-        path.push(":");
         path.push(program.parent().wrap_err("no directory")?);
+        path.push(":");
     }
+    path.push(std::env::var_os("PATH").unwrap_or_default());
     Ok(path.to_string_lossy().into_owned())
 }
 
