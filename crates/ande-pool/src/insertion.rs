@@ -15,18 +15,18 @@ pub struct Inserted {
     /// Whether and how it went in.
     pub kind: InsertKind,
     /// Transactions that had to leave for it, in this order.
-    pub evicted: Vec<B256>,
+    pub evicted: Vec<Arc<PooledTransaction>>,
 }
 
 /// How a transaction went in.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InsertKind {
     /// It was not there.
     New,
     /// It was there already; nothing changed.
     Duplicate,
     /// It took the place of this one, which has the same sender and nonce.
-    Replaced(B256),
+    Replaced(Arc<PooledTransaction>),
 }
 
 /// Where a new transaction would stand.
@@ -75,9 +75,9 @@ impl Pool {
             Some(old) => Some(self.check_bump(&old.tx, &tx)?),
             None => None,
         };
-        self.remove_included(replaced.as_slice());
+        let replaced = replaced.and_then(|hash| self.unlink(&hash));
         self.link_new(tx, now);
-        Ok(replaced.map_or(InsertKind::New, InsertKind::Replaced))
+        Ok(replaced.map_or(InsertKind::New, |old| InsertKind::Replaced(old.tx)))
     }
 
     /// Evicts the least deserving transactions until the limits hold; returns them. A journal may give back some that
@@ -192,10 +192,10 @@ impl Pool {
                 return Err(error);
             }
         };
-        let kind = replaced.map_or(InsertKind::New, |old| InsertKind::Replaced(old.tx.hash()));
+        let kind = replaced.map_or(InsertKind::New, |old| InsertKind::Replaced(old.tx));
         self.by_sender.entry(tx.sender()).or_insert(first);
         self.link_new(tx, now);
-        let evicted = victims.iter().map(|victim| victim.tx.hash()).collect();
+        let evicted = victims.into_iter().map(|victim| victim.tx).collect();
         Ok(Inserted { kind, evicted })
     }
 

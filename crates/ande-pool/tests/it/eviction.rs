@@ -2,7 +2,7 @@
 
 use ande_pool::{InsertKind, Inserted, Pool, PoolError, PoolLimits};
 
-use crate::transactions::{Spec, insert, pool};
+use crate::transactions::{Spec, evicted, insert, pool};
 
 fn full_at(max_transactions: usize) -> Pool {
     pool(PoolLimits { max_transactions, ..PoolLimits::default() })
@@ -18,7 +18,7 @@ fn the_cheapest_leaves_for_a_dearer_one() {
     let new = Spec::new(3, 0, 6).signed();
     assert_eq!(
         insert(&mut pool, new.clone()),
-        Ok(Inserted { kind: InsertKind::New, evicted: vec![b.hash()] })
+        Ok(Inserted { kind: InsertKind::New, evicted: vec![b.clone().into()] })
     );
     assert!(!pool.contains(&b.hash()));
     assert_eq!(pool.len(), 3);
@@ -43,9 +43,9 @@ fn backlogs_make_room_for_senders_that_have_less_waiting() {
     let backlog: Vec<_> = (0..4).map(|nonce| Spec::new(0, nonce, 5).signed()).collect();
     backlog.iter().for_each(|tx| drop(insert(&mut pool, tx.clone()).unwrap()));
     let inserted = insert(&mut pool, Spec::new(1, 0, 5).signed()).unwrap();
-    assert_eq!(inserted.evicted, [backlog[3].hash()]);
+    assert_eq!(evicted(&inserted), [backlog[3].hash()]);
     let inserted = insert(&mut pool, Spec::new(1, 1, 5).signed()).unwrap();
-    assert_eq!(inserted.evicted, [backlog[2].hash()]);
+    assert_eq!(evicted(&inserted), [backlog[2].hash()]);
     // Now both have as much, and less than the tip buys nothing.
     assert_eq!(insert(&mut pool, Spec::new(1, 2, 5).signed()), Err(PoolError::Full));
     let error = insert(&mut pool, Spec::new(2, 0, 4).signed()).unwrap_err();
@@ -59,7 +59,7 @@ fn of_equals_the_latest_leaves() {
     insert(&mut pool, early.clone()).unwrap();
     insert(&mut pool, late.clone()).unwrap();
     let inserted = insert(&mut pool, Spec::new(2, 0, 2).signed()).unwrap();
-    assert_eq!(inserted.evicted, [late.hash()]);
+    assert_eq!(evicted(&inserted), [late.hash()]);
 }
 
 #[test]
@@ -71,10 +71,10 @@ fn a_chain_of_nonces_is_shortened_from_its_end() {
     let other = Spec::new(1, 0, 8).signed();
     insert(&mut pool, other.clone()).unwrap();
     let inserted = insert(&mut pool, Spec::new(2, 0, 8).signed()).unwrap();
-    assert_eq!(inserted.evicted, [chain[2].hash()]);
+    assert_eq!(evicted(&inserted), [chain[2].hash()]);
     // Now the cheap one is the end.
     let inserted = insert(&mut pool, Spec::new(3, 0, 8).signed()).unwrap();
-    assert_eq!(inserted.evicted, [chain[1].hash()]);
+    assert_eq!(evicted(&inserted), [chain[1].hash()]);
 }
 
 #[test]
@@ -103,7 +103,7 @@ fn a_large_one_moves_as_many_as_it_needs_or_none() {
 
     let (mut pool, txs) = filled();
     let inserted = insert(&mut pool, large(9)).unwrap();
-    assert_eq!(inserted.evicted, [txs[0].hash(), txs[1].hash()]);
+    assert_eq!(evicted(&inserted), [txs[0].hash(), txs[1].hash()]);
     assert!(pool.bytes() <= limits.max_bytes);
 
     // The second victim is not cheaper, so the first stays too.
@@ -129,6 +129,6 @@ fn a_replacement_that_finds_no_room_leaves_the_old_one() {
     // With the tip to pay for it, the other one makes room and the old one is replaced.
     let paid = Spec { fee: 4_000_000, tip: 2_000, ..bigger };
     let inserted = insert(&mut pool, Spec { input: 10, ..paid }.signed()).unwrap();
-    assert_eq!(inserted.kind, InsertKind::Replaced(old.hash()));
-    assert_eq!(inserted.evicted, [rich.hash()]);
+    assert_eq!(inserted.kind, InsertKind::Replaced(old.clone().into()));
+    assert_eq!(evicted(&inserted), [rich.hash()]);
 }

@@ -44,7 +44,7 @@ fn a_replacement_raises_fee_and_tip_by_a_tenth() {
     let mut pool = pool(PoolLimits::default());
     insert(&mut pool, old.clone()).unwrap();
     let new = spec(110, 1_100).signed();
-    assert_eq!(insert(&mut pool, new.clone()), inserted(InsertKind::Replaced(old.hash())));
+    assert_eq!(insert(&mut pool, new.clone()), inserted(InsertKind::Replaced(old.clone().into())));
     assert!(!pool.contains(&old.hash()));
     assert_eq!((pool.len(), pool.bytes()), (1, new.size()));
 }

@@ -80,7 +80,7 @@ impl Model {
             Ok(Inserted { kind, evicted }) => {
                 match kind {
                     InsertKind::Replaced(old) => {
-                        let old = self.remove(*old);
+                        let old = self.remove(old.hash());
                         assert_eq!(Some(&old), twin.as_ref());
                         let bumped =
                             |old: u128, new: u128| new > old && new * 10 >= old * 11 / 10 * 10;
@@ -95,7 +95,7 @@ impl Model {
                 let worth = |model: &Self, end: &PooledTransaction, more: usize| {
                     (tip(end), Reverse(model.of(end.sender()).count() + more))
                 };
-                for hash in evicted {
+                for victim in evicted {
                     assert!(self.is_full_for(tx.size(), limits), "evicted without need");
                     let cheapest_end = self
                         .0
@@ -104,7 +104,7 @@ impl Model {
                         .filter(|end| self.of(end.sender()).all(|it| it.nonce() <= end.nonce()))
                         .map(|end| worth(self, end, 0))
                         .min();
-                    let victim = self.remove(*hash);
+                    let victim = self.remove(victim.hash());
                     assert_ne!(victim.sender(), tx.sender());
                     assert!(worth(self, &victim, 1) < worth(self, tx, 1));
                     assert_eq!(cheapest_end, Some(worth(self, &victim, 1)), "a lesser one stays");

@@ -256,6 +256,7 @@ fn in_a_full_pool_the_waiting_leave_first_and_then_what_exceeds_the_guarantee() 
     for sender in 3..6 {
         evicted.extend(insert(&mut pool, Spec::new(sender, 0, 1).signed()).unwrap().evicted);
     }
+    let evicted: Vec<B256> = evicted.iter().map(|tx| tx.hash()).collect();
     assert_eq!(evicted, [waiting.hash(), run[3].hash(), run[2].hash()]);
     // Between those, tips decide; what waits moves nobody.
     assert_eq!(insert(&mut pool, Spec::new(6, 0, 1).signed()), Err(PoolError::Full));

@@ -8,7 +8,7 @@ use proptest::{collection::vec, prelude::*};
 
 use crate::{
     state::{State, pool},
-    transactions::{Spec, key, room},
+    transactions::{Spec, evicted, key, room},
 };
 
 const SENDERS: u8 = 4;
@@ -139,7 +139,7 @@ impl Model {
                 assert!(known || spec.nonce >= nonce);
                 assert!(known || before + tx.cost() <= U256::from(balance));
                 assert!(known || spec.fee >= self.base_fee);
-                self.remove(&inserted.evicted);
+                self.remove(&evicted(&inserted));
                 if !known {
                     self.pooled.insert((spec.sender, spec.nonce), (tx, at));
                 }

@@ -6,7 +6,7 @@ use alloy_consensus::{
     EthereumTxEnvelope, SignableTransaction, TxEip1559, TxEip2930, TxEip4844, TxLegacy,
 };
 use alloy_eips::eip2718::Encodable2718;
-use alloy_primitives::{Address, Bytes, Signature, TxKind, U256, keccak256};
+use alloy_primitives::{Address, B256, Bytes, Signature, TxKind, U256, keccak256};
 use ande_pool::{
     BlockRoom, Inserted, Pool, PoolError, PoolLimits, PooledTransaction, SigningChain,
     UnknownAccounts, UnrecoveredTransaction,
@@ -124,6 +124,10 @@ pub fn pool(limits: PoolLimits) -> Pool {
 }
 
 /// Inserts at the beginning of time.
+pub fn evicted(inserted: &Inserted) -> Vec<B256> {
+    inserted.evicted.iter().map(|tx| tx.hash()).collect()
+}
+
 pub fn insert(pool: &mut Pool, tx: PooledTransaction) -> Result<Inserted, PoolError> {
     pool.insert(tx, Duration::ZERO)
 }

@@ -3,6 +3,8 @@
 //! All of it works on lists. A client brings one transaction at a time, another validator hundreds,
 //! and what each step costs besides its transactions is then paid once.
 
+use std::sync::Arc;
+
 use alloy_primitives::{B256, Bytes};
 use alloy_rlp::Encodable as _;
 use ande_consensus::SubmitError;
@@ -11,10 +13,9 @@ use ande_keccak::hash_all;
 use ande_pool::{InsertKind, Inserted, PoolError, PooledTransaction};
 use ande_store::StoreError;
 use ande_telemetry::PoolRefusalLabels;
-use tokio::sync::watch;
 use tracing::warn;
 
-use super::{Held, TransactionPool, signer_recovery::Busy};
+use super::{Held, TransactionPool, journaling::Journaling, signer_recovery::Busy};
 
 /// Transactions inserted under one hold of the lock.
 const CHUNK: usize = 64;
@@ -83,29 +84,6 @@ struct Arrival {
     hash: B256,
     raw: Bytes,
     novelty: Novelty,
-}
-
-/// Transactions whose journal entries are being written. Unless that ends well they leave the pool
-/// again, also when the caller stops waiting.
-struct Journaling<'a> {
-    service: &'a TransactionPool,
-    hashes: Vec<B256>,
-    durable: bool,
-    _open: watch::Sender<()>,
-}
-
-impl Drop for Journaling<'_> {
-    fn drop(&mut self) {
-        let mut held = self.service.held.lock();
-        for hash in &self.hashes {
-            held.journaling.remove(hash);
-        }
-        if self.durable {
-            self.service.forget_gone(&held, self.hashes.iter());
-        } else {
-            held.pool.remove_included(&self.hashes);
-        }
-    }
 }
 
 /// What became of arrivals in the pool.
@@ -226,12 +204,12 @@ impl TransactionPool {
         new: &[Arrival],
         journaling: Option<Journaling<'_>>,
     ) -> Result<(), StoreError> {
-        let Some(mut journaling) = journaling.filter(|_| !new.is_empty()) else { return Ok(()) };
+        let Some(journaling) = journaling.filter(|_| !new.is_empty()) else { return Ok(()) };
         failpoint("ingress-before-journal").await;
         let entries: Vec<_> = new.iter().map(|it| (it.hash, it.raw.clone())).collect();
         self.store.journal_append(&entries).await?;
         failpoint("ingress-after-journal").await;
-        journaling.durable = true;
+        journaling.succeed();
         Ok(())
     }
 
@@ -287,18 +265,12 @@ impl TransactionPool {
 
     /// Puts transactions into the pool and marks the new ones of clients as not yet in the journal.
     fn insert(&self, origin: Origin, checked: Vec<(Arrival, PooledTransaction)>) -> Placed<'_> {
-        let (open, written) = watch::channel(());
         let mut placed = Placed {
             new: Vec::with_capacity(checked.len()),
             duplicates: Vec::new(),
             refused: Vec::new(),
             left: Vec::new(),
-            journaling: (origin == Origin::Client).then(|| Journaling {
-                service: self,
-                hashes: Vec::new(),
-                durable: false,
-                _open: open,
-            }),
+            journaling: (origin == Origin::Client).then(|| Journaling::new(self)),
         };
         let (mut evicted, mut replaced) = (0, 0);
         let mut checked = checked.into_iter().peekable();
@@ -311,13 +283,13 @@ impl TransactionPool {
                         placed.duplicates.push(arrival);
                     }
                     Ok(inserted) => {
-                        if let Some(journaling) = &mut placed.journaling {
-                            held.journaling.insert(arrival.hash, written.clone());
-                            journaling.hashes.push(arrival.hash);
-                        }
                         evicted += inserted.evicted.len();
                         replaced += usize::from(matches!(inserted.kind, InsertKind::Replaced(_)));
-                        placed.left.extend(left_for(inserted));
+                        let left = left_for(inserted);
+                        if let Some(journaling) = &mut placed.journaling {
+                            journaling.add(&mut held, arrival.hash, &left);
+                        }
+                        placed.left.extend(left.iter().map(|it| it.hash()));
                         arrival.novelty = held.place(arrival.hash);
                         placed.new.push(arrival);
                     }
@@ -378,7 +350,7 @@ fn refuse(arrivals: &[Arrival], refusal: &Refusal, outcomes: &mut [Taken]) {
 }
 
 /// What an insertion moved out.
-fn left_for(inserted: Inserted) -> Vec<B256> {
+fn left_for(inserted: Inserted) -> Vec<Arc<PooledTransaction>> {
     let mut left = inserted.evicted;
     if let InsertKind::Replaced(old) = inserted.kind {
         left.push(old);

@@ -10,6 +10,7 @@ mod evm_accounts;
 mod inclusion;
 mod ingress;
 mod journal_pruner;
+mod journaling;
 mod pool_maintenance;
 mod sender_cache;
 mod signer_recovery;
@@ -155,7 +156,7 @@ impl TransactionPool {
                     held.pool.restore(transaction, Duration::ZERO)
                 });
                 match restored {
-                    Ok(InsertKind::Replaced(old)) => gone.push(old),
+                    Ok(InsertKind::Replaced(old)) => gone.push(old.hash()),
                     Ok(InsertKind::New | InsertKind::Duplicate) => {}
                     Err(reason) => {
                         warn!(%hash, %reason, "a journaled transaction is not taken back");

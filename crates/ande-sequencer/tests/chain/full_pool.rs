@@ -1,4 +1,4 @@
-//! What a full pool has acknowledged is there after a restart.
+//! What a full pool has acknowledged is there after a restart, and after a failure of its journal.
 
 use std::{path::Path, time::Duration};
 
@@ -6,6 +6,7 @@ use alloy_primitives::{Bytes, keccak256};
 use ande_consensus::Application as _;
 use ande_pool::PoolLimits;
 use ande_primitives::Round;
+use ande_sequencer::Refusal;
 
 use crate::fixture::{Admit as _, Node, certify, wallet};
 
@@ -52,4 +53,25 @@ async fn what_was_evicted_and_came_again_stays_in_the_journal() {
     };
     tokio::time::timeout(Duration::from_secs(60), pruned).await.unwrap();
     assert!(journal().await.contains(again));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_cannot_be_journaled_displaces_nothing() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = with_room_for(3, dir.path()).await;
+    let old = [wallet(0).tip(0, 5), wallet(1).tip(0, 1), wallet(1).tip(1, 1)];
+    assert!(node.pool.take(old.to_vec()).await.iter().all(Result::is_ok));
+    node.store.close().await;
+    let dearer = |times: u128| {
+        wallet(0).raw(|tx| {
+            tx.max_fee_per_gas *= times;
+            tx.max_priority_fee_per_gas *= 5 * times;
+        })
+    };
+    // They replace the first, evict the others, and replace each other.
+    let new = [dearer(2), wallet(2).tip(0, 7), wallet(3).tip(0, 7), dearer(3)];
+    for taken in node.pool.take(new.to_vec()).await {
+        assert!(matches!(&taken, Err(Refusal::Node(why)) if why.contains("journal")), "{taken:?}");
+    }
+    assert_eq!((has(&node, &old), has(&node, &new)), ([true; 3], [false; 4]));
 }
