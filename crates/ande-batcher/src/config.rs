@@ -6,8 +6,13 @@ use ande_batch::{BatchLimits, TRANSACTION_BLOBS, TRANSACTION_DATA_BYTES};
 use ande_l1::BlobForm;
 use ande_primitives::DaKind;
 
+use crate::da_cost::SIGNATURE_BYTES;
+
 /// Most bytes of data that go into calldata: pools take no transaction above 128 KiB.
 pub const MAX_CALLDATA_BYTES: usize = 120_000;
+
+/// Signatures that have room in a transaction beside so much data.
+const ROOM_FOR_SIGNATURES: usize = 128;
 
 /// Most transactions under way: half of what pools keep of one account.
 pub const MAX_IN_FLIGHT: usize = 8;
@@ -100,6 +105,16 @@ impl BatcherConfig {
         }
     }
 
+    /// The same for a batch that so many validators may sign: their signatures are calldata too.
+    pub(crate) const fn fixed_place_among(
+        &self,
+        bytes: usize,
+        validators: usize,
+    ) -> Option<DaKind> {
+        let more = SIGNATURE_BYTES as usize * validators.saturating_sub(ROOM_FOR_SIGNATURES);
+        self.fixed_place(if bytes + more > MAX_CALLDATA_BYTES { bytes + more } else { bytes })
+    }
+
     /// Whether batches go into blobs, or would if these were cheaper.
     #[must_use]
     pub const fn needs_blobs(&self) -> bool {
@@ -163,6 +178,23 @@ mod tests {
         assert!(needs(DataChoice::Auto, 6, true) && needs(DataChoice::Calldata, 6, true));
         assert!(!needs(DataChoice::Auto, 6, false) && !needs(DataChoice::Auto, 0, true));
         assert!(!needs(DataChoice::Celestia, 6, true));
+    }
+
+    #[test]
+    fn calldata_and_all_signatures_fit_into_what_pools_take() {
+        /// Header, reports of skipped proposers, and the transaction around them.
+        const REST: usize = 2_500;
+        let config = BatcherConfig { data: DataChoice::Calldata, ..BatcherConfig::default() };
+        for validators in 1..=ande_primitives::MAX_COMMITTEE {
+            let fits = |bytes: &usize| {
+                config.fixed_place_among(*bytes, validators) == Some(DaKind::Calldata)
+            };
+            let most = (0..=MAX_CALLDATA_BYTES).rev().find(fits).unwrap();
+            assert!(
+                most > 110_000 && most + 65 * validators + REST <= 128 << 10,
+                "{validators}: {most}"
+            );
+        }
     }
 
     #[test]

@@ -22,7 +22,7 @@ const OTHER_TOKENS: u64 = 1_100;
 /// EIP-7976, since Amsterdam: a transaction never pays less than for so much gas a byte.
 const FLOOR_BYTE_GAS: u64 = 64;
 /// Bytes of a signature, and of everything besides data and signatures: selector and 28 words.
-const SIGNATURE_BYTES: u64 = 65;
+pub(crate) const SIGNATURE_BYTES: u64 = 65;
 const OTHER_BYTES: u64 = 900;
 /// What the contract pays for a word of calldata: copied into memory and hashed.
 const WORD_GAS: u64 = 12;

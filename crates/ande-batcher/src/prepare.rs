@@ -57,8 +57,9 @@ impl Preparer {
             debug!(batch = index, "batch cannot be posted here without its data");
             return Ok(None);
         }
+        let validators = self.set(&row.header).await?.committee.size();
         // What is certified stays where it is.
-        let kind = match (&row.qc, self.config.fixed_place(row.data.len())) {
+        let kind = match (&row.qc, self.config.fixed_place_among(row.data.len(), validators)) {
             (Some(_), _) => row.da.kind,
             (None, Some(fixed)) => fixed,
             // Prices may change more often than a poster has attempts.
@@ -66,7 +67,7 @@ impl Preparer {
                 row.da.kind
             }
             (None, None) => {
-                let quorum = self.set(&row.header).await?.committee.size() * 2 / 3 + 1;
+                let quorum = validators * 2 / 3 + 1;
                 let prices = self.transactions.prices().await?;
                 DaCost::new(&row.data, quorum).cheaper(&prices)
             }

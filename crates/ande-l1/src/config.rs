@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
-use crate::{L1Block, L1Client, L1Error};
+use crate::{FeePolicy, L1Block, L1Client, L1Error};
 
 /// What counts as final on the settlement chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -68,8 +68,8 @@ pub struct L1Config {
     pub idle_interval: Duration,
     /// Longest wait for one answer.
     pub timeout: Duration,
-    /// Smallest tip of this node's transactions there, wei per gas.
-    pub min_tip: u128,
+    /// What this node's transactions pay there.
+    pub fees: FeePolicy,
 }
 
 impl L1Config {

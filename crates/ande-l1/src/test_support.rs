@@ -332,7 +332,7 @@ impl TestL1 {
             poll_interval: Duration::from_millis(100),
             idle_interval: Duration::from_millis(100),
             timeout: Duration::from_millis(1_500),
-            min_tip: crate::MIN_TIP,
+            fees: crate::FeePolicy::default(),
         }
     }
 

@@ -59,6 +59,8 @@ pub enum Lie {
     NoTraces,
     /// It takes blobs only with proofs of cells.
     Osaka,
+    /// It takes no transactions for now.
+    Syncing,
 }
 
 /// Blocks that a fork is ahead.
@@ -213,6 +215,9 @@ async fn refusal(shared: &Shared, lie: Lie, request: &Value) -> Option<(i64, Str
         }
         Lie::NoTraces if method.starts_with("debug_") => {
             Some((-32_601, format!("the method {method} does not exist")))
+        }
+        Lie::Syncing if method == "eth_sendRawTransaction" => {
+            Some((-32_000, "node is syncing".to_owned()))
         }
         Lie::Throttled => Some((429, "Too Many Requests".to_owned())),
         _ => None,

@@ -21,7 +21,9 @@ pub enum TxError {
         message: String,
     },
     /// The fee needed is above the limit.
-    #[error("the settlement chain asks for {needed} wei per gas, the limit is {limit}")]
+    #[error(
+        "the settlement chain asks for {needed} wei per gas, the limit is {limit} (l1.max_fee_wei)"
+    )]
     FeeLimit {
         /// Needed.
         needed: u128,
@@ -29,7 +31,9 @@ pub enum TxError {
         limit: u128,
     },
     /// The blob fee needed is above the limit.
-    #[error("the settlement chain asks for {needed} wei per blob gas, the limit is {limit}")]
+    #[error(
+        "the settlement chain asks for {needed} wei per blob gas, the limit is {limit} (l1.max_blob_fee_wei)"
+    )]
     BlobFeeLimit {
         /// Needed.
         needed: u128,

@@ -5,7 +5,9 @@ use crate::{L1Block, L1Client, L1Error, TxError};
 /// One gwei in wei.
 const GWEI: u128 = 1_000_000_000;
 /// The smallest tip in wei per gas that geth's blocks take: 0.001 gwei.
-pub const MIN_TIP: u128 = GWEI / 1_000;
+const MIN_TIP: u128 = GWEI / 1_000;
+/// The smallest fee cap in wei per blob gas that pools take in practice. What is not needed of it is not paid.
+pub const MIN_BLOB_FEE: u128 = GWEI;
 /// Blocks whose tips are looked at.
 const HISTORY: u64 = 5;
 
@@ -95,8 +97,7 @@ impl Fees {
         let base = base_fee(&client.latest_block().await?);
         let tip = usual_tip(client, policy).await?;
         let blob_cap = match with_blobs {
-            // Pools do not take less than a gwei in practice; what is not needed is not paid.
-            true => Some(client.blob_base_fee().await?.saturating_mul(2).max(GWEI)),
+            true => Some(client.blob_base_fee().await?.saturating_mul(2).max(MIN_BLOB_FEE)),
             false => None,
         };
         Ok(Self { tip, cap: base.saturating_mul(2).saturating_add(tip), blob_cap })
@@ -116,6 +117,11 @@ impl Fees {
             (now, _) => now,
         };
         Self { tip, cap: self.cap.max(more(old.cap)).max(tip), blob_cap }
+    }
+
+    /// Whether none is below that of `other`.
+    pub(super) fn cover(self, other: Self) -> bool {
+        self.tip >= other.tip && self.cap >= other.cap && self.blob_cap >= other.blob_cap
     }
 
     /// Whether the policy allows them.

@@ -13,7 +13,7 @@ mod watch;
 #[cfg(feature = "test-support")]
 pub(crate) use draft::decode;
 pub use error::TxError;
-pub use fees::{FeePolicy, Fees, MIN_TIP, Prices};
+pub use fees::{FeePolicy, Fees, MIN_BLOB_FEE, Prices};
 pub use manager::{TxConfig, TxManager};
 pub use request::{TxOutcome, TxRequest, TxStatus};
 pub use send::{Broadcast, classify as classify_refusal};

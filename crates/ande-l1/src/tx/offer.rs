@@ -191,6 +191,16 @@ impl TxManager {
         }
     }
 
+    /// Sends a late transaction again; true when no pool is known to take it although it pays what is usual. More
+    /// would not help then, and would be paid when the endpoints work again.
+    pub(super) async fn is_shut_out(&self, row: &L1TxRow) -> Result<bool, TxError> {
+        if !matches!(self.offer(row).await?, Broadcast::Unclear(_)) {
+            return Ok(false);
+        }
+        let fees = Draft::of(row)?.fees;
+        Ok(fees.cover(self.suggested(fees.blob_cap.is_some()).await?))
+    }
+
     /// Replaces the transactions of an open nonce by one with higher fees. When the limit forbids
     /// that, the last one is sent again: it may have been dropped.
     pub(super) async fn bump(&self, slot: &mut Slot) -> Result<(), TxError> {

@@ -41,6 +41,13 @@ impl Setup {
         TxManager::new(self.l1.client(), self.store.clone(), &self.sender.key, config)
     }
 
+    /// The same over an endpoint that may lie.
+    fn manager_over(&self, pool: &Liar, config: TxConfig) -> TxManager {
+        let chain_id = self.l1.client().chain_id();
+        let client = L1Client::new(&[pool.url()], chain_id, Duration::from_secs(5)).unwrap();
+        TxManager::new(client, self.store.clone(), &self.sender.key, config)
+    }
+
     /// A call that always succeeds and leaves a trace.
     fn approve(&self, amount: u64) -> TxRequest {
         let call = AndeToken::approveCall { spender: self.l1.consensus, value: U256::from(amount) };
@@ -487,10 +494,8 @@ async fn a_blob_fee_a_hundred_times_higher_is_paid() {
     const USUAL: u64 = 1_000_000_000;
     let setup = Setup::new().await;
     let pool = Liar::start(setup.l1.anvil.url()).await;
-    let client =
-        L1Client::new(&[pool.url()], setup.l1.client().chain_id(), Duration::from_secs(5)).unwrap();
     let config = TxConfig { resubmit_after: Duration::from_millis(300), ..quick() };
-    let manager = TxManager::new(client, setup.store.clone(), &setup.sender.key, config);
+    let manager = setup.manager_over(&pool, config);
     pool.tell(Lie::BlobFee(USUAL));
     let request = TxRequest { blobs: Some(bundle(5, 1, BlobForm::Eip4844)), ..setup.approve(1) };
     assert_eq!(manager.send("usual", &request).await.unwrap().nonce, 0);
@@ -521,13 +526,30 @@ async fn a_blob_fee_a_hundred_times_higher_is_paid() {
 }
 
 #[tokio::test]
+async fn fees_do_not_rise_while_no_pool_takes_the_transaction() {
+    let setup = Setup::new().await;
+    let pool = Liar::start(setup.l1.anvil.url()).await;
+    pool.tell(Lie::Syncing);
+    // Late at every look.
+    let manager = setup.manager_over(&pool, TxConfig { resubmit_after: Duration::ZERO, ..quick() });
+    let request = setup.approve(1);
+    let looked = eventually("many looks", async || (pool.asked() > 100).then_some(()));
+    tokio::select! {
+        outcome = manager.send("late", &request) => panic!("{outcome:?}"),
+        () = looked => {}
+    }
+    let [first] = &setup.store.l1_txs_for("late").await.unwrap()[..] else { panic!("replaced") };
+    pool.tell(Lie::None);
+    let outcome = setup.manager_over(&pool, quick()).send("late", &request).await.unwrap();
+    assert_eq!(outcome.hash, first.hash);
+}
+
+#[tokio::test]
 async fn blobs_in_the_wrong_form_name_the_setting_and_leave_the_nonce_free() {
     let setup = Setup::new().await;
     let pool = Liar::start(setup.l1.anvil.url()).await;
     pool.tell(Lie::Osaka);
-    let client =
-        L1Client::new(&[pool.url()], setup.l1.client().chain_id(), Duration::from_secs(5)).unwrap();
-    let manager = TxManager::new(client, setup.store.clone(), &setup.sender.key, quick());
+    let manager = setup.manager_over(&pool, quick());
     let with = |form| TxRequest { blobs: Some(bundle(5, 1, form)), ..setup.approve(1) };
     let refused = manager.send("blobs", &with(BlobForm::Eip4844)).await.unwrap_err();
     assert!(refused.to_string().contains("batcher.blob_form"), "{refused}");

@@ -227,7 +227,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "\"insufficient funds\": see AndeSignerBalanceLow.",
             "A refusal by the contract: `settlement.last_error` names it; see AndeBatchRefused.",
             "No quorum for the checkpoint: validators differ in `batcher.interval_ms`, `batcher.idle_interval_ms` or `batcher.max_data_bytes`; the log says which. Give them the same values and restart them. If some have signed the batch already, the others need their values until it is posted.",
-            "Very high fees on the settlement chain: the node replaces its transaction by itself up to its limit.",
+            "Very high fees on the settlement chain: the node replaces its transaction by itself, up to `l1.max_fee_wei` and `l1.max_blob_fee_wei`.",
         ],
         hides: &["AndeBatchesPile", "AndeSafeHeadStuck", "AndeEpochNotFrozen"],
         case: Case {

@@ -1,6 +1,6 @@
 //! `[l1]`: the settlement chain.
 
-use ande_l1::{Finality, L1Config, MIN_TIP};
+use ande_l1::{FeePolicy, Finality, L1Config, MIN_BLOB_FEE};
 use ande_primitives::{Era, Height, Term};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -36,6 +36,11 @@ pub struct RawL1 {
     /// Smallest tip for transactions to the settlement chain, wei per gas. The node pays what was usual
     /// in the last blocks, and at least this.
     pub min_tip_wei: u64,
+    /// Most that transactions to the settlement chain offer, wei per gas. They offer twice the base fee and the tip, and more when they
+    /// are late. Above this the node waits, and posts nothing.
+    pub max_fee_wei: u64,
+    /// The same as `max_fee_wei` for blob gas, of which they offer at least a gwei.
+    pub max_blob_fee_wei: u64,
     /// Beacon nodes that blobs of batches are read from, tried in order; without any the endpoints
     /// themselves are asked, which only development chains answer.
     pub beacon_urls: Vec<String>,
@@ -43,6 +48,7 @@ pub struct RawL1 {
 
 impl Default for RawL1 {
     fn default() -> Self {
+        let fees = FeePolicy::default();
         Self {
             rpc_urls: Vec::new(),
             chain_id: None,
@@ -53,7 +59,9 @@ impl Default for RawL1 {
             poll_interval_ms: 2_000,
             idle_interval_ms: 30_000,
             timeout_ms: 5_000,
-            min_tip_wei: MIN_TIP as u64,
+            min_tip_wei: fees.min_tip as u64,
+            max_fee_wei: fees.max_fee as u64,
+            max_blob_fee_wei: fees.max_blob_fee as u64,
             beacon_urls: Vec::new(),
         }
     }
@@ -145,7 +153,7 @@ impl Checker {
             poll_interval: self.millis("l1.poll_interval_ms", raw.poll_interval_ms, 50, 600_000),
             idle_interval: self.millis("l1.idle_interval_ms", raw.idle_interval_ms, 50, 600_000),
             timeout: self.millis("l1.timeout_ms", raw.timeout_ms, 100, 120_000),
-            min_tip: u128::from(raw.min_tip_wei),
+            fees: self.fees(&raw),
         };
         if settles {
             if raw.rpc_urls.is_empty() {
@@ -157,12 +165,48 @@ impl Checker {
         }
         config
     }
+
+    fn fees(&mut self, raw: &RawL1) -> FeePolicy {
+        let fees = FeePolicy {
+            min_tip: raw.min_tip_wei.into(),
+            max_fee: raw.max_fee_wei.into(),
+            max_blob_fee: raw.max_blob_fee_wei.into(),
+        };
+        self.not_above(
+            ("l1.min_tip_wei", raw.min_tip_wei),
+            ("l1.max_fee_wei", raw.max_fee_wei),
+            "the node could send nothing",
+        );
+        if fees.max_blob_fee < MIN_BLOB_FEE {
+            self.problem(format!(
+                "l1.max_blob_fee_wei is below the {MIN_BLOB_FEE} wei that the node offers at least: it could post no blobs"
+            ));
+        }
+        fees
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::config::checker::checked;
+
+    #[test]
+    fn limits_of_fees_leave_room_for_a_transaction() {
+        let fees = |text: &str| {
+            checked(None, |checker| checker.l1(toml::from_str(text).unwrap(), false).fees)
+        };
+        assert_eq!(fees(""), Ok(FeePolicy::default()));
+        assert_eq!(
+            fees("min_tip_wei = 1\nmax_fee_wei = 2\nmax_blob_fee_wei = 3000000000"),
+            Ok(FeePolicy { min_tip: 1, max_fee: 2, max_blob_fee: 3_000_000_000 })
+        );
+        // Meant as gwei.
+        for key in ["max_fee_wei", "max_blob_fee_wei"] {
+            let problems = fees(&format!("{key} = 500")).unwrap_err().to_string();
+            assert!(problems.contains(key), "{problems}");
+        }
+    }
 
     #[test]
     fn an_endpoint_counts_once() {

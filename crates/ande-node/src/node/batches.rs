@@ -3,7 +3,7 @@
 use ande_batcher::{
     Batcher, BatcherError, BatcherParts, CheckpointService, Ledger, follow_cut_rules,
 };
-use ande_l1::{BlobSource, FeePolicy, TxConfig, TxManager};
+use ande_l1::{BlobSource, TxConfig, TxManager};
 use ande_peer::PeerClient;
 use ande_rpc::Draining;
 
@@ -49,7 +49,7 @@ pub(super) async fn start(
         &keys.poster,
         TxConfig {
             poll_interval: config.l1.poll_interval,
-            fees: FeePolicy { min_tip: config.l1.min_tip, ..FeePolicy::default() },
+            fees: config.l1.fees,
             ..TxConfig::default()
         },
     );
