@@ -74,15 +74,17 @@ impl FollowEngine {
             if let Some(commit) = self.sources.block(&start).await {
                 break commit;
             }
-            let silent = self.sources.are_silent();
+            let (silent, heard) = (self.sources.are_silent(), self.sources.heard());
             self.view.send_if_modified(|view| {
                 let phase = if silent { EnginePhase::CutOff } else { EnginePhase::Following };
-                std::mem::replace(&mut view.phase, phase.clone()) != phase
+                let differs = (&view.phase, view.heard) != (&phase, heard);
+                (view.phase, view.heard) = (phase, heard);
+                differs
             });
         };
         self.view.send_modify(|view| {
             view.phase = EnginePhase::Following;
-            view.heard = self.sources.latest().max(start.height);
+            view.heard = self.sources.heard().max(start.height);
         });
         self.adopted(app, &start, commit).await
     }

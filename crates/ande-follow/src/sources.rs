@@ -67,6 +67,8 @@ pub struct Sources {
     place: usize,
     /// What that one has, by its own word.
     latest: Height,
+    /// The same of the last one that sent a block, or waited for one.
+    heard: Height,
     /// The last one that sent a block, and when any of them last answered.
     followed: Option<Url>,
     answered: Instant,
@@ -99,6 +101,7 @@ impl Sources {
             domain,
             place,
             latest: Height(0),
+            heard: Height(0),
             followed: None,
             answered: Instant::now(),
             resting: HashMap::new(),
@@ -109,9 +112,9 @@ impl Sources {
         })
     }
 
-    /// The height that the source in use says to have.
-    pub(crate) const fn latest(&self) -> Height {
-        self.latest
+    /// The height that the last source that worked says to have.
+    pub(crate) const fn heard(&self) -> Height {
+        self.heard
     }
 
     /// Whether a source answered after a time.
@@ -147,6 +150,7 @@ impl Sources {
         let asked = Instant::now();
         match self.next(&source, start, wait).await {
             Ok(Some(commit)) => {
+                self.heard = self.latest;
                 self.resting.remove(&source);
                 if self.followed.as_ref() != Some(&source) {
                     info!(%source, latest = self.latest.0, "following");
@@ -161,6 +165,7 @@ impl Sources {
             }
             // Nobody may have made a block; or this source does not hear of it.
             Ok(None) => {
+                self.heard = self.latest;
                 self.turn();
                 None
             }

@@ -177,6 +177,24 @@ async fn a_follower_takes_what_the_validators_certified_and_nothing_else() {
 }
 
 #[tokio::test]
+async fn a_false_height_is_forgotten_although_no_block_comes() {
+    const FALSE: Height = Height(1_000_000);
+    let chain = Arc::new(chain_of(1));
+    grow(&chain, 1, 1).await;
+    let (known, boasted) = (heads(&chain), heads(&chain));
+    boasted.send_modify(|heads| heads.latest = FALSE);
+    let boaster = serve(router(chain.clone(), boasted.subscribe(), None)).await;
+    let honest = serve(router(chain.clone(), known.subscribe(), None)).await;
+    let engine = follower(vec![boaster, honest]);
+    let mut view = engine.view();
+    tokio::spawn(Box::new(engine).run(Arc::new(chain_of(1)), CancellationToken::new()));
+    for height in [FALSE, Height(1)] {
+        let heard = view.wait_for(|view| view.heard == height);
+        tokio::time::timeout(LIMIT, heard).await.unwrap().unwrap();
+    }
+}
+
+#[tokio::test]
 async fn blocks_are_served_with_what_caches_need() {
     let chain = Arc::new(chain_of(1));
     grow(&chain, 1, 2).await;
