@@ -152,6 +152,36 @@ impl TestCluster {
         self.http.get(url).header("connection", "close").send().await
     }
 
+    async fn ops(&self, index: usize, path: &str) -> Result<reqwest::Response> {
+        Ok(self.get(format!("{}{path}", self.node(index)?.ops_url())).await?.error_for_status()?)
+    }
+
+    /// `/status` of a node.
+    ///
+    /// # Errors
+    /// When the node does not answer.
+    pub async fn status(&self, index: usize) -> Result<serde_json::Value> {
+        Ok(self.ops(index, "/status").await?.json().await?)
+    }
+
+    /// `/metrics` of a node.
+    ///
+    /// # Errors
+    /// When the node does not answer.
+    pub async fn metrics(&self, index: usize) -> Result<String> {
+        Ok(self.ops(index, "/metrics").await?.text().await?)
+    }
+
+    /// A counter of a node.
+    ///
+    /// # Errors
+    /// When the node does not answer, or has none of this name.
+    pub async fn counter(&self, index: usize, name: &str) -> Result<u64> {
+        let text = self.metrics(index).await?;
+        let value = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
+        Ok(value.wrap_err_with(|| format!("no metric {name}"))?.parse()?)
+    }
+
     /// Consensus data of a node.
     ///
     /// # Errors

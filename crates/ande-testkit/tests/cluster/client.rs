@@ -92,14 +92,6 @@ async fn a_node_whose_execution_client_is_killed_follows_and_votes_again() -> Re
         .await
 }
 
-/// A counter of a node.
-pub(crate) async fn counter(cluster: &TestCluster, index: usize, name: &str) -> Result<u64> {
-    let url = format!("{}/metrics", cluster.cluster().nodes()[index].ops_url());
-    let text = cluster.get(url).await?.error_for_status()?.text().await?;
-    let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
-    line.wrap_err_with(|| format!("no metric {name}"))?.parse().wrap_err("a counter")
-}
-
 /// Gives a transaction to the client alone and waits until it is in a block of the client's node.
 async fn builds(
     cluster: &TestCluster,
@@ -152,14 +144,14 @@ async fn blocks_that_a_client_builds_are_certified_beside_those_of_the_embedded_
             let what = "a block of the client is taken as it is";
             let taken = ande_devnet::wait_until(what, 2 * LIMIT, async || {
                 let taken =
-                    counter(cluster, JUDGED, "ande_execution_client_blocks_taken_total").await?;
+                    cluster.counter(JUDGED, "ande_execution_client_blocks_taken_total").await?;
                 Ok((taken > 0).then_some(taken))
             })
             .await?;
             let rebuilt =
-                counter(cluster, JUDGED, "ande_execution_client_blocks_rebuilt_total").await?;
+                cluster.counter(JUDGED, "ande_execution_client_blocks_rebuilt_total").await?;
             let failed =
-                counter(cluster, JUDGED, "ande_execution_client_builds_failed_total").await?;
+                cluster.counter(JUDGED, "ande_execution_client_builds_failed_total").await?;
             cluster.say(&format!("taken {taken}, built again {rebuilt}, without it {failed}"));
 
             let top = cluster.wait_in_sync(LIMIT).await?;

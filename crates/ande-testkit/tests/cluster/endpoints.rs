@@ -6,7 +6,6 @@ use ande_devnet::wait_until;
 use ande_l1::test_support::{Liar, Lie};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
-use serde_json::Value;
 
 const BUSY: Duration = Duration::from_secs(120);
 /// Two epochs of the plan and a window: no node comes so far without sets read meanwhile.
@@ -26,8 +25,7 @@ async fn read_over(cluster: &mut TestCluster, index: usize, liars: &[Liar]) -> R
 
 /// How the first endpoint of a node compares with the others.
 async fn standing(cluster: &TestCluster, index: usize) -> Option<String> {
-    let url = format!("{}/status", cluster.cluster().nodes()[index].ops_url());
-    let status: Value = cluster.get(url).await.ok()?.json().await.ok()?;
+    let status = cluster.status(index).await.ok()?;
     status["l1"]["endpoints"][0]["standing"].as_str().map(str::to_owned)
 }
 

@@ -40,10 +40,6 @@ pub(crate) async fn configure(cluster: &mut TestCluster, index: usize, more: Val
     cluster.restart(index)
 }
 
-pub(crate) async fn status(cluster: &TestCluster, node: usize) -> Result<Value> {
-    Ok(cluster.get(format!("{}/status", cluster.node(node)?.ops_url())).await?.json().await?)
-}
-
 /// What the status of a node has at `pointer`, once that is as wanted.
 async fn wait_status(
     cluster: &TestCluster,
@@ -52,7 +48,7 @@ async fn wait_status(
     is_wanted: impl Fn(&Value) -> bool,
 ) -> Result<Value> {
     wait_until(&format!("node-{} has another {pointer}", node + 1), BUSY, async || {
-        let status = status(cluster, node).await.unwrap_or_default();
+        let status = cluster.status(node).await.unwrap_or_default();
         Ok(status.pointer(pointer).filter(|value| is_wanted(value)).cloned())
     })
     .await

@@ -7,7 +7,7 @@ use ande_primitives::Skip;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 
-use crate::{client::counter, watch::ande};
+use crate::watch::ande;
 
 const LIMIT: Duration = Duration::from_secs(30);
 /// Blocks of one leader where that is limited.
@@ -162,7 +162,7 @@ async fn hand_over(cluster: &TestCluster, leader: usize, to: usize) -> Result<()
 /// Changes of the leader that a node has seen, and how many of them were failures.
 async fn changes(cluster: &TestCluster, index: usize) -> Result<(u64, u64)> {
     let count =
-        async |what| counter(cluster, index, &format!("ande_consensus_leader_{what}_total")).await;
+        async |what| cluster.counter(index, &format!("ande_consensus_leader_{what}_total")).await;
     Ok((count("changes").await?, count("failures").await?))
 }
 

@@ -66,8 +66,7 @@ async fn a_large_block_is_handed_over_in_shares_certified_in_its_first_round_and
             let mut relays = 0;
             for index in 0..VALIDATORS {
                 cluster.wait_height(index, height, BUSY).await?;
-                let url = format!("{}/metrics", cluster.node(index)?.ops_url());
-                let metrics = cluster.get(url).await?.text().await?;
+                let metrics = cluster.metrics(index).await?;
                 relays += usize::from(metrics.contains(r#"{route="share",outcome="ok"}"#));
             }
             cluster.say(&format!("block {height}: {relays} validators were handed shares"));

@@ -11,7 +11,7 @@ use eyre::{Result, ensure};
 use serde_json::json;
 
 use crate::{
-    forks::{configure, first_block_of, now, status, wait_fork},
+    forks::{configure, first_block_of, now, wait_fork},
     rebuild::verify_up_to,
     released::unpack,
     restarts::{PATIENT_TIMEOUT, Traffic, wait_back},
@@ -50,7 +50,7 @@ async fn a_released_chain_is_upgraded_and_crosses_two_forks_under_load() -> Resu
             cluster.processes().use_program(None);
             for node in 0..cluster.size() {
                 // The released program says nothing of forks.
-                ensure!(status(cluster, node).await?["forks"].is_null() == is_released);
+                ensure!(cluster.status(node).await?["forks"].is_null() == is_released);
                 configure(cluster, node, json!({})).await?;
                 wait_back(cluster, node).await?;
             }

@@ -50,9 +50,7 @@ fn gate(cluster: &TestCluster) -> Result<AndeGateInstance<DynProvider>> {
 
 /// Mismatches that a node has found; none while it does not answer.
 async fn mismatches(cluster: &TestCluster, node: usize) -> Option<u64> {
-    let url = format!("{}/metrics", cluster.node(node).ok()?.ops_url());
-    let text = cluster.get(url).await.ok()?.text().await.ok()?;
-    text.lines().find_map(|line| line.strip_prefix("ande_bridge_mismatches_total ")?.parse().ok())
+    cluster.counter(node, "ande_bridge_mismatches_total").await.ok()
 }
 
 /// Deposits 20 ether and so many wei; returns the settlement block.
