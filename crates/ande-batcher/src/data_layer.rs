@@ -104,7 +104,55 @@ impl Begun {
 
 #[cfg(test)]
 mod tests {
+    use ande_store::ChainIdentity;
+
     use super::*;
+
+    /// Takes everything, and gives this answer to who looks for it again.
+    #[derive(Debug)]
+    struct Forgetful(fn(String) -> DataLayerError);
+
+    #[async_trait::async_trait]
+    impl DataLayer for Forgetful {
+        async fn height(&self) -> Result<u64, DataLayerError> {
+            Ok(7)
+        }
+
+        async fn find(
+            &self,
+            _: &Bytes,
+            _: u64,
+            _: u64,
+        ) -> Result<Option<DaPointer>, DataLayerError> {
+            Err(self.0("pruned".into()))
+        }
+
+        async fn put(&self, data: &Bytes, _: u64) -> Result<DaPointer, DataLayerError> {
+            Ok(DaPointer::calldata(data))
+        }
+
+        async fn get(&self, pointer: &DaPointer) -> Result<Bytes, DataLayerError> {
+            Err(DataLayerError::Absent(pointer.height))
+        }
+    }
+
+    #[tokio::test]
+    async fn data_is_put_again_only_when_the_layer_will_never_say_whether_it_has_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let identity = ChainIdentity {
+            l1_chain_id: 1,
+            consensus: Default::default(),
+            coordinator: Default::default(),
+            l2_chain_id: 2,
+            genesis_hash: B256::ZERO,
+        };
+        let (store, data) = (Store::open(dir.path(), identity).await.unwrap(), Bytes::from("data"));
+        let is_put =
+            async |layer: Forgetful| put(1, keccak256(&data), &data, &layer, &store).await.is_ok();
+        assert!(is_put(Forgetful(DataLayerError::Unreachable)).await, "nothing was begun");
+        assert!(!is_put(Forgetful(DataLayerError::Unreachable)).await);
+        assert!(is_put(Forgetful(DataLayerError::Refused)).await);
+    }
 
     #[test]
     fn what_was_begun_is_read_again() {

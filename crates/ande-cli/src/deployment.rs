@@ -106,3 +106,19 @@ async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Result<De
 pub(crate) fn signer(key: &ValidatorKey) -> PrivateKeySigner {
     PrivateKeySigner::from_signing_key(key.signing_key().clone())
 }
+
+#[cfg(test)]
+mod tests {
+    use ande_l1::test_support::{Anvil, L1_CHAIN_ID};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn an_endpoint_of_another_chain_than_the_configured_one_is_refused() {
+        let anvil = Anvil::start().await;
+        for (chain_id, reason) in [(1, "l1.chain_id is 1"), (L1_CHAIN_ID, "there is no contract")] {
+            let error = connect(anvil.url(), Address::ZERO, Some(chain_id)).await.err().unwrap();
+            assert!(error.to_string().contains(reason), "{error}");
+        }
+    }
+}

@@ -56,6 +56,27 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_replaced_file_keeps_link_permissions_and_owner() {
+        use std::{
+            fs,
+            os::unix::fs::{PermissionsExt as _, chown, symlink},
+        };
+        let dir = tempfile::tempdir().unwrap();
+        let (file, link) = (dir.path().join("file"), dir.path().join("link"));
+        fs::write(&file, "old").unwrap();
+        symlink(&file, &link).unwrap();
+        fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
+        if fs::metadata(&file).unwrap().uid() == 0 {
+            chown(&file, Some(1), Some(1)).unwrap();
+        }
+        let rights = || fs::metadata(&file).map(|it| (it.mode(), it.uid(), it.gid())).unwrap();
+        let before = rights();
+        replace_text(&link, "new", |_| Result::Ok(())).unwrap();
+        assert_eq!((rights(), fs::read_to_string(&file).unwrap()), (before, "new".into()));
+        assert!(link.is_symlink());
+    }
+
+    #[test]
     fn what_editors_write_is_read() {
         let text = "name = \"é\"\r\n";
         let utf16: Vec<u16> = text.encode_utf16().collect();

@@ -2,6 +2,7 @@
 
 use alloy::rpc::types::{Block, simulate::SimulatedBlock};
 use alloy_primitives::{Address, B256, Bytes, TxKind, U256, address};
+use ande_rpc::{RpcApis, RpcLimits};
 use serde_json::{Value, json};
 
 use crate::fixture::{LOGGER, LOOP, Node, REVERTER, invoke, log, wallet};
@@ -166,4 +167,16 @@ async fn transactions_are_traced_in_paritys_form() {
     assert_eq!(find(json!({ "toBlock": "0x3" })).await.unwrap_err()["code"], -32602);
     assert_eq!(node.call_ops("trace_block", json!(["0x0"])).await.unwrap(), json!([]));
     assert!(node.call_ops("trace_transaction", json!([B256::ZERO])).await.unwrap().is_null());
+}
+
+#[tokio::test]
+async fn a_filter_ends_when_its_traces_outgrow_an_answer() {
+    let limits = RpcLimits { answer_bytes: 2_000, ..RpcLimits::default() };
+    let mut node = Node::start_evm_with(limits, RpcApis::default()).await;
+    node.block((0..10).map(|nonce| log(11, nonce, 1)).collect()).await;
+    let find =
+        |count: u64| node.call_ops("trace_filter", json!([{ "fromBlock": "0x0", "count": count }]));
+    assert_eq!(find(1).await.unwrap().as_array().unwrap().len(), 1);
+    let error = find(10).await.unwrap_err().to_string();
+    assert!(error.contains("retry with fewer blocks"), "{error}");
 }
