@@ -1,6 +1,7 @@
 #!/bin/sh
 # Cargo runs this in place of rustc for the crates of this repository (RUSTC_WORKSPACE_WRAPPER): clippy looks
 # at a crate, then rustc compiles it. `cargo clippy` would have every library compiled a second time.
+# Programs of tests are compiled without optimisation.
 set -eu
 
 # lint RESULTS RUSTC ARGUMENT...: the same arguments, with nothing written where cargo looks for it.

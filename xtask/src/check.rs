@@ -19,8 +19,7 @@ pub(crate) enum Profile {
     Ci,
 }
 
-/// Everything but the tasks, whose dependencies would switch on features that the product does not
-/// have and so build it differently from `cargo xtask devnet`.
+/// Everything but the tasks, whose dependencies would switch on features that the product does not have.
 pub(crate) const PRODUCT: [&str; 5] =
     ["--workspace", "--exclude", "xtask", "--exclude", "ande-generate"];
 /// Builds programs as `cargo test` builds what it runs.
