@@ -4,7 +4,7 @@ use std::{path::Path, sync::Arc};
 
 use alloy_primitives::B256;
 use ande_consensus_bft::BftConfig;
-use ande_primitives::{EpochSet, Era};
+use ande_primitives::{Domain, EpochSet, Era, ValidatorKey};
 use ande_store::{GuardedSigner, HighWater, Store};
 use tracing::warn;
 
@@ -31,15 +31,11 @@ impl Storage {
         keys: &Keys,
         genesis_hash: B256,
     ) -> Result<Self, NodeError> {
-        // First what may fail or take long: that a guard is new is known only to the start that makes it.
         let store = eras::open_store(config, identity(config, genesis_hash)).await?;
-        let key = keys.validator.clone();
-        let signer = key
-            .map(|key| GuardedSigner::open(key, config.domain(), &config.keys.guard))
-            .transpose()?;
-        if let Some(signer) = &signer {
-            close_unguarded_height(signer, &store).await?;
-        }
+        let signer = match &keys.validator {
+            Some(key) => Some(open_guard(key, config.domain(), &config.keys.guard, &store).await?),
+            None => None,
+        };
         let signed = signer.as_ref().and_then(GuardedSigner::high_water);
         let engine_dir = config.data_dir.join(eras::ENGINE_DIR);
         fit_log(&engine_dir, signed, &store).await?;
@@ -92,24 +88,51 @@ pub(super) async fn close_forgotten_height(
 
 /// A new guard beside an existing chain means that what the key signed last is unknown. The height
 /// being decided is given up for this validator, so that nothing in it can be signed twice.
-async fn close_unguarded_height(signer: &GuardedSigner, store: &Store) -> Result<(), NodeError> {
-    let Some(tip) = store.tip().await?.filter(|_| signer.is_new()) else { return Ok(()) };
-    let height = tip.block.height().next();
-    warn!(
-        height = height.0,
-        "the sign guard is new but the chain is not; this validator signs nothing for this height"
-    );
-    signer.close_votes(store.era_of(height), height).await.map_err(NodeError::Sign)
+async fn open_guard(
+    key: &ValidatorKey,
+    domain: Domain,
+    path: &Path,
+    store: &Store,
+) -> Result<GuardedSigner, NodeError> {
+    let open = store.tip().await?.map(|tip| tip.block.height().next());
+    let unknown = open.map(|height| (store.era_of(height), height));
+    let signer = GuardedSigner::open_or_close(key.clone(), domain, path, unknown)?;
+    if let Some(height) = open.filter(|_| signer.is_new()) {
+        warn!(
+            height = height.0,
+            "the sign guard is new but the chain is not; this validator signs nothing for this height"
+        );
+    }
+    Ok(signer)
 }
 
 #[cfg(test)]
 mod tests {
     use ande_consensus::ConsensusSigner as _;
-    use ande_primitives::{Committee, Height, QuorumFraction, ValidatorKey};
+    use ande_primitives::{Committee, Height, QuorumFraction};
     use ande_store::EraStart;
 
     use super::*;
-    use crate::snapshot::sample::{domain, identity, set, vote};
+    use crate::snapshot::sample::{chain, domain, identity, set, vote};
+
+    #[tokio::test]
+    async fn only_a_guard_that_is_newer_than_the_chain_gives_up_the_open_height() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(&dir.path().join("data"), identity()).await.unwrap();
+        let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
+        let open =
+            async |name| open_guard(&key, domain(), &dir.path().join(name), &store).await.unwrap();
+        drop(open("older").await);
+        store.put_set(&set()).await.unwrap();
+        store.commit(&chain(1)[0]).await.unwrap();
+        // Also when the process that made it got no further.
+        drop(open("newer").await);
+        for (name, signs) in [("older", true), ("newer", false)] {
+            let signer = open(name).await;
+            assert_eq!(signer.sign_vote(&vote(2, 0)).await.is_ok(), signs, "{name}");
+            signer.sign_vote(&vote(3, 0)).await.unwrap();
+        }
+    }
 
     #[tokio::test]
     async fn a_log_from_a_backup_counts_as_lost() {

@@ -56,15 +56,19 @@ pub(crate) struct GuardFile {
 }
 
 impl GuardFile {
-    /// Opens and locks the guard, or creates it. Returns its records, and whether it is new.
-    pub(crate) fn open(path: &Path, owner: Owner) -> Result<(Self, Vec<Record>, bool), GuardError> {
+    /// Opens and locks the guard, or creates it with the records `first`. Returns its records, and whether it is new.
+    pub(crate) fn open(
+        path: &Path,
+        owner: Owner,
+        first: Vec<Record>,
+    ) -> Result<(Self, Vec<Record>, bool), GuardError> {
         for _ in 0..OPEN_ATTEMPTS {
             let opened = OpenOptions::new().read(true).write(true).open(path);
             let file = match opened {
                 Ok(file) => file,
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                    match create(path, owner)? {
-                        Some(created) => return Ok((created, Vec::new(), true)),
+                    match create(path, owner, &first)? {
+                        Some(created) => return Ok((created, first, true)),
                         None => continue,
                     }
                 }
@@ -170,10 +174,10 @@ impl GuardFile {
 
 /// Creates a new guard that is locked and whole before it has its name. None if another process
 /// was faster.
-fn create(path: &Path, owner: Owner) -> Result<Option<GuardFile>, GuardError> {
+fn create(path: &Path, owner: Owner, records: &[Record]) -> Result<Option<GuardFile>, GuardError> {
     let temporary = with_suffix(path, &format!("new-{}", std::process::id()));
     let fail = |source| io_error("create", path)(source);
-    let (file, sum) = write_whole(&temporary, owner, &[]).map_err(fail)?;
+    let (file, sum) = write_whole(&temporary, owner, records).map_err(fail)?;
     file.try_lock().map_err(|error| fail(error.into()))?;
     let linked = std::fs::hard_link(&temporary, path);
     std::fs::remove_file(&temporary).map_err(fail)?;
@@ -184,7 +188,14 @@ fn create(path: &Path, owner: Owner) -> Result<Option<GuardFile>, GuardError> {
     }
     sync_parent(path).map_err(fail)?;
     tracing::info!(path = %path.display(), key = %owner.key, "new sign guard");
-    Ok(Some(GuardFile { path: path.to_owned(), owner, file, next: 1, sum, failed: false }))
+    Ok(Some(GuardFile {
+        path: path.to_owned(),
+        owner,
+        file,
+        next: 1 + records.len(),
+        sum,
+        failed: false,
+    }))
 }
 
 /// Writes a complete guard file; returns it with the checksum of its last block.

@@ -43,12 +43,27 @@ impl GuardedSigner {
     /// Another process has the guard, it belongs to another key or chain, others may write it, or it
     /// is damaged. Every message says what to do.
     pub fn open(key: ValidatorKey, domain: Domain, guard_path: &Path) -> Result<Self, GuardError> {
+        Self::open_or_close(key, domain, guard_path, None)
+    }
+
+    /// As [`open`](Self::open). A new guard has the votes up to `unknown` [closed](Self::close_votes) before it has its
+    /// name, so no crash leaves one that would sign them.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn open_or_close(
+        key: ValidatorKey,
+        domain: Domain,
+        guard_path: &Path,
+        unknown: Option<(Era, Height)>,
+    ) -> Result<Self, GuardError> {
+        let first = Vec::from_iter(unknown.map(|(era, height)| Record::VoteFloor(era, height)));
         let owner = Owner {
             key: key.address(),
             domain: domain.separator(),
             l2_chain_id: domain.l2_chain_id(),
         };
-        let (file, records, is_new) = GuardFile::open(guard_path, owner)?;
+        let (file, records, is_new) = GuardFile::open(guard_path, owner, first)?;
         let rules = Rules::replay(&records);
         Ok(Self { key, domain, guard: Arc::new(Mutex::new(Guard { rules, file })), is_new })
     }
