@@ -191,16 +191,6 @@ impl TxManager {
         }
     }
 
-    /// Sends a late transaction again; true when no pool is known to take it although it pays what is usual. More
-    /// would not help then, and would be paid when the endpoints work again.
-    pub(super) async fn is_shut_out(&self, row: &L1TxRow) -> Result<bool, TxError> {
-        if !matches!(self.offer(row).await?, Broadcast::Unclear(_)) {
-            return Ok(false);
-        }
-        let fees = Draft::of(row)?.fees;
-        Ok(fees.cover(self.suggested(fees.blob_cap.is_some()).await?))
-    }
-
     /// Replaces the transactions of an open nonce by one with higher fees. When the limit forbids
     /// that, the last one is sent again: it may have been dropped.
     pub(super) async fn bump(&self, slot: &mut Slot) -> Result<(), TxError> {
@@ -226,6 +216,10 @@ impl TxManager {
         let Some(last) = slot.last().cloned() else { return Ok(()) };
         let old = self.highest_fees(slot)?;
         let suggested = self.suggested(draft.blobs.is_some()).await?;
+        // More would not help, and would be paid when the endpoints work again.
+        if last.purpose == purpose && old.cover(suggested) && self.is_shut_out(&last).await? {
+            return Ok(());
+        }
         match suggested.replacing(old).check(&self.inner.config.fees) {
             Ok(fees) => {
                 draft.fees = fees;
@@ -239,5 +233,11 @@ impl TxManager {
             Err(other) => return Err(other),
         }
         Ok(())
+    }
+
+    /// Whether no pool has taken a transaction or named a fee, also when it is sent again now.
+    async fn is_shut_out(&self, row: &L1TxRow) -> Result<bool, TxError> {
+        Ok(row.state == L1TxState::Prepared
+            && matches!(self.offer(row).await?, Broadcast::Unclear(_)))
     }
 }

@@ -135,7 +135,6 @@ impl TxManager {
             watch.replaced = Instant::now();
             watch.offered = Instant::now();
             match watch.remedy {
-                Remedy::Bump if self.is_shut_out(last).await? => {}
                 Remedy::Bump => self.bump(slot).await?,
                 Remedy::Cancel => self.cancel(slot).await?,
             }

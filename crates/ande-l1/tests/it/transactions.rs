@@ -532,16 +532,21 @@ async fn fees_do_not_rise_while_no_pool_takes_the_transaction() {
     pool.tell(Lie::Syncing);
     // Late at every look.
     let manager = setup.manager_over(&pool, TxConfig { resubmit_after: Duration::ZERO, ..quick() });
-    let request = setup.approve(1);
-    let looked = eventually("many looks", async || (pool.asked() > 100).then_some(()));
-    tokio::select! {
-        outcome = manager.send("late", &request) => panic!("{outcome:?}"),
-        () = looked => {}
+    // The one with blobs has the other cancelled.
+    let with_blobs = nothing(Some(bundle(8, 1, BlobForm::Eip4844)));
+    for (purpose, request, waits) in
+        [("old", &nothing(None), "old"), ("new", &with_blobs, "cancel")]
+    {
+        let enough = pool.asked() + 100;
+        tokio::select! {
+            outcome = manager.send(purpose, request) => panic!("{outcome:?}"),
+            () = eventually("many looks", async || (pool.asked() > enough).then_some(())) => {}
+        }
+        assert_eq!(setup.store.l1_txs_for(waits).await.unwrap().len(), 1, "{waits}");
     }
-    let [first] = &setup.store.l1_txs_for("late").await.unwrap()[..] else { panic!("replaced") };
     pool.tell(Lie::None);
-    let outcome = setup.manager_over(&pool, quick()).send("late", &request).await.unwrap();
-    assert_eq!(outcome.hash, first.hash);
+    let outcome = setup.manager_over(&pool, quick()).send("new", &with_blobs).await.unwrap();
+    assert_eq!(outcome.nonce, 1);
 }
 
 #[tokio::test]
