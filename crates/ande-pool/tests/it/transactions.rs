@@ -123,11 +123,11 @@ pub fn pool(limits: PoolLimits) -> Pool {
     Pool::new(limits, Arc::new(UnknownAccounts))
 }
 
-/// Inserts at the beginning of time.
 pub fn evicted(inserted: &Inserted) -> Vec<B256> {
     inserted.evicted.iter().map(|tx| tx.hash()).collect()
 }
 
+/// Inserts at the beginning of time.
 pub fn insert(pool: &mut Pool, tx: PooledTransaction) -> Result<Inserted, PoolError> {
     pool.insert(tx, Duration::ZERO)
 }
