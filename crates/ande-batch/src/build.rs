@@ -3,8 +3,8 @@
 use alloy_primitives::{Address, Bytes};
 use alloy_rlp::Encodable as _;
 use ande_primitives::{
-    BatchHeader, Block, Commit, DaPointer, EpochSet, MAX_BATCH_BLOCKS, MAX_BATCH_TRANSACTIONS,
-    MAX_COMMITTEE, MAX_FORCED_PER_BATCH, MAX_SKIP_RECORDS,
+    BatchHeader, Block, Commit, CommitSignature, DaPointer, EpochSet, MAX_BATCH_BLOCKS,
+    MAX_BATCH_TRANSACTIONS, MAX_COMMITTEE, MAX_FORCED_PER_BATCH, MAX_SKIP_RECORDS,
 };
 
 use crate::{
@@ -16,13 +16,11 @@ use crate::{
 
 /// Bytes of a body besides its blocks and signatures, generously.
 const BODY_OVERHEAD: usize = 256;
-/// Bytes of one certificate signature in a body.
-const SIGNATURE_BYTES: usize = 90;
 /// Bytes of a block in a body besides its transactions: execution header, forced accumulator, ...
 const BLOCK_OVERHEAD: usize = 256 + ande_primitives::MAX_EXECUTION_HEADER_BYTES;
 
 /// Bytes of a body besides its blocks, at most.
-const MAX_BODY_REST: usize = BODY_OVERHEAD + MAX_COMMITTEE * SIGNATURE_BYTES;
+const MAX_BODY_REST: usize = BODY_OVERHEAD + MAX_COMMITTEE * CommitSignature::BYTES;
 
 /// Upper limits of one batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +48,8 @@ impl BatchLimits {
             if self.max_data_bytes < MAX_DATA_BYTES { self.max_data_bytes } else { MAX_DATA_BYTES };
         // A frame of incompressible bytes grows by 3 bytes per 128 KiB block and its header.
         let frame = 32 + 3 * (limit / (128 << 10) + 1);
-        let fixed = frame + BODY_OVERHEAD + BLOCK_OVERHEAD + committee_size * SIGNATURE_BYTES;
+        let fixed =
+            frame + BODY_OVERHEAD + BLOCK_OVERHEAD + committee_size * CommitSignature::BYTES;
         limit.saturating_sub(fixed)
     }
 }

@@ -4,9 +4,7 @@ use std::time::Duration;
 
 use ande_batch::{BatchLimits, TRANSACTION_BLOBS, TRANSACTION_DATA_BYTES};
 use ande_l1::BlobForm;
-use ande_primitives::DaKind;
-
-use crate::da_cost::SIGNATURE_BYTES;
+use ande_primitives::{DaKind, Signature};
 
 /// Most bytes of data that go into calldata: pools take no transaction above 128 KiB.
 pub const MAX_CALLDATA_BYTES: usize = 120_000;
@@ -111,7 +109,7 @@ impl BatcherConfig {
         bytes: usize,
         validators: usize,
     ) -> Option<DaKind> {
-        let more = SIGNATURE_BYTES as usize * validators.saturating_sub(ROOM_FOR_SIGNATURES);
+        let more = Signature::BYTES * validators.saturating_sub(ROOM_FOR_SIGNATURES);
         self.fixed_place(if bytes + more > MAX_CALLDATA_BYTES { bytes + more } else { bytes })
     }
 

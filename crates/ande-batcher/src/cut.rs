@@ -11,12 +11,12 @@ use ande_batch::{
     BatchError, BatchLimits, BatchTip, Built, MAX_DATA_BYTES, Outline,
     compact::{Columns, MAX_BLOCKS_BYTES},
 };
-use ande_primitives::{Commit, EpochSet, Height, MAX_BATCH_BLOCKS, MAX_FORCED_PER_BATCH};
+use ande_primitives::{
+    Commit, CommitSignature, EpochSet, Height, MAX_BATCH_BLOCKS, MAX_FORCED_PER_BATCH,
+};
 
 /// Bytes of batch data besides blocks and signatures, generously: body, compression frame.
 const FIXED_BYTES: usize = 1024;
-/// Bytes of one signature of the certificate.
-const SIGNATURE_BYTES: usize = 90;
 
 /// What decides where batches end. Equal on all validators of a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ impl CutRules {
     /// Bytes of blocks that fit into one batch of this epoch.
     #[must_use]
     pub fn block_bytes(&self, set: &EpochSet) -> usize {
-        let fixed = FIXED_BYTES + set.committee.size() * SIGNATURE_BYTES;
+        let fixed = FIXED_BYTES + set.committee.size() * CommitSignature::BYTES;
         self.max_data_bytes.saturating_sub(fixed)
     }
 

@@ -2,7 +2,7 @@
 
 use ande_batch::blobs_for;
 use ande_l1::Prices;
-use ande_primitives::DaKind;
+use ande_primitives::{DaKind, Signature};
 
 /// Gas of a posting without its data and signatures, and of each signature (`contracts/GAS.md`).
 const POSTING_GAS: u64 = 95_900;
@@ -21,8 +21,7 @@ const SIGNATURE_TOKENS: u64 = 256;
 const OTHER_TOKENS: u64 = 1_100;
 /// EIP-7976, since Amsterdam: a transaction never pays less than for so much gas a byte.
 const FLOOR_BYTE_GAS: u64 = 64;
-/// Bytes of a signature, and of everything besides data and signatures: selector and 28 words.
-pub(crate) const SIGNATURE_BYTES: u64 = 65;
+/// Bytes of everything besides data and signatures: selector and 28 words.
 const OTHER_BYTES: u64 = 900;
 /// What the contract pays for a word of calldata: copied into memory and hashed.
 const WORD_GAS: u64 = 12;
@@ -54,7 +53,8 @@ impl DaCost {
         let words = (self.bytes as u64).div_ceil(32);
         let executed = self.posting_gas() + TOKEN_GAS * tokens + WORD_GAS * words;
         let floor = if prices.is_amsterdam {
-            FLOOR_BYTE_GAS * (self.bytes as u64 + SIGNATURE_BYTES * signatures + OTHER_BYTES)
+            FLOOR_BYTE_GAS
+                * ((self.bytes + Signature::BYTES * self.signatures) as u64 + OTHER_BYTES)
         } else {
             FLOOR_TOKEN_GAS * (tokens + SIGNATURE_TOKENS * signatures + OTHER_TOKENS)
         };

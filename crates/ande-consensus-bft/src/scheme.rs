@@ -5,9 +5,6 @@ use malachitebft_core_types::SigningScheme;
 
 use crate::context::Address;
 
-/// Length of one recoverable signature in bytes.
-const SIGNATURE_BYTES: usize = 65;
-
 /// A signature as the engine carries it.
 ///
 /// Votes have only `main`, the EIP-712 signature a contract can recover. A proposal's EIP-712
@@ -33,7 +30,7 @@ impl EngineSignature {
     /// Stands for a signature that the signer refused. It verifies for nobody, so the engine
     /// drops its own message, and the codec does not encode it, so nothing leaves the node.
     pub(crate) const fn withheld() -> Self {
-        Self { main: Signature::from_bytes([0; SIGNATURE_BYTES]), binding: None }
+        Self { main: Signature::from_bytes([0; Signature::BYTES]), binding: None }
     }
 
     /// Whether this is [`withheld`](Self::withheld).
@@ -58,11 +55,11 @@ impl SigningScheme for Secp256k1 {
     type PrivateKey = ();
 
     fn decode_signature(bytes: &[u8]) -> Result<EngineSignature, String> {
-        if bytes.len() == SIGNATURE_BYTES {
+        if bytes.len() == Signature::BYTES {
             return Ok(EngineSignature::of_vote(Signature::from_bytes(array(bytes)?)));
         }
-        let bytes: [u8; 2 * SIGNATURE_BYTES] = array(bytes)?;
-        let (main, binding) = bytes.split_at(SIGNATURE_BYTES);
+        let bytes: [u8; 2 * Signature::BYTES] = array(bytes)?;
+        let (main, binding) = bytes.split_at(Signature::BYTES);
         Ok(EngineSignature::of_proposal(
             Signature::from_bytes(array(main)?),
             Signature::from_bytes(array(binding)?),

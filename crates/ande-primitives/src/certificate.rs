@@ -18,6 +18,11 @@ pub struct CommitSignature {
     pub signature: Signature,
 }
 
+impl CommitSignature {
+    /// Its length in RLP.
+    pub const BYTES: usize = 90;
+}
+
 /// Precommits of one round for one block, ascending by signer address.
 ///
 /// Two honest nodes may hold certificates of different rounds or signer sets for one block, so

@@ -45,6 +45,9 @@ pub enum SignatureError {
 }
 
 impl Signature {
+    /// Its length.
+    pub const BYTES: usize = 65;
+
     /// Takes 65 bytes as they are; [`recover`](Self::recover) judges them.
     #[must_use]
     pub const fn from_bytes(bytes: [u8; 65]) -> Self {

@@ -18,7 +18,6 @@ pub const CLUSTER_ADDRESS: Address = Address::new(*b"\0\0\0\0\0\0\0\0ande cluste
 
 /// What else the keys of members sign begins otherwise.
 const TAG: &[u8] = b"ande cluster v1";
-const SIGNATURE_BYTES: usize = 65;
 /// Blocks after which a change counts at the latest: no other can be made before.
 const MAX_DELAY: u64 = 1_000;
 /// Shorter transactions, as plain transfers are, name no member.
@@ -67,7 +66,7 @@ impl ClusterChange {
         if transaction.to() != Some(CLUSTER_ADDRESS) {
             return None;
         }
-        let (signature, text) = transaction.input().split_at_checked(SIGNATURE_BYTES)?;
+        let (signature, text) = transaction.input().split_at_checked(Signature::BYTES)?;
         let signature = Signature::from_bytes(signature.try_into().ok()?);
         let signer = signature.recover(digest(genesis, text)).ok()?;
         Some((signer, serde_json::from_slice(text).ok()?))
