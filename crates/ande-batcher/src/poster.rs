@@ -90,7 +90,7 @@ impl Poster {
         if rank > 0 {
             info!(batch = index, rank, "taking over a batch that was not posted");
         }
-        let Some((row, bundle)) = self.preparer.placed(row).await? else { return Ok(false) };
+        let Some((row, bundle)) = self.preparer.placed(row, &set).await? else { return Ok(false) };
         let row = self.preparer.certified(row, &set, &view, bundle.as_deref()).await?;
         let Some(row) = row else { return Ok(true) };
         let posted = self.post(&row, bundle.as_ref()).await.inspect_err(|_| {

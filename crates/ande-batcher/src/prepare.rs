@@ -51,13 +51,14 @@ impl Preparer {
     pub(crate) async fn placed(
         &self,
         row: BatchRow,
+        set: &EpochSet,
     ) -> Result<Option<(BatchRow, Option<Arc<BlobBundle>>)>, BatcherError> {
         let index = row.header.batch_index;
         if row.data.is_empty() {
             debug!(batch = index, "batch cannot be posted here without its data");
             return Ok(None);
         }
-        let validators = self.set(&row.header).await?.committee.size();
+        let validators = set.committee.size();
         // What is certified stays where it is.
         let kind = match (&row.qc, self.config.fixed_place_among(row.data.len(), validators)) {
             (Some(_), _) => row.da.kind,
@@ -173,7 +174,7 @@ impl Preparer {
         if posting_rank(&set, &row.header, self.signer.address()) != Some(0) {
             return Ok(None);
         }
-        let Some((row, bundle)) = self.placed(row).await? else { return Ok(None) };
+        let Some((row, bundle)) = self.placed(row, &set).await? else { return Ok(None) };
         let view = self.view.borrow().clone();
         Ok(self.certified(row, &set, &view, bundle.as_deref()).await?.map(|row| (row, bundle)))
     }

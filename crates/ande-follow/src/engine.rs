@@ -84,7 +84,7 @@ impl FollowEngine {
         };
         self.view.send_modify(|view| {
             view.phase = EnginePhase::Following;
-            view.heard = self.sources.heard().max(start.height);
+            view.heard = self.sources.heard();
         });
         self.adopted(app, &start, commit).await
     }

@@ -4,7 +4,7 @@ use std::{path::Path, sync::Arc};
 
 use alloy_primitives::B256;
 use ande_consensus_bft::BftConfig;
-use ande_primitives::{Domain, EpochSet, Era, ValidatorKey};
+use ande_primitives::{Domain, EpochSet, Era, Height, ValidatorKey};
 use ande_store::{GuardedSigner, HighWater, Store};
 use tracing::warn;
 
@@ -32,10 +32,8 @@ impl Storage {
         genesis_hash: B256,
     ) -> Result<Self, NodeError> {
         let store = eras::open_store(config, identity(config, genesis_hash)).await?;
-        let signer = match &keys.validator {
-            Some(key) => Some(open_guard(key, config.domain(), &config.keys.guard, &store).await?),
-            None => None,
-        };
+        let open = |key| open_guard(key, config.domain(), &config.keys.guard, &store);
+        let signer = keys.validator.as_ref().map(open).transpose()?;
         let signed = signer.as_ref().and_then(GuardedSigner::high_water);
         let engine_dir = config.data_dir.join(eras::ENGINE_DIR);
         fit_log(&engine_dir, signed, &store).await?;
@@ -88,13 +86,13 @@ pub(super) async fn close_forgotten_height(
 
 /// A new guard beside an existing chain means that what the key signed last is unknown. The height
 /// being decided is given up for this validator, so that nothing in it can be signed twice.
-async fn open_guard(
+fn open_guard(
     key: &ValidatorKey,
     domain: Domain,
     path: &Path,
     store: &Store,
 ) -> Result<GuardedSigner, NodeError> {
-    let open = store.tip().await?.map(|tip| tip.block.height().next());
+    let open = (store.latest() > Height(0)).then(|| store.latest().next());
     let unknown = open.map(|height| (store.era_of(height), height));
     let signer = GuardedSigner::open_or_close(key.clone(), domain, path, unknown)?;
     if let Some(height) = open.filter(|_| signer.is_new()) {
@@ -109,7 +107,7 @@ async fn open_guard(
 #[cfg(test)]
 mod tests {
     use ande_consensus::ConsensusSigner as _;
-    use ande_primitives::{Committee, Height, QuorumFraction};
+    use ande_primitives::{Committee, QuorumFraction};
     use ande_store::EraStart;
 
     use super::*;
@@ -120,15 +118,14 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let store = Store::open(&dir.path().join("data"), identity()).await.unwrap();
         let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
-        let open =
-            async |name| open_guard(&key, domain(), &dir.path().join(name), &store).await.unwrap();
-        drop(open("older").await);
+        let open = |name| open_guard(&key, domain(), &dir.path().join(name), &store).unwrap();
+        drop(open("older"));
         store.put_set(&set()).await.unwrap();
         store.commit(&chain(1)[0]).await.unwrap();
-        // Also when the process that made it got no further.
-        drop(open("newer").await);
+        // Only the start that makes a guard knows that it is new.
+        drop(open("newer"));
         for (name, signs) in [("older", true), ("newer", false)] {
-            let signer = open(name).await;
+            let signer = open(name);
             assert_eq!(signer.sign_vote(&vote(2, 0)).await.is_ok(), signs, "{name}");
             signer.sign_vote(&vote(3, 0)).await.unwrap();
         }

@@ -13,7 +13,7 @@ use ande_pool::{
     PooledTransaction,
 };
 
-use crate::transactions::{Spec, insert, key, room};
+use crate::transactions::{Spec, evicted, insert, key, room};
 
 /// Accounts, set by the test; others are new and rich.
 #[derive(Debug, Default)]
@@ -252,12 +252,11 @@ fn in_a_full_pool_the_waiting_leave_first_and_then_what_exceeds_the_guarantee() 
     insert(&mut pool, waiting.clone()).unwrap();
     insert(&mut pool, Spec::new(2, 0, 9).signed()).unwrap();
     // However cheap, a sender's first ones have room.
-    let mut evicted = Vec::new();
+    let mut left = Vec::new();
     for sender in 3..6 {
-        evicted.extend(insert(&mut pool, Spec::new(sender, 0, 1).signed()).unwrap().evicted);
+        left.extend(evicted(&insert(&mut pool, Spec::new(sender, 0, 1).signed()).unwrap()));
     }
-    let evicted: Vec<B256> = evicted.iter().map(|tx| tx.hash()).collect();
-    assert_eq!(evicted, [waiting.hash(), run[3].hash(), run[2].hash()]);
+    assert_eq!(left, [waiting.hash(), run[3].hash(), run[2].hash()]);
     // Between those, tips decide; what waits moves nobody.
     assert_eq!(insert(&mut pool, Spec::new(6, 0, 1).signed()), Err(PoolError::Full));
     assert!(insert(&mut pool, Spec::new(6, 0, 2).signed()).is_ok());
