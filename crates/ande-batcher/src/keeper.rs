@@ -22,7 +22,7 @@ use tracing::{debug, error, info, warn};
 
 use crate::{
     BatcherError,
-    turn::{Pause, Waiting, keeper_rank, step},
+    turn::{Pause, Waiting, accuser_rank, keeper_rank, step},
 };
 
 /// Closed epochs whose downtime is looked at after a start.
@@ -159,12 +159,7 @@ impl Keeper {
             error!(%signer, epoch = epoch.0, "evidence against somebody outside the set is put away");
             return Ok(true);
         };
-        // Everyone with the proof may bring it; the offender is not waited for.
-        let rank_of = |signer| keeper_rank(&set.committee, *task, signer);
-        let mut rank = rank_of(self.own).unwrap_or(set.committee.size() as u32);
-        if rank_of(*signer).is_some_and(|offenders| offenders < rank) {
-            rank -= 1;
-        }
+        let rank = accuser_rank(&set.committee, *task, self.own, *signer);
         if !waiting(&mut self.turns).is_over(*task, rank, step(self.takeover, view)) {
             return Ok(false);
         }

@@ -46,6 +46,19 @@ pub(crate) fn keeper_rank(committee: &Committee, task: u64, signer: Address) -> 
     u32::try_from((place + size - first) % size).ok()
 }
 
+/// Place of `signer` among those who may bring a proof against `offender`, who is not waited for. Who is outside the
+/// committee comes after its members.
+pub(crate) fn accuser_rank(
+    committee: &Committee,
+    task: u64,
+    signer: Address,
+    offender: Address,
+) -> u32 {
+    let rank_of = |signer| keeper_rank(committee, task, signer);
+    let rank = rank_of(signer).unwrap_or(committee.size() as u32);
+    rank - u32::from(rank_of(offender).is_some_and(|offenders| offenders < rank))
+}
+
 /// Since when a task waits, so that everyone after the first gives the ones before time.
 #[derive(Debug, Default)]
 pub(crate) struct Waiting {
@@ -110,5 +123,21 @@ impl Pause {
                 Ok(false)
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ande_primitives::Member;
+
+    use super::*;
+
+    #[test]
+    fn accusers_follow_each_other_without_the_offender_and_outsiders_come_last() {
+        let signer = Address::repeat_byte;
+        let members = (1..=4).map(|id| Member { signer: signer(id), weight: 1, id: id.into() });
+        let committee = Committee::new(members.collect()).unwrap();
+        let ranks = [2, 4, 1, 9].map(|own| accuser_rank(&committee, 1, signer(own), signer(3)));
+        assert_eq!(ranks, [0, 1, 2, 3]);
     }
 }

@@ -167,3 +167,43 @@ async fn last_before(store: &Store, time: u64) -> Result<Option<Height>, NodeErr
     }
     Ok((low > oldest || oldest == 1).then_some(Height(low - 1)))
 }
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::{config::usable, snapshot::sample::identity};
+
+    const GENESIS: &str = r#"{
+        "config": {
+            "chainId": 6174, "homesteadBlock": 0, "eip150Block": 0, "eip155Block": 0, "eip158Block": 0,
+            "byzantiumBlock": 0, "constantinopleBlock": 0, "petersburgBlock": 0, "istanbulBlock": 0,
+            "berlinBlock": 0, "londonBlock": 0, "mergeNetsplitBlock": 0, "terminalTotalDifficulty": 0,
+            "shanghaiTime": 0, "cancunTime": 0,
+            "forkContractAddress": "0x00000000000000000000000000000000000000f0"
+        },
+        "gasLimit": "0x1c9c380", "difficulty": "0x0", "baseFeePerGas": "0x1", "alloc": {}
+    }"#;
+
+    #[tokio::test]
+    async fn only_a_node_that_has_read_the_contract_before_starts_without_it() {
+        ande_tls::install();
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path(), identity()).await.unwrap();
+        let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let mut config = NodeConfig::check(usable(), Path::new("/"), None).unwrap();
+        config.l1.rpc_urls =
+            vec![format!("http://{}", silent.local_addr().unwrap()).parse().unwrap()];
+        config.l1.timeout = std::time::Duration::from_millis(50);
+        let (genesis, kept) = (EvmGenesis::from_json(GENESIS).unwrap(), StateOptions::default());
+        let unread = Forks::open(&genesis, &kept, &config, &store).await;
+        assert!(matches!(unread, Err(NodeError::UnreadForks(_))), "{unread:?}");
+
+        let locked_in = vec![(Fork::Prague.name().to_owned(), 500)];
+        let read = ContractForks { block: 7, locked_in, announced: None };
+        Forks { read, ..Forks::default() }.store(&store).await.unwrap();
+        let forks = Forks::open(&genesis, &kept, &config, &store).await.unwrap();
+        assert_eq!(forks.schedule().at(500), Fork::Prague);
+    }
+}

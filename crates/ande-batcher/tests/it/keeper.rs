@@ -7,13 +7,14 @@ use ande_batcher::BatcherConfig;
 use ande_consensus::{CheckpointEvidence, Evidence, SignedCheckpoint, SignedVote};
 use ande_contracts::{AndeConsensus, AndeToken, checkpoint_to_sol};
 use ande_l1::{
-    ValidatorStatus,
-    test_support::{TestValidator, eventually},
+    Finality, L1Config, L1Reader, ValidatorStatus,
+    test_support::{Liar, Lie, TestValidator, eventually},
 };
 use ande_primitives::{Checkpoint, Epoch, Era, Height, Round, Vote, VoteKind};
 use ande_store::BatchState;
+use tokio_util::sync::CancellationToken;
 
-use crate::common::{Cluster, ROTATION, config, log};
+use crate::common::{Cluster, ROTATION, config, log, open_store};
 
 impl Cluster {
     /// Two precommits of a validator for one round of height 2.
@@ -64,6 +65,24 @@ impl Cluster {
                 self.l1.mine(1).await;
             }
             (known == Some(status)).then_some(())
+        })
+        .await;
+    }
+
+    /// Halts the chain, and waits until all validators have said that they are there.
+    async fn halt(&self) {
+        let consensus = AndeConsensus::new(self.l1.consensus, self.l1.bank());
+        eventually("the chain is halted", async || {
+            self.l1.rpc("evm_increaseTime", (2 * 86_400,)).await;
+            self.l1.mine(1).await;
+            consensus.declareHalt().call().await.ok()
+        })
+        .await;
+        consensus.declareHalt().send().await.unwrap().get_receipt().await.unwrap();
+        eventually("all are there", async || {
+            self.l1.mine(1).await;
+            let said = consensus.PresenceConfirmed_filter().from_block(0).query().await.unwrap();
+            (said.len() == self.nodes.len()).then_some(())
         })
         .await;
     }
@@ -204,20 +223,35 @@ async fn a_proposer_that_misses_its_windows_is_jailed() {
     assert_eq!(skipped, 2);
 
     // After a halt it says that it is there, as the others do.
-    let consensus = AndeConsensus::new(cluster.l1.consensus, cluster.l1.bank());
-    eventually("the chain is halted", async || {
-        cluster.l1.rpc("evm_increaseTime", (2 * 86_400,)).await;
-        cluster.l1.mine(1).await;
-        consensus.declareHalt().call().await.ok()
-    })
-    .await;
-    consensus.declareHalt().send().await.unwrap().get_receipt().await.unwrap();
-    eventually("all four are there", async || {
-        cluster.l1.mine(1).await;
-        let said = consensus.PresenceConfirmed_filter().from_block(0).query().await.unwrap();
-        (said.len() == 4).then_some(())
-    })
-    .await;
+    cluster.halt().await;
+}
+
+#[tokio::test]
+async fn a_new_node_gets_the_present_sets_while_those_of_an_ended_era_cannot_be_read() {
+    log();
+    let mut cluster = Cluster::start(4, config()).await;
+    cluster.blocks(4).await;
+    cluster.until(1, BatchState::Included).await;
+    cluster.halt().await;
+    let l1 = &cluster.l1;
+    let consensus = AndeConsensus::new(l1.consensus, l1.bank());
+    consensus.relaunch().send().await.unwrap().get_receipt().await.unwrap();
+    l1.mine(20).await;
+    let (endpoint, dir) = (Liar::start(l1.anvil.url()).await, tempfile::tempdir().unwrap());
+    endpoint.tell(Lie::Forgetful(10));
+    let config = L1Config { rpc_urls: vec![endpoint.url()], ..l1.config(Finality::Finalized) };
+    let (store, shutdown) = (open_store(l1, dir.path()).await, CancellationToken::new());
+    let (_view, reader) = L1Reader::connect(config).unwrap().spawn(store.clone(), shutdown.clone());
+    let set_of = async |era| store.set_in(Era(era), Epoch(0)).await.unwrap();
+    eventually("the present set is stored", async || set_of(1).await).await;
+    assert_eq!(set_of(0).await, None);
+
+    endpoint.tell(Lie::None);
+    l1.register(&TestValidator::new(5, "http://127.0.0.1:1")).await;
+    l1.mine(2).await;
+    eventually("the set of the ended era is stored", async || set_of(0).await).await;
+    shutdown.cancel();
+    reader.await.unwrap().unwrap();
 }
 
 /// The contract leaves freezing to its users from the 17th candidate on, while the running set still

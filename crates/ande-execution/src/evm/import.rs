@@ -4,7 +4,9 @@ use alloy_consensus::{Header, Transaction as _};
 use alloy_primitives::Bytes;
 use ande_primitives::Transactions;
 
-use super::{EvmGenesis, NoSenders, chain::fault, record::Record, senders::candidates};
+use super::{
+    EvmGenesis, ExecutedReceipt, NoSenders, chain::fault, record::Record, senders::candidates,
+};
 use crate::{
     ExecutionError,
     state::{BlockMeta, StateImport},
@@ -27,19 +29,51 @@ pub fn finish_import(
     if headers.last() != Some(&*receipts.header) {
         return Err(wrong("its receipts are those of another block".to_owned()));
     }
-    // The header covers neither senders nor addresses of new contracts.
+    if !name_true_accounts(&receipts.receipts.receipts, transactions) {
+        return Err(wrong("its receipts name other senders".to_owned()));
+    }
+    let blocks: Vec<_> = headers.iter().map(BlockMeta::of).collect();
+    import.finish(genesis.meta(), &blocks, record).map_err(fault)
+}
+
+/// The header covers neither senders nor addresses of new contracts.
+fn name_true_accounts(receipts: &[ExecutedReceipt], transactions: &Transactions) -> bool {
     let signed = candidates(transactions, &NoSenders);
-    let is_true = signed.len() == receipts.receipts.receipts.len()
-        && signed.iter().zip(&receipts.receipts.receipts).all(|(signed, receipt)| {
+    signed.len() == receipts.len()
+        && signed.iter().zip(receipts).all(|(signed, receipt)| {
             signed.as_ref().is_ok_and(|signed| {
                 let sender = signed.tx.signer();
                 let created = signed.tx.is_create().then(|| sender.create(signed.tx.nonce()));
                 receipt.sender == sender && receipt.contract_address == created
             })
-        });
-    if !is_true {
-        return Err(wrong("its receipts name other senders".to_owned()));
+        })
+}
+
+#[cfg(test)]
+mod tests {
+    use alloy_consensus::{ReceiptEnvelope, SignableTransaction as _, TxLegacy};
+    use alloy_eips::eip2718::Encodable2718 as _;
+    use alloy_primitives::{Address, Signature, TxKind};
+
+    use super::*;
+
+    #[test]
+    fn a_receipt_names_the_signer_and_the_contract_that_it_made() {
+        let other = Address::repeat_byte(7);
+        for to in [TxKind::Create, TxKind::Call(other)] {
+            let signed =
+                TxLegacy { to, ..TxLegacy::default() }.into_signed(Signature::test_signature());
+            let block = Transactions::from(vec![Bytes::from(signed.encoded_2718())]);
+            let is_true = |sender, contract_address| {
+                let receipt = ReceiptEnvelope::Legacy(<_>::default());
+                let receipt = ExecutedReceipt { sender, receipt, gas_used: 0, contract_address };
+                name_true_accounts(&[receipt], &block)
+            };
+            let signer = signed.recover_signer().unwrap();
+            assert_eq!(is_true(signer, Some(signer.create(0))), to.is_create());
+            assert_eq!(is_true(signer, None), to.is_call());
+            assert!(!is_true(signer, Some(other)) && !is_true(other, None));
+            assert!(!name_true_accounts(&[], &block));
+        }
     }
-    let blocks: Vec<_> = headers.iter().map(BlockMeta::of).collect();
-    import.finish(genesis.meta(), &blocks, record).map_err(fault)
 }

@@ -29,6 +29,8 @@ pub enum Lie {
     None,
     /// Every head is this block: the chain stands still.
     Older(u64),
+    /// The latest block is this one, though later ones are final.
+    LatestIs(u64),
     /// Another chain: every block has another hash, and there are many more of them.
     Fork,
     /// The right blocks with other state and without logs.
@@ -53,6 +55,8 @@ pub enum Lie {
     Mute,
     /// Blocks have numbers that are so much higher than what contracts see, as on Arbitrum's chains.
     OwnNumbers(u64),
+    /// Only the first log of an answer, as if the others were in later blocks.
+    OneLog,
     /// It knows neither final blocks nor blobs.
     Simple,
     /// It has no `debug` methods.
@@ -233,6 +237,7 @@ fn bend_request(request: &mut Value, lie: Lie) {
     for param in params {
         match lie {
             Lie::Older(number) if is_head(param) => *param = json!(U64::from(number)),
+            Lie::LatestIs(number) if param == "latest" => *param = json!(U64::from(number)),
             Lie::OwnNumbers(more) => {
                 lower(param, more);
                 ["fromBlock", "toBlock"].iter().for_each(|bound| {
@@ -275,6 +280,7 @@ fn bend_answer(method: &str, result: &mut Value, lie: Lie, ahead: bool) {
         (Lie::Private, "eth_getTransactionByHash") if result["blockNumber"].is_null() => {
             *result = Value::Null;
         }
+        (Lie::OneLog, "eth_getLogs") => result.as_array_mut().unwrap().truncate(1),
         (Lie::State, "eth_call") => flip(result),
         (Lie::State, "eth_getLogs") => *result = json!([]),
         (Lie::BlobFee(fee), "eth_blobBaseFee") => *result = json!(U64::from(fee)),

@@ -1,5 +1,6 @@
 //! The reader behind endpoints that answer as providers and ordinary nodes do.
 
+use ande_contracts::AndeSequencerCoordinator;
 use ande_l1::{
     Finality, L1View,
     test_support::{Liar, Lie},
@@ -85,6 +86,44 @@ async fn forced_transactions_are_found_where_contracts_see_other_block_numbers()
     reader.until("both are final", |view| view.forced.tail == 2).await;
     let entries = store.forced(0, 2).await.unwrap();
     assert!(entries.iter().all(|entry| entry.l1_block < 1_000), "{entries:?}");
+    reader.stop().await;
+}
+
+/// On Arbitrum's chains contracts see one number in many blocks.
+#[tokio::test]
+async fn forced_transactions_of_one_block_number_need_not_be_in_one_answer() {
+    let (l1, store, _dir) = launched().await;
+    let coordinator = AndeSequencerCoordinator::new(l1.coordinator, l1.bank());
+    let fee = coordinator.forcedState().call().await.unwrap().fee;
+    l1.automine(false).await;
+    for raw in ["one", "two"] {
+        let enqueue = coordinator.enqueueForced(raw.into()).value(fee + fee).gas(500_000);
+        drop(enqueue.send().await.unwrap());
+    }
+    l1.mine(3).await;
+    let chain = Liar::start(l1.anvil.url()).await;
+    chain.tell(Lie::OneLog);
+    let mut config = l1.config(Finality::Depth(2));
+    config.rpc_urls = vec![chain.url()];
+    let reader = Reader::with(config, &store);
+    reader.until("both are final", |view| view.forced.tail == 2).await;
+    let entries = store.forced(0, 2).await.unwrap();
+    assert_eq!(entries[0].l1_block, entries[1].l1_block);
+    reader.stop().await;
+}
+
+/// Where blocks are final at once, one may come between the two questions.
+#[tokio::test]
+async fn the_latest_block_is_never_below_the_final_one() {
+    let (l1, store, _dir) = launched().await;
+    let chain = Liar::start(l1.anvil.url()).await;
+    chain.tell(Lie::LatestIs(l1.client().latest_number().await.unwrap()));
+    l1.mine(DEPTH).await;
+    let mut config = l1.config(Finality::Finalized);
+    config.rpc_urls = vec![chain.url()];
+    let reader = Reader::with(config, &store);
+    let view = reader.until("launched", |view| view.launched).await;
+    assert_eq!((view.latest, view.latest_hash), (view.final_block, view.final_hash));
     reader.stop().await;
 }
 

@@ -9,7 +9,7 @@ use alloy::{
 };
 use ande_contracts::AndeConsensus;
 use ande_devnet::parse_duration;
-use ande_l1::L1Reader;
+use ande_l1::{L1Config, L1Reader};
 use ande_node::{
     Agreement, agreement,
     config::{ClusterConfig, Mode, NodeConfig},
@@ -104,7 +104,7 @@ impl Propose {
         let blocks = self.time.as_millis().div_ceil(config.chain.block_time.as_millis().max(1));
         let mut first = Height(latest + 1 + u64::try_from(blocks)?);
         let key = read_validator_key(&self.owner_key)?;
-        match owner(&config).await {
+        match owner(&config.l1).await {
             Ok(owner) => ensure!(owner == key.address(), "the owner of the contract is {owner}"),
             // The chain stands when the validators that it knows have had their turns.
             Err(_) => {
@@ -132,7 +132,7 @@ impl Agree {
         let named = cluster.fallback.as_ref().map(|fallback| fallback.owner);
         let owner = match self.owner {
             Some(owner) => owner,
-            None => owner(&config).await?,
+            None => owner(&config.l1).await?,
         };
         ensure!(
             named == Some(owner),
@@ -165,10 +165,9 @@ async fn height(url: &Url) -> Result<u64> {
 }
 
 /// Who owns the contract now.
-async fn owner(config: &NodeConfig) -> Result<Address> {
-    let client = L1Reader::connect(config.l1.clone())?.client().by_majority();
-    let owner =
-        client.call(config.l1.consensus, &AndeConsensus::ownerCall {}, BlockId::latest()).await;
+async fn owner(l1: &L1Config) -> Result<Address> {
+    let client = L1Reader::connect(l1.clone())?.client().by_majority();
+    let owner = client.call(l1.consensus, &AndeConsensus::ownerCall {}, BlockId::latest()).await;
     owner.wrap_err("the settlement chain does not say who owns the contract: name the owner with --owner if you know it")
 }
 
@@ -217,5 +216,29 @@ impl Proposal {
             ),
         });
         text
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ande_l1::{
+        Finality,
+        test_support::{Liar, Lie, Plan, TestL1},
+    };
+
+    use super::*;
+
+    #[tokio::test]
+    async fn the_first_endpoint_alone_neither_hides_nor_names_the_owner() {
+        let l1 = TestL1::start(Plan { rotation: 10, windows: 3, min_validators: 1 }).await;
+        let true_owner = AndeConsensus::new(l1.consensus, l1.bank()).owner().call().await.unwrap();
+        let (first, second) =
+            (Liar::start(l1.anvil.url()).await, Liar::start(l1.anvil.url()).await);
+        let mut config = l1.config(Finality::Finalized);
+        config.rpc_urls.splice(..0, [first.url(), second.url()]);
+        for lie in [Lie::State, Lie::Throttled] {
+            first.tell(lie);
+            assert_eq!(owner(&config).await.unwrap(), true_owner, "{lie:?}");
+        }
     }
 }
