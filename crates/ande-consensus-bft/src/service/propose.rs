@@ -100,6 +100,10 @@ impl Service {
                 debug!("the round ended before our block was built");
                 return;
             }
+            // The network would sign all parts for nobody.
+            if turn.start.set.committee.size() == 1 && shared.view.borrow().peers.is_empty() {
+                return;
+            }
             let (proposer, bytes) = (shared.address, Bytes::from(block.to_canonical()));
             if shares::send(&shared, &turn.start, &relays, hash, bytes.clone()).await.is_none() {
                 let plan =

@@ -137,6 +137,8 @@ where
         Err(Unread::Broken) => return StatusCode::BAD_REQUEST.into_response(),
     };
     let (body, ids) = call_ids::replace(body);
+    // The library copies them for every call of a batch.
+    parts.extensions.clear();
     parts.extensions.insert(Posted);
     let mut response = answer(service, Request::from_parts(parts, body.into())).await;
     if response.extensions().get::<Forbidden>().is_some() {
