@@ -24,7 +24,7 @@ use crate::{
     height_sets::HeightSets,
     shares::{Collector, Plan, Unsigned, Way},
     signing::{EngineSigner, EngineVerifier},
-    wire::ProposalPart,
+    wire::{CHUNK_BYTES, ProposalPart},
 };
 
 /// The state machine of the engine with its codec and its signatures. No round times out.
@@ -51,6 +51,9 @@ impl fmt::Debug for Voter {
 }
 
 impl Voter {
+    /// A block that does not go out in shares is streamed in parts of so many bytes.
+    pub const PART_BYTES: usize = CHUNK_BYTES;
+
     /// Starts a height.
     ///
     /// # Errors
@@ -82,6 +85,11 @@ impl Voter {
             .process(Input::StartHeight(height, set, false, None, VoteExtensionPolicy::Disabled))
             .await?;
         Ok(voter)
+    }
+
+    /// Has the sign guard note its own block, before anybody sees it; false when the guard knows another.
+    pub async fn may_propose(&self, hash: B256) -> bool {
+        self.effects.signer.may_propose(self.start.height, ande_primitives::Round(0), hash).await
     }
 
     /// Takes the valid block of round 0, built here or received; returns the messages for the others.

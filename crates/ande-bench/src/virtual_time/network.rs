@@ -50,7 +50,8 @@ pub(super) struct Decision {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
-    Block,
+    /// Of a block that is streamed.
+    Part,
     /// A share from the proposer, to be passed on.
     Handed,
     Share,
@@ -73,6 +74,7 @@ struct Validator {
     /// Checked messages for the engine. It has heard of the first so many.
     inbox: VecDeque<usize>,
     heard: usize,
+    streamed: Vec<u8>,
     decided_at: Option<Duration>,
 }
 
@@ -133,6 +135,7 @@ async fn start(count: usize, cores: usize, dir: &Path) -> Result<(Vec<Validator>
             is_engine_busy: false,
             inbox: VecDeque::new(),
             heard: 0,
+            streamed: Vec::new(),
             decided_at: None,
         });
     }
@@ -143,7 +146,7 @@ async fn start(count: usize, cores: usize, dir: &Path) -> Result<(Vec<Validator>
 struct Network {
     all: Vec<Validator>,
     proposer: usize,
-    block: Vec<u8>,
+    block: Arc<[u8]>,
     key: NodeKey,
     messages: Vec<Message>,
     links: Links,
@@ -175,18 +178,21 @@ impl Network {
         Ok(())
     }
 
+    /// As in a node, the block does not wait for the proposer's vote.
     async fn propose(&mut self, now: &impl Fn() -> Duration) -> Result<()> {
         let me = self.proposer;
-        self.vote(me, now).await?;
-        let Some(shares) = self.all[me].voter.split(HASH, &self.block).await else {
-            self.send(me, None, now, Kind::Block, self.block.clone());
-            return Ok(());
-        };
-        for (relay, share) in shares {
-            let to = self.all.iter().position(|it| it.signer == relay).wrap_err("no relay")?;
-            self.send(me, Some(to), now, Kind::Handed, share);
+        ensure!(self.all[me].voter.may_propose(HASH).await, "the sign guard refuses the block");
+        if let Some(shares) = self.all[me].voter.split(HASH, &self.block).await {
+            for (relay, share) in shares {
+                let to = self.all.iter().position(|it| it.signer == relay).wrap_err("no relay")?;
+                self.send(me, Some(to), now, Kind::Handed, share);
+            }
+        } else {
+            for part in self.block.clone().chunks(Voter::PART_BYTES) {
+                self.send(me, None, now, Kind::Part, part.to_vec());
+            }
         }
-        Ok(())
+        self.vote(me, now).await
     }
 
     /// Takes a core of a validator until something ends.
@@ -241,9 +247,14 @@ impl Network {
         now: &impl Fn() -> Duration,
     ) -> Result<()> {
         let Message { kind, bytes, .. } = &self.messages[message];
-        let voter = &mut self.all[me].voter;
+        let Validator { voter, streamed, .. } = &mut self.all[me];
         match kind {
-            Kind::Block => self.vote(me, now).await?,
+            Kind::Part => {
+                streamed.extend_from_slice(bytes);
+                if streamed.len() == self.block.len() {
+                    self.vote(me, now).await?;
+                }
+            }
             Kind::Share if me == self.proposer => {}
             Kind::Handed | Kind::Share => {
                 let block = voter.take_share(bytes)?;
@@ -251,7 +262,7 @@ impl Network {
                     self.send(me, None, now, Kind::Share, bytes.clone());
                 }
                 if let Some(block) = block {
-                    ensure!(block == self.block, "the shares give another block");
+                    ensure!(*block == *self.block, "the shares give another block");
                     self.vote(me, now).await?;
                 }
             }
