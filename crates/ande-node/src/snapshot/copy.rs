@@ -151,3 +151,21 @@ impl Sink for Tables {
         self.work(move |import| import.put(&want, &chunk)).await
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::snapshot::sample::chain;
+
+    #[test]
+    fn blocks_that_would_not_fit_into_memory_are_refused_while_they_come() {
+        let fit = |commit: &Commit, count: u64| {
+            (0..count).try_fold(Blocks::default(), |blocks, _| blocks.with(commit.clone())).is_ok()
+        };
+        let mut commit = chain(1).remove(0);
+        assert!(fit(&commit, MOST_BLOCKS) && !fit(&commit, MOST_BLOCKS + 2));
+        // All copies share these bytes.
+        commit.block.transactions = vec![Bytes::from(vec![0; MOST_BYTES / 1_000])].into();
+        assert!(fit(&commit, 999) && !fit(&commit, 1_001));
+    }
+}
