@@ -116,7 +116,9 @@ impl Poster {
             if pause.failures() > 0 {
                 metrics.contract_submit_retries.inc();
             }
-            submitter.check(row).await?;
+            if !submitter.is_wanted(row).await? {
+                return Ok(false);
+            }
         }
         let turn = submitter.transactions.turn().await;
         let steps =

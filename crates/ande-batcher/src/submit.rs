@@ -22,7 +22,7 @@ use crate::{
 
 /// How long the own receipt is waited for after the batch is seen to be accepted.
 const OWN_RECEIPT: Duration = Duration::from_secs(1);
-/// Longest time that the reader is given to see the own posting.
+/// Longest time that the reader is given to see a posting.
 const MAX_UNSEEN: Duration = Duration::from_secs(20);
 /// Time between two looks whether a pool has taken the batch before.
 const QUEUE_AGAIN: Duration = Duration::from_secs(1);
@@ -44,9 +44,9 @@ impl Submitter {
         self.view.borrow().coordinators.present()
     }
 
-    /// Asks the contract whether it would accept the batch, before anything is paid.
-    pub(crate) async fn check(&self, row: &BatchRow) -> Result<(), BatcherError> {
-        let Some(certificate) = &row.qc else { return Ok(()) };
+    /// Asks the contract whether it would accept the batch, before anything is paid. False when it has the batch.
+    pub(crate) async fn is_wanted(&self, row: &BatchRow) -> Result<bool, BatcherError> {
+        let Some(certificate) = &row.qc else { return Ok(true) };
         let call = Coordinator::checkBatchCall {
             header: batch_header_to_sol(&row.header),
             da: da_pointer_to_sol(&row.da),
@@ -63,19 +63,30 @@ impl Submitter {
             )
             .await;
         match answer {
-            Ok(()) => Ok(()),
-            Err(L1Error::Reverted(reverted)) => self.refused(row, &reverted).await,
+            Ok(()) => Ok(true),
+            Err(L1Error::Reverted(reverted)) => self.refused(row, &reverted).await.map(|()| false),
             Err(error) => Err(error.into()),
         }
     }
 
-    /// Notes why the contract refuses. A certificate that it does not believe is collected anew.
+    /// Notes why the contract refuses. That another validator was faster is no error. A certificate that the contract
+    /// does not believe is collected anew.
     async fn refused(&self, row: &BatchRow, reverted: &Reverted) -> Result<(), BatcherError> {
         let index = row.header.batch_index;
         let reason = reverted.to_string();
-        if is_taken(reverted) {
-            debug!(batch = index, reason, "batch was posted by another validator");
-        }
+        match reverted.error.as_deref() {
+            Some(ContractError::NotContiguous(next)) if next.expectedIndex > index => {
+                debug!(batch = index, "batch was posted by another validator");
+                self.metrics.contract_already_known.inc();
+                self.wait_for_view(index).await;
+                return Ok(());
+            }
+            // The batch is not at fault: the one before it is gone, or another than this node has.
+            Some(ContractError::NotContiguous(_) | ContractError::WrongParent(_)) => {
+                return Err(BatcherError::Refused { index, reason });
+            }
+            _ => self.metrics.settlement_failed.inc(),
+        };
         let bad_certificate = matches!(
             reverted.error.as_deref(),
             Some(
@@ -85,16 +96,10 @@ impl Submitter {
                     | ContractError::QuorumNotReached(_)
             )
         );
-        let taken = is_taken(reverted);
-        if taken {
-            self.metrics.contract_already_known.inc();
-        } else {
-            self.metrics.settlement_failed.inc();
-        }
         let noted = reason.clone();
         self.ledger
             .update(index, row.header.content_hash(), |row| {
-                if matches!(row.state, BatchState::Included | BatchState::Finalized) || taken {
+                if matches!(row.state, BatchState::Included | BatchState::Finalized) {
                     return;
                 }
                 row.state = BatchState::Failed;
@@ -226,12 +231,4 @@ impl Submitter {
         let seen = view.wait_for(|view| view.tip.is_some_and(|tip| tip.index >= index));
         let _ = tokio::time::timeout(MAX_UNSEEN, seen).await;
     }
-}
-
-/// Refusals that mean that the batch chain moved on meanwhile.
-fn is_taken(reverted: &Reverted) -> bool {
-    matches!(
-        reverted.error.as_deref(),
-        Some(ContractError::NotContiguous(_) | ContractError::WrongParent(_))
-    )
 }

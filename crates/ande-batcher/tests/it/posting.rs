@@ -7,7 +7,7 @@ use ande_batcher::BatcherConfig;
 use ande_contracts::AndeSequencerCoordinator as Coordinator;
 use ande_l1::test_support::eventually;
 use ande_primitives::Height;
-use ande_store::BatchState;
+use ande_store::{BatchState, L1TxState};
 
 use crate::common::{Cluster, config, log, reorganise};
 
@@ -177,6 +177,33 @@ async fn the_next_in_schedule_order_takes_over_and_a_late_node_adopts() {
     // It goes on where the others are.
     cluster.blocks(3).await;
     cluster.until(3, BatchState::Included).await;
+}
+
+#[tokio::test]
+async fn to_be_slower_than_another_poster_is_no_failure() {
+    log();
+    let config = BatcherConfig { takeover: Duration::from_millis(300), ..config() };
+    let mut cluster = Cluster::start(4, config).await;
+    cluster.l1.automine(false).await;
+    cluster.blocks(4).await;
+    for node in &cluster.nodes {
+        let key = node.validator.key.address();
+        eventually("everybody has sent the batch", async || {
+            let sent = node.store().open_l1_txs(key).await.unwrap();
+            sent.into_iter().find(|row| row.state == L1TxState::Broadcast)
+        })
+        .await;
+    }
+    // One block has all four, of which three revert.
+    cluster.l1.mine(1).await;
+    cluster.until(1, BatchState::Included).await;
+    cluster.l1.automine(true).await;
+    cluster.blocks(3).await;
+    cluster.until(2, BatchState::Included).await;
+    for node in &cluster.nodes {
+        let metrics = &node.running.as_ref().unwrap().metrics;
+        assert_eq!((metrics.post_failures.get(), metrics.settlement_failed.get()), (0, 0));
+    }
 }
 
 #[tokio::test]

@@ -189,8 +189,8 @@ impl TxManager {
         let status = if receipt.status() {
             TxStatus::Succeeded
         } else {
-            // On the state before the block; the reason is for people only.
-            let at = BlockId::number(block.saturating_sub(1));
+            // On the state after the block, which shows who was faster in it.
+            let at = BlockId::number(block);
             let call = self.call(request);
             TxStatus::Reverted(match self.inner.client.simulate(&call, at).await {
                 Err(L1Error::Reverted(reverted)) => Some(reverted),
