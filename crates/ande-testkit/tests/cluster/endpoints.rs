@@ -31,7 +31,8 @@ async fn standing(cluster: &TestCluster, index: usize) -> Option<String> {
 
 #[tokio::test]
 async fn nodes_with_a_lying_endpoint_among_three_go_on() -> Result<()> {
-    TestCluster::start(Plan::default())
+    // Over the liars a posting takes seconds on a busy machine; batches must not be cut faster.
+    TestCluster::start(Plan { batch_interval: Duration::from_secs(8), ..Plan::default() })
         .await?
         .observed(async |cluster| {
             let upstream: reqwest::Url = cluster.cluster().l1_url().parse()?;

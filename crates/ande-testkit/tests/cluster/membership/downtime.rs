@@ -108,21 +108,21 @@ async fn validator_that_is_down_is_jailed_not_slashed_and_comes_back() -> Result
 const FAILED: usize = 3;
 
 /// Stops what the chain cannot go on without, the proposer among it, until those who are left gave
-/// up waiting for a block; the window that is passed on because of it, if one is.
+/// up waiting for a block; the window that is passed on because of it, if one is. The proposer comes
+/// back last, because its block may have been out already.
 async fn fail_once(cluster: &mut TestCluster, timeout: Duration) -> Result<Option<u64>> {
     let before = cluster.height().await;
     let proposer = cluster.proposer().await?;
-    let halves = [proposer, (proposer + 1) % cluster.size()];
-    for index in halves {
+    let [other, witness] = [1, 2].map(|step| (proposer + step) % cluster.size());
+    for index in [proposer, other] {
         cluster.freeze(index, true)?;
     }
     tokio::time::sleep(timeout * 4).await;
-    for index in halves {
-        cluster.freeze(index, false)?;
-    }
-    let end = cluster.height().await.max(before) + 2;
-    cluster.wait_height((proposer + 2) % cluster.size(), end, BUSY).await?;
-    let (chain, rotation) = (cluster.chain((proposer + 2) % cluster.size())?, rotation(cluster));
+    let (chain, rotation) = (cluster.chain(witness)?, rotation(cluster));
+    let end = cluster.rpc(witness)?.height().await? + 2;
+    cluster.freeze(other, false)?;
+    cluster.wait_height(witness, end, BUSY).await?;
+    cluster.freeze(proposer, false)?;
     for height in before + 1..=end {
         let header = chain.block(height).await?.wrap_err("block lost")?.header;
         if header.skip.0 > 0 {
