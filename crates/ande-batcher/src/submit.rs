@@ -86,7 +86,7 @@ impl Submitter {
                 return Err(BatcherError::Refused { index, reason });
             }
             _ => self.metrics.settlement_failed.inc(),
-        };
+        }
         let bad_certificate = matches!(
             reverted.error.as_deref(),
             Some(
