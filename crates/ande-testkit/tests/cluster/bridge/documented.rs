@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, fs, path::PathBuf, time::Instant};
 
 use alloy::{
+    eips::eip4788::BEACON_ROOTS_ADDRESS,
     primitives::{Address, U256, utils::parse_ether},
     providers::Provider as _,
     signers::local::PrivateKeySigner,
@@ -123,6 +124,11 @@ async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
             reader.run(&format!("ande bridge {command} --node $L2 --l1-rpc $L1 || true")).await?;
         ensure!(said.contains(words), "{command}: {said}");
     }
+    // That contract of the rollup refuses a call without data.
+    let refused = format!("deposit 0.1 --to {BEACON_ROOTS_ADDRESS} --key my.key --wait");
+    let command = format!("ande bridge {refused} --node $L2 --l1-rpc $L1 || echo exit code $?");
+    let said = reader.run(&command).await?;
+    ensure!(said.contains("its recipient refused it") && said.contains("exit code 3"), "{said}");
     Ok(())
 }
 
