@@ -112,6 +112,10 @@ async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
     reader.run(&deploying).await?;
     cluster.say("with cast: 1 ether in and 0.5 out, 100 tokens in and 40 out");
 
+    let ande_bridge = async |command: &str| {
+        let line = format!("ande bridge {command} --node $L2 --l1-rpc $L1 || echo exit code $?");
+        reader.run(&line).await
+    };
     for (command, words) in [
         ("claim 0 --key my.key", "is claimed"),
         ("claim 99 --key my.key", "no withdrawal 99"),
@@ -120,14 +124,12 @@ async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
         ("withdraw 1 --to $ME --dry-run", "'withdraw(address)'"),
         ("status --deposit 1 --json", r#""delivered": true"#),
     ] {
-        let said =
-            reader.run(&format!("ande bridge {command} --node $L2 --l1-rpc $L1 || true")).await?;
+        let said = ande_bridge(command).await?;
         ensure!(said.contains(words), "{command}: {said}");
     }
     // That contract of the rollup refuses a call without data.
     let refused = format!("deposit 0.1 --to {BEACON_ROOTS_ADDRESS} --key my.key --wait");
-    let command = format!("ande bridge {refused} --node $L2 --l1-rpc $L1 || echo exit code $?");
-    let said = reader.run(&command).await?;
+    let said = ande_bridge(&refused).await?;
     ensure!(said.contains("its recipient refused it") && said.contains("exit code 3"), "{said}");
     Ok(())
 }
