@@ -1,20 +1,15 @@
 //! Runs the transactions of a block.
 
-use alloy_consensus::{Header, Transaction as _, TxReceipt as _};
-use alloy_eips::eip2718::Encodable2718 as _;
+use alloy_consensus::{Header, Transaction as _};
 use alloy_evm::{
     EvmFactory as _,
     block::{
         BlockExecutionError, BlockExecutor as _, BlockExecutorFactory as _, BlockValidationError,
     },
-    eth::{
-        EthBlockExecutionCtx, EthBlockExecutorFactory, EthEvmFactory,
-        receipt_builder::AlloyReceiptBuilder,
-    },
+    eth::{EthBlockExecutionCtx, EthBlockExecutorFactory, EthEvmFactory},
 };
-use alloy_primitives::{Address, B256, Bloom, Bytes, map::AddressSet};
+use alloy_primitives::{Address, B256, Bytes, map::AddressSet};
 use alloy_rlp::Encodable as _;
-use ande_keccak::ordered_root;
 use ande_primitives::{ForcedOutcome, MAX_BLOCK_TRANSACTIONS};
 use revm::context_interface::result::{EVMError, InvalidTransaction};
 
@@ -22,6 +17,7 @@ use super::{
     BlockReceipts, ExecutedReceipt,
     block_state::BlockState,
     database::{DatabaseError, StateDatabase},
+    receipts::WithoutBloom,
     senders::Candidate,
     spec::{Spec, next_base_fee},
 };
@@ -98,11 +94,7 @@ pub(crate) fn run(
 ) -> Result<Outcome, RunError> {
     let fault = |error: BlockExecutionError| RunError::Fault(error.to_string());
     let mut state = BlockState::new(database, database.accounts(&named_accounts(candidates)));
-    let factory = EthBlockExecutorFactory::new(
-        AlloyReceiptBuilder::default(),
-        spec,
-        EthEvmFactory::default(),
-    );
+    let factory = EthBlockExecutorFactory::new(WithoutBloom, spec, EthEvmFactory::default());
     let evm = factory.evm_factory().create_evm(&mut state, spec.env(header));
     let mut executor = factory.create_executor(evm, context(header, candidates.len()));
     executor.apply_pre_execution_changes().map_err(fault)?;
@@ -163,11 +155,8 @@ pub(crate) fn run(
         let contract_address = tx.is_create().then(|| sender.create(tx.nonce()));
         ExecutedReceipt { sender, receipt, gas_used, contract_address }
     });
-    let mut receipts = BlockReceipts::default();
-    let changes = rayon::in_place_scope(|scope| {
-        scope.spawn(|_| receipts = BlockReceipts::new(executed.collect(), result.requests.take()));
-        state.changes()
-    });
+    let receipts = BlockReceipts { receipts: executed.collect(), requests: result.requests.take() };
+    let changes = state.changes();
     Ok(Outcome { included, forced: outcomes, gas_used: result.gas_used, receipts, changes })
 }
 
@@ -211,22 +200,6 @@ fn context(header: &Header, transactions: usize) -> EthBlockExecutionCtx<'static
         extra_data: Bytes::new(),
         tx_count_hint: Some(transactions),
         slot_number: None,
-    }
-}
-
-impl BlockReceipts {
-    /// The receipts of a block with their common bloom filter.
-    pub(crate) fn new(receipts: Vec<ExecutedReceipt>, requests: Vec<Bytes>) -> Self {
-        let mut bloom = Bloom::ZERO;
-        for one in &receipts {
-            bloom |= one.receipt.bloom();
-        }
-        Self { receipts, bloom, requests }
-    }
-
-    /// Root of the receipts trie, as in an Ethereum header.
-    pub(crate) fn root(&self) -> B256 {
-        ordered_root(&self.receipts, |one, out| one.receipt.encode_2718(out))
     }
 }
 

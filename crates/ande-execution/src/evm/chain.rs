@@ -20,7 +20,7 @@ use crate::{
 
 /// Decoded blocks kept in memory.
 const KEPT_RECORDS: NonZeroUsize = NonZeroUsize::new(64).unwrap();
-/// Receipts that they may have together, of 400 bytes and their logs.
+/// Receipts that they may have together, of 100 bytes and their logs.
 const KEPT_RECEIPTS: usize = 40_000;
 
 /// What an embedded executor is made of.

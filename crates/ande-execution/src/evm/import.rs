@@ -51,7 +51,7 @@ fn name_true_accounts(receipts: &[ExecutedReceipt], transactions: &Transactions)
 
 #[cfg(test)]
 mod tests {
-    use alloy_consensus::{ReceiptEnvelope, SignableTransaction as _, TxLegacy};
+    use alloy_consensus::{EthereumReceipt, SignableTransaction as _, TxLegacy};
     use alloy_eips::eip2718::Encodable2718 as _;
     use alloy_primitives::{Address, Signature, TxKind};
 
@@ -65,7 +65,7 @@ mod tests {
                 TxLegacy { to, ..TxLegacy::default() }.into_signed(Signature::test_signature());
             let block = Transactions::from(vec![Bytes::from(signed.encoded_2718())]);
             let is_true = |sender, contract_address| {
-                let receipt = ReceiptEnvelope::Legacy(<_>::default());
+                let receipt = EthereumReceipt::default();
                 let receipt = ExecutedReceipt { sender, receipt, gas_used: 0, contract_address };
                 name_true_accounts(&[receipt], &block)
             };

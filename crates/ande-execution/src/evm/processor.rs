@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alloy_consensus::Header;
-use alloy_primitives::{B256, Bytes, U256, map::B256Set};
+use alloy_primitives::{B256, Bloom, Bytes, U256, map::B256Set};
 use ande_failpoint::{corrupts, failpoint_blocking};
 use ande_primitives::Transactions;
 
@@ -156,13 +156,13 @@ impl BlockProcessor {
         transactions: Transactions,
     ) -> Result<Payload, ExecutionError> {
         let changes = std::mem::take(&mut outcome.changes);
-        let ((transactions_root, receipts_root), prepared) = rayon::join(
-            || (transactions.root(), outcome.receipts.root()),
+        let ((transactions_root, of_receipts), prepared) = rayon::join(
+            || (transactions.root(), outcome.receipts.root_and_bloom()),
             || self.chain.store.prepare(changes),
         );
         header.transactions_root = transactions_root;
         let prepared = prepared.map_err(fault)?;
-        fill(&mut header, &outcome, receipts_root, prepared.root());
+        fill(&mut header, &outcome, of_receipts, prepared.root());
         let payload = Payload::new(&header, transactions);
         if self.rivals.keep(header, outcome.receipts, prepared) {
             Ok(payload)
@@ -288,14 +288,14 @@ impl BlockProcessor {
         {
             account.balance = account.balance.saturating_add(U256::ONE);
         }
-        let (receipts_root, prepared) =
-            rayon::join(|| outcome.receipts.root(), || self.chain.store.prepare(changes));
+        let (of_receipts, prepared) =
+            rayon::join(|| outcome.receipts.root_and_bloom(), || self.chain.store.prepare(changes));
         let prepared = prepared.map_err(fault)?;
         failpoint_blocking("execute-after-prepare");
         if self.chain.head() != *head {
             return Ok(moved());
         }
-        fill(&mut expected, &outcome, receipts_root, prepared.root());
+        fill(&mut expected, &outcome, of_receipts, prepared.root());
         if let Some(difference) = difference(&expected, &header) {
             // Either this node or the proposer went wrong: say what to compare.
             let again = run(database, spec, &expected, &all, first, Unfit::Refuse);
@@ -318,10 +318,9 @@ impl BlockProcessor {
 }
 
 /// Writes into a header what came out of running its block.
-fn fill(header: &mut Header, outcome: &Outcome, receipts_root: B256, state_root: B256) {
+fn fill(header: &mut Header, outcome: &Outcome, of_receipts: (B256, Bloom), state_root: B256) {
     header.state_root = state_root;
-    header.receipts_root = receipts_root;
-    header.logs_bloom = outcome.receipts.bloom;
+    (header.receipts_root, header.logs_bloom) = of_receipts;
     header.gas_used = outcome.gas_used;
     header.requests_hash = header.requests_hash.map(|_| requests_hash(&outcome.receipts.requests));
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use alloy_consensus::{Eip658Value, Header, Receipt, ReceiptEnvelope, TxType};
+use alloy_consensus::{EthereumReceipt, Header, TxType};
 use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
 use alloy_primitives::{Address, Bytes, Log};
 use alloy_rlp::{Decodable as _, RlpDecodable, RlpEncodable};
@@ -59,15 +59,15 @@ impl Record {
     /// transactions follow from the rest and are left out.
     pub(crate) fn encode(&self) -> Bytes {
         let receipts = self.receipts.receipts.iter().map(|one| StoredReceipt {
-            kind: one.receipt.tx_type() as u8,
-            success: one.receipt.status(),
-            cumulative_gas_used: one.receipt.cumulative_gas_used(),
+            kind: one.receipt.tx_type as u8,
+            success: one.receipt.success,
+            cumulative_gas_used: one.receipt.cumulative_gas_used,
             sender: one.sender,
             contract: one
                 .contract_address
                 .map(|address| Bytes::copy_from_slice(address.as_slice()))
                 .unwrap_or_default(),
-            logs: one.receipt.logs().to_vec(),
+            logs: one.receipt.logs.clone(),
         });
         let requests = Some(self.receipts.requests.clone()).filter(|it| !it.is_empty());
         let stored =
@@ -98,15 +98,16 @@ impl Record {
             gas_before = gas_after;
             receipts.push(receipt);
         }
-        let receipts = BlockReceipts::new(receipts, stored.requests.unwrap_or_default());
+        let receipts = BlockReceipts { receipts, requests: stored.requests.unwrap_or_default() };
         let header = stored.header;
         if header.gas_used != gas_before {
             return Err(RecordError::Header("gasUsed"));
         }
-        if header.logs_bloom != receipts.bloom {
+        let (root, bloom) = receipts.root_and_bloom();
+        if header.logs_bloom != bloom {
             return Err(RecordError::Header("logsBloom"));
         }
-        if header.receipts_root != receipts.root() {
+        if header.receipts_root != root {
             return Err(RecordError::Header("receiptsRoot"));
         }
         if header.requests_hash.unwrap_or(EMPTY_REQUESTS_HASH) != requests_hash(&receipts.requests)
@@ -131,18 +132,12 @@ impl StoredReceipt {
         if self.logs.iter().any(|log| log.topics().len() > 4) {
             return Err("a log with more than 4 topics");
         }
-        let receipt = Receipt {
-            status: Eip658Value::Eip658(self.success),
+        let tx_type = TxType::try_from(self.kind).ok().filter(|kind| !kind.is_eip4844());
+        let receipt = EthereumReceipt {
+            tx_type: tx_type.ok_or("a transaction type that the chain does not have")?,
+            success: self.success,
             cumulative_gas_used: self.cumulative_gas_used,
             logs: self.logs,
-        }
-        .with_bloom();
-        let receipt = match TxType::try_from(self.kind) {
-            Ok(TxType::Legacy) => ReceiptEnvelope::Legacy(receipt),
-            Ok(TxType::Eip2930) => ReceiptEnvelope::Eip2930(receipt),
-            Ok(TxType::Eip1559) => ReceiptEnvelope::Eip1559(receipt),
-            Ok(TxType::Eip7702) => ReceiptEnvelope::Eip7702(receipt),
-            _ => return Err("a transaction type that the chain does not have"),
         };
         Ok(ExecutedReceipt { sender: self.sender, receipt, gas_used, contract_address })
     }
@@ -152,92 +147,65 @@ impl StoredReceipt {
 mod tests {
     #![allow(clippy::unwrap_used)]
 
-    use alloy_primitives::{B256, LogData};
     use proptest::prelude::*;
 
-    use super::*;
+    use super::{super::receipts::tests::any_receipts, *};
 
-    fn record(gas: &[(u64, bool, u8, usize)]) -> Record {
-        let mut cumulative_gas_used = 0;
-        let receipts = gas
-            .iter()
-            .enumerate()
-            .map(|(index, (gas_used, success, kind, logs))| {
-                cumulative_gas_used += gas_used;
-                let log = |topics: usize| Log {
-                    address: Address::repeat_byte(index as u8),
-                    data: LogData::new_unchecked(
-                        vec![B256::repeat_byte(7); topics % 5],
-                        vec![1; topics].into(),
-                    ),
-                };
-                let receipt = Receipt {
-                    status: Eip658Value::Eip658(*success),
-                    cumulative_gas_used,
-                    logs: (0..*logs).map(log).collect(),
-                }
-                .with_bloom();
-                let (receipt, contract_address) = match kind % 3 {
-                    0 => (ReceiptEnvelope::Legacy(receipt), None),
-                    1 => (ReceiptEnvelope::Eip2930(receipt), None),
-                    _ => (ReceiptEnvelope::Eip1559(receipt), Some(Address::repeat_byte(9))),
-                };
-                let sender = Address::repeat_byte(1);
-                ExecutedReceipt { sender, receipt, gas_used: *gas_used, contract_address }
-            })
-            .collect();
-        let receipts = BlockReceipts::new(receipts, Vec::new());
-        let header = Header {
-            gas_used: cumulative_gas_used,
-            logs_bloom: receipts.bloom,
-            receipts_root: receipts.root(),
-            ..Header::default()
-        };
+    fn record(receipts: BlockReceipts) -> Record {
+        let gas_used = receipts.receipts.iter().map(|one| one.gas_used).sum();
+        let (receipts_root, logs_bloom) = receipts.root_and_bloom();
+        let header = Header { gas_used, logs_bloom, receipts_root, ..Header::default() };
         Record { header: Arc::new(header), receipts: Arc::new(receipts) }
     }
 
-    fn any_gas() -> impl Strategy<Value = Vec<(u64, bool, u8, usize)>> {
-        let one = (0..1_000_000u64, any::<bool>(), any::<u8>(), 0..4usize);
-        proptest::collection::vec(one, 0..20)
+    /// Of one transaction.
+    fn single(success: bool, gas_used: u64, logs: usize) -> Record {
+        let logs = vec![Log::default(); logs];
+        let (tx_type, cumulative_gas_used) = (TxType::Legacy, gas_used);
+        let receipt = EthereumReceipt { tx_type, success, cumulative_gas_used, logs };
+        let one =
+            ExecutedReceipt { sender: Address::ZERO, receipt, gas_used, contract_address: None };
+        record(BlockReceipts { receipts: vec![one], requests: Vec::new() })
     }
 
     #[test]
     fn records_of_other_versions_and_without_bytes_are_refused() {
         assert_eq!(Record::decode(&[]), Err(RecordError::Version(None)));
         assert_eq!(Record::decode(&[2, 0xc0]), Err(RecordError::Version(Some(2))));
-        let mut long = record(&[(21_000, true, 0, 1)]).encode().to_vec();
+        let mut long = single(true, 21_000, 1).encode().to_vec();
         long.push(0);
         assert!(matches!(Record::decode(&long), Err(RecordError::Rlp(_))));
     }
 
     #[test]
     fn receipts_that_the_header_does_not_commit_to_are_refused() {
-        let good = record(&[(21_000, true, 0, 1), (30_000, true, 2, 0)]);
-        let other = record(&[(21_000, false, 0, 1), (30_000, true, 2, 0)]);
-        let mixed = Record { header: good.header.clone(), receipts: other.receipts };
-        let refused = Record::decode(&mixed.encode());
-        assert_eq!(refused, Err(RecordError::Header("receiptsRoot")));
-        let shorter = record(&[(21_000, true, 0, 1)]);
-        let mixed = Record { header: good.header, receipts: shorter.receipts };
-        assert_eq!(Record::decode(&mixed.encode()), Err(RecordError::Header("gasUsed")));
+        let good = single(true, 21_000, 1);
+        for (other, field) in [
+            (single(false, 21_000, 1), "receiptsRoot"),
+            (single(true, 30_000, 1), "gasUsed"),
+            (single(true, 21_000, 0), "logsBloom"),
+        ] {
+            let mixed = Record { header: good.header.clone(), receipts: other.receipts };
+            assert_eq!(Record::decode(&mixed.encode()), Err(RecordError::Header(field)));
+        }
     }
 
     proptest! {
         #[test]
-        fn records_survive(gas in any_gas()) {
-            let record = record(&gas);
+        fn records_survive(receipts in any_receipts()) {
+            let record = record(receipts);
             let bytes = record.encode();
             prop_assert_eq!(Record::decode(&bytes).unwrap(), record);
         }
 
         #[test]
         fn damaged_records_are_refused_or_are_another_canonical_record(
-            gas in any_gas(),
+            receipts in any_receipts(),
             at in any::<prop::sample::Index>(),
             bit in 0..8u8,
             cut in any::<prop::sample::Index>(),
         ) {
-            let bytes = record(&gas).encode().to_vec();
+            let bytes = record(receipts).encode().to_vec();
             prop_assert!(Record::decode(&bytes[..cut.index(bytes.len())]).is_err());
             let mut changed = bytes;
             let at = at.index(changed.len());

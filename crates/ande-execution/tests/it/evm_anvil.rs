@@ -314,15 +314,15 @@ async fn a_random_workload_gives_what_anvil_gives() {
         for ((ours, theirs), hash) in ours.receipts.iter().zip(receipts).zip(hashes) {
             let what = format!("block {block} transaction {hash}: {theirs}");
             count += 1;
-            failed += u64::from(!ours.receipt.is_success());
-            assert_eq!(quantity(&theirs["status"]) == 1, ours.receipt.is_success(), "{what}");
+            failed += u64::from(!ours.receipt.success);
+            assert_eq!(quantity(&theirs["status"]) == 1, ours.receipt.success, "{what}");
             assert_eq!(quantity(&theirs["gasUsed"]), ours.gas_used, "{what}");
             let contract: Option<Address> =
                 serde_json::from_value(theirs["contractAddress"].clone()).unwrap();
             assert_eq!(contract, ours.contract_address, "{what}");
             let logs = theirs["logs"].as_array().unwrap();
-            assert_eq!(logs.len(), ours.receipt.logs().len(), "{what}");
-            for (theirs, ours) in logs.iter().zip(ours.receipt.logs()) {
+            assert_eq!(logs.len(), ours.receipt.logs.len(), "{what}");
+            for (theirs, ours) in logs.iter().zip(&ours.receipt.logs) {
                 assert_eq!(theirs["address"], json!(ours.address), "{what}");
                 assert_eq!(theirs["topics"], json!(ours.topics()), "{what}");
                 assert_eq!(theirs["data"], json!(ours.data.data), "{what}");

@@ -46,7 +46,7 @@ async fn transfers_move_ether_and_pay_the_recipient_of_fees() {
     assert_eq!(node.balance(FEE_RECIPIENT), U256::from(21_000 * tips));
     let receipts = node.receipts(1);
     assert_eq!(receipts.receipts[1].sender, wallet(2).address);
-    assert_eq!(receipts.receipts[2].receipt.cumulative_gas_used(), 63_000);
+    assert_eq!(receipts.receipts[2].receipt.cumulative_gas_used, 63_000);
     assert_eq!(header.logs_bloom, Bloom::ZERO);
 }
 
@@ -64,14 +64,15 @@ async fn a_token_keeps_balances_and_logs_are_in_the_bloom_filter() {
         .await;
     let receipts = node.receipts(2);
     let (good, bad) = (&receipts.receipts[0], &receipts.receipts[1]);
-    assert!(good.receipt.is_success() && !bad.receipt.is_success());
-    assert!(bad.receipt.logs().is_empty());
-    let log = &good.receipt.logs()[0];
+    assert!(good.receipt.success && !bad.receipt.success);
+    assert!(bad.receipt.logs.is_empty());
+    let log = &good.receipt.logs[0];
     assert_eq!(log.address, token);
     assert_eq!(log.topics()[0], keccak256("Transfer(address,address,uint256)"));
     assert_eq!(log.topics()[2], to.into_word());
-    assert!(receipts.bloom.contains_input(alloy_primitives::BloomInput::Raw(token.as_slice())));
-    assert_eq!(payload.decode_header().unwrap().logs_bloom, receipts.bloom);
+    let bloom = payload.decode_header().unwrap().logs_bloom;
+    assert!(bloom.contains_input(alloy_primitives::BloomInput::Raw(token.as_slice())));
+    assert_eq!(good.envelope().logs_bloom(), &bloom);
     let slot = keccak256((to, U256::ZERO).abi_encode());
     let value = node.reader().storage(2, token, slot.into()).unwrap();
     assert_eq!(value, B256::from(U256::from(10)));

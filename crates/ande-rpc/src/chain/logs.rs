@@ -42,7 +42,7 @@ pub(crate) fn matching_logs(
     let mut logs = Vec::new();
     let mut log_index = 0;
     for (index, (executed, hash)) in receipts.receipts.iter().zip(hashes).enumerate() {
-        for log in executed.receipt.logs() {
+        for log in &executed.receipt.logs {
             if filter.matches(log) {
                 logs.push(Log {
                     inner: log.clone(),

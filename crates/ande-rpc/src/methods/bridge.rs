@@ -101,7 +101,7 @@ fn prove(
     }
     let block_number = evm.ask_gate(head, &AndeGate::sentInCall(U256::from(number)))?;
     let receipts = receipts_of(evm, block_number)?;
-    let logs = receipts.receipts.iter().flat_map(|one| one.receipt.logs());
+    let logs = receipts.receipts.iter().flat_map(|one| &one.receipt.logs);
     let mut events = logs
         .filter(|log| log.address == GATE)
         .filter_map(|log| AndeGate::Sent::decode_log_data(log).ok());

@@ -124,5 +124,5 @@ pub(crate) async fn get_raw_receipts(
 ) -> Result<Vec<Bytes>, RpcError> {
     let body = body(&context, args.block(0)?).await?;
     let receipts = context.receipts(body.sealed.header.number).await?;
-    Ok(receipts.receipts.iter().map(|executed| executed.receipt.encoded_2718().into()).collect())
+    Ok(receipts.receipts.iter().map(|executed| executed.envelope().encoded_2718().into()).collect())
 }

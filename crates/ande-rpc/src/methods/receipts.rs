@@ -66,7 +66,7 @@ fn convert(
     raw: &[u8],
 ) -> Result<TransactionReceipt, RpcError> {
     let before = receipts.receipts.iter().take(index);
-    let first_log = before.map(|entry| entry.receipt.logs().len() as u64).sum();
+    let first_log = before.map(|entry| entry.receipt.logs.len() as u64).sum();
     convert_at(sealed, receipts, index, raw, first_log)
 }
 
@@ -84,7 +84,7 @@ fn convert_at(
     let transaction = envelope(raw)?;
     let hash = *transaction.tx_hash();
     let mut log_index = first_log;
-    let inner = executed.receipt.clone().map_logs(|log| {
+    let inner = executed.envelope().map_logs(|log| {
         let log = Log {
             inner: log,
             block_hash: Some(sealed.hash),

@@ -300,7 +300,7 @@ impl Node {
     /// The receipts of the newest block: success and gas.
     pub fn outcomes(&self) -> Vec<(bool, u64)> {
         let receipts = self.receipts(self.reader().head().number);
-        receipts.receipts.iter().map(|one| (one.receipt.is_success(), one.gas_used)).collect()
+        receipts.receipts.iter().map(|one| (one.receipt.success, one.gas_used)).collect()
     }
 
     /// Deploys from wallet 0 in a block of its own.
