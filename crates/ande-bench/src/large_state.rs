@@ -85,7 +85,7 @@ pub(crate) async fn fill(config_file: &Path, size: Size) -> Result<()> {
         for numbers in in_order(numbers, |it| keccak256(B256::from(slot(it).1))).chunks(PER_BLOCK) {
             let slots = numbers.iter().map(|it| (slot(*it).1, U256::from(1))).collect();
             let change = AccountChange { account: Some(held), slots, ..AccountChange::default() };
-            let accounts = [(contract, change)].into();
+            let accounts = [(contract, change)].into_iter().collect();
             let codes = [(held.code_hash, code.clone())].into();
             parent = add(&store, &state, &parent, BlockChanges { accounts, codes }).await?;
         }

@@ -8,7 +8,7 @@ use alloy_evm::{
     },
     eth::{EthBlockExecutionCtx, EthBlockExecutorFactory, EthEvmFactory},
 };
-use alloy_primitives::{Address, B256, Bytes, map::AddressSet};
+use alloy_primitives::{Address, B256, Bytes, map::AddressIndexSet};
 use alloy_rlp::Encodable as _;
 use ande_primitives::{ForcedOutcome, MAX_BLOCK_TRANSACTIONS};
 use revm::context_interface::result::{EVMError, InvalidTransaction};
@@ -88,12 +88,12 @@ pub(crate) fn run(
     database: &StateDatabase<StateView>,
     spec: Spec,
     header: &Header,
-    candidates: &[Candidate],
+    candidates: &[&Candidate],
     forced: usize,
     unfit: Unfit,
 ) -> Result<Outcome, RunError> {
     let fault = |error: BlockExecutionError| RunError::Fault(error.to_string());
-    let mut state = BlockState::new(database, database.accounts(&named_accounts(candidates)));
+    let mut state = BlockState::new(database, database.accounts(named_accounts(candidates)));
     let factory = EthBlockExecutorFactory::new(WithoutBloom, spec, EthEvmFactory::default());
     let evm = factory.evm_factory().create_evm(&mut state, spec.env(header));
     let mut executor = factory.create_executor(evm, context(header, candidates.len()));
@@ -160,9 +160,9 @@ pub(crate) fn run(
     Ok(Outcome { included, forced: outcomes, gas_used: result.gas_used, receipts, changes })
 }
 
-/// Senders and recipients, each once. They are read ahead, which takes less than reading them one by one.
-fn named_accounts(candidates: &[Candidate]) -> Vec<Address> {
-    let mut named = AddressSet::with_capacity_and_hasher(candidates.len(), <_>::default());
+/// Senders and recipients, each once and in their order. They are read ahead, which takes less than reading them one by one.
+fn named_accounts(candidates: &[&Candidate]) -> Vec<Address> {
+    let mut named = AddressIndexSet::with_capacity_and_hasher(2 * candidates.len(), <_>::default());
     named.extend(candidates.iter().flat_map(|it| [Some(it.tx.signer()), it.tx.to()]).flatten());
     named.into_iter().collect()
 }

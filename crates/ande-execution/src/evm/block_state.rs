@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, hash_map::Entry};
 
 use alloy_primitives::{
     Address, B256, U256,
-    map::{AddressMap, B256Map, U256Map},
+    map::{AddressIndexMap, B256Map, U256Map},
 };
 use revm::{
     Database, DatabaseCommit, DatabaseRef,
@@ -18,11 +18,15 @@ use revm::{
 
 use crate::state::{Account, AccountChange, BlockChanges};
 
+/// Room for accounts that every block has and no transaction names: the beneficiary and system contracts.
+const UNNAMED: usize = 8;
+
 /// What was read from the state before the block, with what the block did to it so far.
 #[derive(Debug)]
 pub(crate) struct BlockState<'a, D> {
     parent: &'a D,
-    accounts: AddressMap<Held>,
+    /// Side by side in the order in which the block needs them.
+    accounts: AddressIndexMap<Held>,
     codes: B256Map<Bytecode>,
     /// Whether the state before the block has not answered once.
     pub(crate) has_failed: bool,
@@ -100,38 +104,42 @@ impl Held {
 
 impl<'a, D: DatabaseRef> BlockState<'a, D> {
     /// Over the state after the parent, of which these accounts were read already.
-    pub(crate) fn new(parent: &'a D, read: Vec<(Address, Option<Account>)>) -> Self {
-        let accounts = read.into_iter().map(|(address, account)| (address, Held::read(account)));
-        Self { parent, accounts: accounts.collect(), codes: B256Map::default(), has_failed: false }
+    pub(crate) fn new(
+        parent: &'a D,
+        read: impl Iterator<Item = (Address, Option<Account>)>,
+    ) -> Self {
+        let room = read.size_hint().1.unwrap_or_default() + UNNAMED;
+        let mut accounts = AddressIndexMap::with_capacity_and_hasher(room, <_>::default());
+        accounts.extend(read.map(|(address, account)| (address, Held::read(account))));
+        Self { parent, accounts, codes: B256Map::default(), has_failed: false }
     }
 
     /// Every account and slot whose value after the block is another than before it.
     pub(crate) fn changes(&self) -> BlockChanges {
-        let mut codes = BTreeMap::new();
-        // The map would sort them too, but whole.
-        let mut sorted: Vec<_> = self.accounts.iter().map(|(key, held)| (*key, held)).collect();
-        sorted.sort_unstable_by_key(|(address, _)| *address);
-        let changed = sorted.into_iter().filter_map(|(address, held)| {
+        let mut changes = BlockChanges::default();
+        changes.accounts.reserve(self.accounts.len());
+        for (address, held) in &self.accounts {
             if let Value { before, now: Some(now) } = held.account
                 && before.unwrap_or_default().code_hash != now.code_hash
                 && let Some(code) = self.codes.get(&now.code_hash).filter(|_| now.has_code())
             {
-                codes.insert(now.code_hash, code.original_bytes());
+                changes.codes.insert(now.code_hash, code.original_bytes());
             }
-            Some((address, held.change()?))
-        });
-        BlockChanges { accounts: changed.collect(), codes }
+            changes.accounts.extend(held.change().map(|change| (*address, change)));
+        }
+        changes
     }
 
     fn held(&mut self, address: Address) -> Result<&mut Held, D::Error> {
-        Ok(match self.accounts.entry(address) {
-            Entry::Occupied(entry) => entry.into_mut(),
-            Entry::Vacant(entry) => {
+        let place = match self.accounts.get_index_of(&address) {
+            Some(place) => place,
+            None => {
                 let info =
                     self.parent.basic_ref(address).inspect_err(|_| self.has_failed = true)?;
-                entry.insert(Held::read(info.as_ref().map(Account::from)))
+                self.accounts.insert_full(address, Held::read(info.as_ref().map(Account::from))).0
             }
-        })
+        };
+        Ok(&mut self.accounts[place])
     }
 
     fn slot(&mut self, address: Address, key: U256) -> Result<U256, D::Error> {
@@ -274,7 +282,7 @@ mod tests {
             let mut applied = expected.clone();
             let read_ahead = (0..3)
                 .map(|last| (Address::with_last_byte(2 * last), expected[2 * usize::from(last)].0));
-            let mut state = BlockState::new(&parent, read_ahead.collect());
+            let mut state = BlockState::new(&parent, read_ahead);
             for _ in 0..random.next(20) {
                 assert_eq!(contents(&mut state), expected, "seed {seed}");
                 let last = random.next(ADDRESSES.into());

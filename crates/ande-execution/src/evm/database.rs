@@ -71,7 +71,10 @@ impl<S: StateRead> StateDatabase<S> {
 
 impl StateDatabase<StateView> {
     /// See [`StateView::accounts`].
-    pub(crate) fn accounts(&self, addresses: &[Address]) -> Vec<(Address, Option<Account>)> {
+    pub(crate) fn accounts(
+        &self,
+        addresses: Vec<Address>,
+    ) -> impl Iterator<Item = (Address, Option<Account>)> {
         self.state.accounts(addresses)
     }
 }

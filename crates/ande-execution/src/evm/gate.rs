@@ -105,7 +105,7 @@ impl Courier {
     /// B2 and B4, as far as a block shows them without the queue. It begins with `forced` forced transactions.
     pub(super) fn check(
         mut self,
-        all: &[Candidate],
+        all: &[&Candidate],
         forced: usize,
         changes: &BlockChanges,
     ) -> Result<(), String> {

@@ -15,7 +15,7 @@ use super::{
     forced::Forced,
     gate::{COURIER, Courier},
     rivals::Rivals,
-    senders::{Candidate, candidates},
+    senders::{Candidate, all_of, candidates},
     spec::Spec,
 };
 use crate::{
@@ -73,16 +73,13 @@ impl BlockProcessor {
         let (database, spec, courier, mut header) = self.begin(attributes)?;
         let mut seen = B256Set::with_capacity_and_hasher(transactions.len(), <_>::default());
         let given = transactions.len();
-        let mut forced = Forced::new(forced, &*self.senders, courier)?;
+        let forced = Forced::new(forced, &*self.senders, courier)?;
         let offered = Transactions::from(transactions);
-        // `filter_map` keeps these megabytes where they are; `flatten` would copy them.
-        let fit = candidates(&offered, &*self.senders).into_iter().filter_map(|candidate| {
-            let is_couriers = |it: &Candidate| courier.is_some() && it.tx.signer() == COURIER;
-            candidate.ok().filter(|it| !is_couriers(it) && seen.insert(it.hash))
-        });
-        let mut fit: Vec<Candidate> = fit.collect();
+        let decoded = candidates(&offered, &*self.senders);
+        let is_couriers = |it: &Candidate| courier.is_some() && it.tx.signer() == COURIER;
+        let fit = decoded.iter().flatten().filter(|it| !is_couriers(it) && seen.insert(it.hash));
+        let fit: Vec<&Candidate> = forced.candidates.iter().chain(fit).collect();
         let first = forced.candidates.len();
-        fit.splice(..0, std::mem::take(&mut forced.candidates));
         // Mostly the block is what was offered: then hashes and root are ready.
         let outcome = rayon::in_place_scope(|scope| {
             scope.spawn(|_| _ = offered.root());
@@ -118,9 +115,8 @@ impl BlockProcessor {
         let refused = |reason: String| {
             ExecutionError::State(format!("block {}: {reason}", attributes.number))
         };
-        let all: Result<Vec<_>, _> =
-            candidates(&transactions, &*self.senders).into_iter().collect();
-        let all = all.map_err(|(hash, reason)| refused(format!("transaction {hash}: {reason}")))?;
+        let decoded = candidates(&transactions, &*self.senders);
+        let all = all_of(&decoded).map_err(refused)?;
         let outcome = run(&database, spec, &header, &all, 0, Unfit::Refuse)
             .map_err(|error| refused(error.to_string()))?;
         if let Some(courier) = courier {
@@ -238,7 +234,6 @@ impl BlockProcessor {
         forced: Option<Forced>,
         Block { spec, courier, header, mut transactions }: Block,
     ) -> Result<PayloadStatus, ExecutionError> {
-        let mut tried = Vec::new();
         if let Some(forced) = &forced {
             // The block has those that were executed; here all are tried.
             let included = forced_included(&header.extra_data).min(transactions.len());
@@ -247,18 +242,16 @@ impl BlockProcessor {
                 let reason = "the block does not begin with its forced transactions";
                 return Ok(PayloadStatus::Invalid(reason.into()));
             }
-            tried.clone_from(&forced.candidates);
             if included > 0 {
                 transactions = rest.iter().cloned().collect();
             }
         }
-        let mut all: Vec<_> = match candidates(&transactions, &*self.senders).into_iter().collect()
-        {
+        let decoded = candidates(&transactions, &*self.senders);
+        let mut all = match all_of(&decoded) {
             Ok(all) => all,
-            Err((hash, reason)) => {
-                return Ok(PayloadStatus::Invalid(format!("transaction {hash}: {reason}")));
-            }
+            Err(reason) => return Ok(PayloadStatus::Invalid(reason)),
         };
+        let tried = forced.as_ref().map_or(&[][..], |forced| &forced.candidates);
         let first = tried.len();
         all.splice(..0, tried);
         let mut outcome = match run(database, spec, &expected, &all, first, Unfit::Refuse) {

@@ -57,6 +57,14 @@ pub(crate) fn candidates(
     }
 }
 
+/// All of these, unless one cannot be in a block: then which, and why.
+pub(crate) fn all_of(
+    decoded: &[Result<Candidate, (B256, String)>],
+) -> Result<Vec<&Candidate>, String> {
+    let all: Result<_, _> = decoded.iter().map(Result::as_ref).collect();
+    all.map_err(|(hash, reason)| format!("transaction {hash}: {reason}"))
+}
+
 fn decode(hash: B256, raw: Bytes, sender: Option<Address>) -> Result<Candidate, String> {
     if !is_allowed_length(raw.len()) {
         return Err(format!("a transaction cannot have {} bytes", raw.len()));
@@ -66,7 +74,7 @@ fn decode(hash: B256, raw: Bytes, sender: Option<Address>) -> Result<Candidate, 
         return Err("the chain has no blobs".into());
     }
     // Two encodings of one transaction would have two hashes.
-    if tx.encode_2718_len() != raw.len() || tx.encoded_2718() != raw {
+    if tx.encoded_2718() != raw {
         return Err("not the canonical encoding".into());
     }
     let sender = match sender {

@@ -28,7 +28,11 @@ pub(super) type Link<V> = Arc<Node<V>>;
 
 /// A node and, once asked for, its reference. The reference depends on the depth of the node, which
 /// never changes while the node is shared.
+///
+/// The fields stay in this order. Then all that a changed branch needs of its other children, the counter of the link
+/// and the reference, is in one line of the processor's cache.
 #[derive(Clone, Debug)]
+#[repr(C)]
 pub(super) struct Node<V> {
     reference: OnceLock<Reference>,
     pub(super) kind: Kind<V>,
@@ -99,6 +103,13 @@ impl Reference {
 
     pub(super) fn as_slice(&self) -> &[u8] {
         &self.bytes[..usize::from(self.len)]
+    }
+
+    /// A fixed number of bytes is copied without a call.
+    fn append_to(&self, out: &mut Vec<u8>) {
+        let end = out.len() + usize::from(self.len);
+        out.extend_from_slice(&self.bytes);
+        out.truncate(end);
     }
 
     /// The hash of the node, unless it is short.
@@ -194,32 +205,34 @@ impl<V: Leaf> Node<V> {
         })
     }
 
-    /// Does for these nodes, each with its depth, what [`reference`](Self::reference) would: level by level, so
-    /// that many are hashed at once.
-    pub(super) fn hash_all(mut level: Vec<(&Self, usize)>) {
-        level.retain(|(node, _)| node.reference.get().is_none());
-        if level.is_empty() {
-            return;
-        }
-        let mut below = Vec::new();
-        for (node, depth) in &level {
-            match &node.kind {
-                Kind::Extension { len, child, .. } => {
-                    below.push((&**child, depth + usize::from(*len)));
+    /// Does the work of [`reference`](Self::reference) level by level, so that many nodes are hashed at once.
+    pub(super) fn hash_by_levels(&self, depth: usize) {
+        let is_new = |(node, _): &(&Self, usize)| node.reference.get().is_none();
+        let mut levels: Vec<Vec<_>> = vec![[(self, depth)].into_iter().filter(is_new).collect()];
+        while let Some(level) = levels.last().filter(|level| !level.is_empty()) {
+            let mut below = Vec::new();
+            for (node, depth) in level {
+                match &node.kind {
+                    Kind::Extension { len, child, .. } => {
+                        below.extend(Some((&**child, depth + usize::from(*len))).filter(is_new));
+                    }
+                    Kind::Branch { children, .. } => {
+                        let children = children.iter().flatten().map(|child| (&**child, depth + 1));
+                        below.extend(children.filter(is_new));
+                    }
+                    Kind::Leaf { .. } | Kind::Stored { .. } => {}
                 }
-                Kind::Branch { children, .. } => {
-                    below.extend(children.iter().flatten().map(|child| (&**child, depth + 1)));
-                }
-                Kind::Leaf { .. } | Kind::Stored { .. } => {}
             }
+            levels.push(below);
         }
-        Self::hash_all(below);
         let mut scratch = Vec::with_capacity(LONGEST);
-        hash_encoded(
-            &level,
-            |(node, depth), out| out.extend_from_slice(node.encode(*depth, &mut scratch)),
-            |(node, _), rlp, hash| _ = node.reference.set(Reference::of(rlp, || hash)),
-        );
+        for level in levels.iter().rev() {
+            hash_encoded(
+                level,
+                |(node, depth), out| out.extend_from_slice(node.encode(*depth, &mut scratch)),
+                |(node, _), rlp, hash| _ = node.reference.set(Reference::of(rlp, || hash)),
+            );
+        }
     }
 
     /// The RLP of the node.
@@ -241,14 +254,12 @@ impl<V: Leaf> Node<V> {
             Kind::Extension { key, len, child } => {
                 let end = depth + usize::from(*len);
                 put_path(out, key, depth, end, false);
-                out.extend_from_slice(child.reference(end).as_slice());
+                child.reference(end).append_to(out);
             }
             Kind::Branch { children, .. } => {
                 for child in children {
                     match child {
-                        Some(child) => {
-                            out.extend_from_slice(child.reference(depth + 1).as_slice());
-                        }
+                        Some(child) => child.reference(depth + 1).append_to(out),
                         None => out.push(alloy_rlp::EMPTY_STRING_CODE),
                     }
                 }

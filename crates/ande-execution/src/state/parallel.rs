@@ -1,6 +1,5 @@
 //! Large changes of a trie on all cores: the children of its root have nothing in common.
 
-use alloy_primitives::B256;
 use rayon::prelude::*;
 
 use super::{
@@ -9,12 +8,16 @@ use super::{
 };
 
 impl<V: Leaf> Trie<V> {
-    /// [`Trie::root`] with all processors and their vectors: for a trie of which much is new.
-    pub(super) fn root_in_parallel(&self) -> B256 {
-        if let Some(children) = self.children() {
-            children.par_iter().flatten().for_each(|child| Node::hash_all(vec![(&**child, 1)]));
+    /// Does the work of [`Trie::root`] with all processors and their vectors: for a trie of which much is new.
+    pub(super) fn hash_in_parallel(&self) {
+        (0..16).into_par_iter().for_each(|first| self.hash_child(first));
+    }
+
+    /// Hashes what is new of the keys with this first nibble, if the root is a branch.
+    pub(super) fn hash_child(&self, first: usize) {
+        if let Some(child) = self.children().and_then(|children| children[first].as_deref()) {
+            child.hash_by_levels(1);
         }
-        self.root()
     }
 
     /// Whether [`joined`](Self::joined) has a chance with copies of it.

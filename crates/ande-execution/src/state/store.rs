@@ -114,7 +114,7 @@ impl StateStore {
         let mut world = World::default();
         let deltas = world.change(&state)?;
         self.check_codes(&deltas, &state)?;
-        let found = world.root_in_parallel();
+        let found = world.root();
         if found != genesis.state_root {
             let (number, expected) = (genesis.number, genesis.state_root);
             return Err(StateError::WrongRoot { number, expected, found });
@@ -174,7 +174,7 @@ impl StateStore {
         let Recent { meta: base, mut world, .. } = self.newest()?;
         let deltas = world.change(&changes)?;
         self.check_codes(&deltas, &changes)?;
-        let root = world.root_after(&deltas);
+        let root = world.root();
         Ok(Prepared { base, world, root, deltas, codes: changes.codes })
     }
 

@@ -247,7 +247,8 @@ fn rivals_share_what_they_do_not_change() {
         base.insert(&none, key, index.to_be_bytes().to_vec()).unwrap();
         model.insert(key, index.to_be_bytes().to_vec());
     }
-    let root = base.root_in_parallel();
+    base.hash_in_parallel();
+    let root = base.root();
     assert_eq!(root, reference_root(&model));
     let rivals = (0..8_u64).map(|rival| {
         let (mut trie, mut model) = (base.clone(), model.clone());

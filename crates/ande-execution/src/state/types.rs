@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use alloy_consensus::Header;
-use alloy_primitives::{Address, B256, Bytes, KECCAK256_EMPTY, U256};
+use alloy_primitives::{Address, B256, Bytes, KECCAK256_EMPTY, U256, map::AddressIndexMap};
 
 use super::{StateError, world::World};
 
@@ -82,8 +82,8 @@ pub struct AccountChange {
 /// What a block does to the state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BlockChanges {
-    /// Changed accounts. Naming what did not change does no harm.
-    pub accounts: BTreeMap<Address, AccountChange>,
+    /// Changed accounts, in any order. Naming what did not change does no harm.
+    pub accounts: AddressIndexMap<AccountChange>,
     /// New code by its hash.
     pub codes: BTreeMap<B256, Bytes>,
 }
@@ -120,5 +120,5 @@ impl BlockMeta {
 pub fn state_root(changes: &BlockChanges) -> Result<B256, StateError> {
     let mut world = World::default();
     world.change(changes)?;
-    Ok(world.root_in_parallel())
+    Ok(world.root())
 }

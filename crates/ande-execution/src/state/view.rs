@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
-use ande_keccak::hash_all;
 use rayon::prelude::*;
 
 use super::{
@@ -11,7 +10,7 @@ use super::{
     codec::{Table, get_account, get_old_account, get_slot, slot_key},
     disk::DiskView,
     shared::Shared,
-    world::World,
+    world::{World, in_key_order},
 };
 
 /// Fewer accounts are not worth another thread.
@@ -53,14 +52,22 @@ impl StateView {
         self.meta
     }
 
-    /// Many accounts, read on all cores. Those that cannot be read are left out.
-    pub(crate) fn accounts(&self, addresses: &[Address]) -> Vec<(Address, Option<Account>)> {
-        let keys = hash_all(addresses.iter().map(|address| address.as_slice()));
-        let mut keyed: Vec<_> = keys.into_iter().zip(addresses).collect();
-        // In the order of trie and tables.
-        keyed.sort_unstable_by_key(|(key, _)| *key);
-        let keyed = keyed.par_iter().with_min_len(READ_TOGETHER);
-        keyed.filter_map(|(key, address)| Some((**address, self.account_at(key).ok()?))).collect()
+    /// Many accounts in the given order, read on all cores. Those that cannot be read are left out.
+    pub(crate) fn accounts(
+        &self,
+        addresses: Vec<Address>,
+    ) -> impl Iterator<Item = (Address, Option<Account>)> {
+        let keys = in_key_order(&addresses);
+        let read = keys.par_iter().with_min_len(READ_TOGETHER);
+        let read: Vec<_> = read.map(|(key, _)| self.account_at(key).ok()).collect();
+        let mut ranks = vec![0; keys.len()];
+        for (rank, (_, place)) in keys.iter().enumerate() {
+            ranks[*place] = rank;
+        }
+        addresses
+            .into_iter()
+            .zip(ranks)
+            .filter_map(move |(address, rank)| Some((address, read[rank]?)))
     }
 
     fn account_at(&self, key: &B256) -> Result<Option<Account>, StateError> {
@@ -105,5 +112,33 @@ impl StateRead for StateView {
         let block = self.shared.block(number)?;
         let unknown = StateError::Unknown { number, head: self.meta.number };
         block.map(|block| block.hash).ok_or(unknown)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::{AccountChange, BlockChanges, StateOptions, StateStore, state_root};
+
+    #[test]
+    fn many_accounts_come_in_the_given_order_from_memory_and_from_disk() {
+        let address = |number: u64| Address::from_word(U256::from(number).into());
+        let account =
+            |nonce: u64| nonce.is_multiple_of(2).then(|| Account { nonce, ..Account::default() });
+        let change = |number| AccountChange { account: account(number), ..<_>::default() };
+        let accounts = (1..500).map(|number| (address(number), change(number))).collect();
+        let state = BlockChanges { accounts, ..BlockChanges::default() };
+        let state_root = state_root(&state).unwrap();
+        let genesis = BlockMeta { number: 0, hash: B256::ZERO, state_root, timestamp: 0 };
+        let dir = tempfile::tempdir().unwrap();
+        for start in ["new", "opened again"] {
+            let store = StateStore::open(dir.path(), StateOptions::default()).unwrap();
+            store.initialise(genesis, state.clone()).unwrap();
+            let asked = || (1..500).rev();
+            let read: Vec<_> =
+                store.at_head().unwrap().accounts(asked().map(address).collect()).collect();
+            let expected: Vec<_> = asked().map(|it| (address(it), account(it))).collect();
+            assert_eq!(read, expected, "{start}");
+        }
     }
 }

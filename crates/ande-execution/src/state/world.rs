@@ -55,8 +55,20 @@ impl Leaf for AccountLeaf {
 /// Changes whose hashing takes much longer, microseconds each, than waking threads for it.
 const MANY: usize = 200;
 
-/// The change of an account, after the hash of its address.
-type Keyed<'a> = (B256, (&'a Address, &'a AccountChange));
+/// The hash of an address, and the place of the address in a list.
+type Key = (B256, usize);
+
+/// The keys of addresses in the order of trie and tables, in which neighbours share most of their way.
+pub(super) fn in_key_order<'a>(addresses: impl IntoIterator<Item = &'a Address>) -> Vec<Key> {
+    let hashes = hash_all(addresses.into_iter().map(|address| address.as_slice()));
+    let mut keys: Vec<Key> = hashes.into_iter().zip(0..).collect();
+    // Numbers are compared faster than bytes.
+    let number = |key: &B256| key.first_chunk().copied().map_or(0, u64::from_be_bytes);
+    keys.sort_unstable_by(|(one, _), (other, _)| {
+        number(one).cmp(&number(other)).then_with(|| one.cmp(other))
+    });
+    keys
+}
 
 /// Accounts by the hash of their address.
 #[derive(Clone, Debug, Default)]
@@ -83,21 +95,6 @@ impl World {
 
     pub(super) fn root(&self) -> B256 {
         self.accounts.root()
-    }
-
-    /// [`World::root`] with all processors: for a state that was just built.
-    pub(super) fn root_in_parallel(&self) -> B256 {
-        self.accounts.root_in_parallel()
-    }
-
-    /// [`World::root`] after a change, with all processors where it pays.
-    pub(super) fn root_after(&self, deltas: &[AccountDelta]) -> B256 {
-        for delta in deltas.iter().filter(|delta| delta.slots.len() >= MANY) {
-            if let Ok(Some(leaf)) = self.accounts.find(&delta.key) {
-                leaf.storage.root_in_parallel();
-            }
-        }
-        if deltas.len() >= MANY { self.root_in_parallel() } else { self.root() }
     }
 
     /// An account. What is read from disk does not stay in memory.
@@ -141,45 +138,59 @@ impl World {
         &self.stored
     }
 
-    /// Makes the changes of a block; returns what is different after them, by hashed keys.
+    /// Makes the changes of a block; returns what is different after them, by hashed keys. Many changes are made and
+    /// hashed on all cores.
     pub(super) fn change(
         &mut self,
         changes: &BlockChanges,
     ) -> Result<Vec<AccountDelta>, StateError> {
-        // In the order of trie and tables, whose nodes are then in the processor's cache.
-        let keys = hash_all(changes.accounts.keys().map(|address| address.as_slice()));
-        let mut accounts: Vec<_> = keys.into_iter().zip(&changes.accounts).collect();
-        accounts.sort_unstable_by_key(|(key, _)| *key);
-        if accounts.len() >= MANY
-            && self.accounts.can_be_divided()
-            && let Some(deltas) = self.change_in_parallel(&accounts)?
+        let keys = in_key_order(changes.accounts.keys());
+        if keys.len() < MANY {
+            return self.change_each(changes, &keys);
+        }
+        if self.accounts.can_be_divided()
+            && let Some(deltas) = self.change_in_parallel(changes, &keys)?
         {
             return Ok(deltas);
         }
-        self.change_each(&accounts)
+        let deltas = self.change_each(changes, &keys)?;
+        self.accounts.hash_in_parallel();
+        Ok(deltas)
     }
 
     /// Changes a copy for each first nibble, and joins them. None, and no change, when too few accounts remain for that.
     fn change_in_parallel(
         &mut self,
-        sorted: &[Keyed<'_>],
+        changes: &BlockChanges,
+        keys: &[Key],
     ) -> Result<Option<Vec<AccountDelta>>, StateError> {
-        let start = |first| sorted.partition_point(|(key, _)| nibble(key, 0) < first);
+        let start = |first| keys.partition_point(|(key, _)| nibble(key, 0) < first);
         let copies = (0..16).into_par_iter().map(|first| {
             let mut copy = self.clone();
-            let deltas = copy.change_each(&sorted[start(first)..start(first + 1)])?;
+            let deltas = copy.change_each(changes, &keys[start(first)..start(first + 1)])?;
+            // Now, while this core has the nodes in its cache.
+            copy.accounts.hash_child(first);
             Ok((copy.accounts, deltas))
         });
         let copies = copies.collect::<Result<Vec<_>, StateError>>()?;
         Ok(Trie::joined(copies.iter().map(|(accounts, _)| accounts)).map(|accounts| {
             self.accounts = accounts;
-            copies.into_iter().flat_map(|(_, deltas)| deltas).collect()
+            let mut all = Vec::with_capacity(keys.len());
+            copies.into_iter().for_each(|(_, deltas)| all.extend(deltas));
+            all
         }))
     }
 
-    fn change_each(&mut self, accounts: &[Keyed<'_>]) -> Result<Vec<AccountDelta>, StateError> {
-        let mut deltas = Vec::with_capacity(accounts.len());
-        for &(key, (address, AccountChange { account, wiped, slots })) in accounts {
+    fn change_each(
+        &mut self,
+        changes: &BlockChanges,
+        keys: &[Key],
+    ) -> Result<Vec<AccountDelta>, StateError> {
+        let mut deltas = Vec::with_capacity(keys.len());
+        let changed = keys
+            .iter()
+            .filter_map(|(key, place)| Some((*key, changes.accounts.get_index(*place)?)));
+        for (key, (address, AccountChange { account, wiped, slots })) in changed {
             if account.is_none() && slots.values().any(|value| !value.is_zero()) {
                 return Err(StateError::BadChange {
                     address: *address,
@@ -232,6 +243,9 @@ impl World {
         }
         match account {
             Some(account) => {
+                if slots.len() >= MANY {
+                    storage.hash_in_parallel();
+                }
                 self.accounts.insert(&self.stored, key, AccountLeaf { account, storage })?;
             }
             None => {

@@ -124,17 +124,22 @@ fn large_blocks_lead_to_the_reference_root_also_when_they_leave_few_accounts() {
             let mut changes = BlockChanges::default();
             for number in 0..600 {
                 let held = model.get(&address(number)).map(|(account, _)| *account);
-                let change = match block {
+                let mut change = match block {
                     2 if number >= survivors => AccountChange::default(),
                     _ => random_change(&mut random, held),
                 };
+                // Storage that is hashed on all cores too.
+                if number % 200 == 0 && change.account.is_some() {
+                    let value = U256::from(block + 1);
+                    change.slots.extend((0..300).map(|slot| (U256::from(slot), value)));
+                }
                 change_model(&mut model, address(number), &change);
                 changes.accounts.insert(address(number), change);
             }
             let before = (world.clone(), world.root());
             let deltas = world.change(&changes).unwrap();
             assert!(deltas.is_sorted_by_key(|delta| delta.key));
-            assert_eq!(world.root_after(&deltas), reference_root(&model), "{survivors}, {block}");
+            assert_eq!(world.root(), reference_root(&model), "{survivors}, {block}");
             let leaves = world.accounts().part().map_or(0, |part| part.leaves);
             assert_eq!((leaves as usize, before.0.root()), (model.len(), before.1));
         }

@@ -87,7 +87,7 @@ fn a_copy_goes_on_after_interruptions_and_is_the_same_state() {
         ..AccountChange::default()
     };
     for number in 1..=5 {
-        let accounts = [(Address::with_last_byte(number), change.clone())].into();
+        let accounts = [(Address::with_last_byte(number), change.clone())].into_iter().collect();
         let prepared = store.prepare(BlockChanges { accounts, ..BlockChanges::default() }).unwrap();
         let number = store.head().unwrap().number + 1;
         let next = BlockMeta { number, state_root: prepared.root(), ..meta };

@@ -319,7 +319,7 @@ fn wiped_deleted_and_recreated_accounts_are_remembered() {
     };
     store.initialise(block(0, EMPTY_ROOT_HASH), BlockChanges::default()).unwrap();
     for (number, step) in (1..).zip(&steps) {
-        let accounts = [(address, step.clone())].into();
+        let accounts = [(address, step.clone())].into_iter().collect();
         let changes = BlockChanges { accounts, codes: Default::default() };
         let prepared = store.prepare(changes).unwrap();
         let unchanged = number == 6;
@@ -352,7 +352,7 @@ fn changes_that_contradict_themselves_are_refused() {
     let store = StateStore::open(dir.path(), options()).unwrap();
     genesis(&store, &mut model, &mut random);
     let with = |change: AccountChange, codes: &[(B256, Bytes)]| {
-        let accounts = [(Address::repeat_byte(3), change)].into();
+        let accounts = [(Address::repeat_byte(3), change)].into_iter().collect();
         store.prepare(BlockChanges { accounts, codes: codes.iter().cloned().collect() })
     };
     let refused = with(change(None, false, &[(1, 1)]), &[]).unwrap_err();
