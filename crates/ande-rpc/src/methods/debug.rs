@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     RpcError,
-    chain::{Body, Reference, block_rlp, locate},
+    chain::{Body, Reference, block_rlp, blocking, locate},
     context::Context,
 };
 
@@ -124,5 +124,8 @@ pub(crate) async fn get_raw_receipts(
 ) -> Result<Vec<Bytes>, RpcError> {
     let body = body(&context, args.block(0)?).await?;
     let receipts = context.receipts(body.sealed.header.number).await?;
-    Ok(receipts.receipts.iter().map(|executed| executed.envelope().encoded_2718().into()).collect())
+    blocking(&context.heavy_reads, move || {
+        Ok(receipts.receipts.iter().map(|one| one.envelope().encoded_2718().into()).collect())
+    })
+    .await
 }

@@ -16,6 +16,9 @@ use crate::{
     context::Context,
 };
 
+/// A receipt with more logs is a heavy read, because they are hashed for its bloom filter. Others do not wait for a place.
+const FEW_LOGS: usize = 100;
+
 pub(crate) async fn get_transaction_receipt(
     context: Arc<Context>,
     args: Args,
@@ -30,7 +33,10 @@ pub(crate) async fn receipt(
 ) -> Result<Option<TransactionReceipt>, RpcError> {
     let Some(located) = locate(context, hash).await? else { return Ok(None) };
     let receipts = context.receipts(located.height.0).await?;
-    convert(&located.sealed, &receipts, located.index as usize, &located.raw).map(Some)
+    let index = located.index as usize;
+    let is_heavy = receipts.receipts.get(index).is_some_and(|it| it.receipt.logs.len() > FEW_LOGS);
+    let work = move || convert(&located.sealed, &receipts, index, &located.raw).map(Some);
+    if is_heavy { blocking(&context.heavy_reads, work).await } else { work() }
 }
 
 pub(crate) async fn get_block_receipts(

@@ -506,18 +506,35 @@ async fn a_slow_call_does_not_outlive_its_time_nor_starve_others() {
         call_gas: gas,
         ..RpcLimits::default()
     };
-    let node = Node::start_evm_with(limits, ande_rpc::RpcApis::default()).await;
+    let mut node = Node::start_evm_with(limits, ande_rpc::RpcApis::default()).await;
+    let logged = log(11, 0, 1);
+    node.block(vec![logged.clone()]).await;
     let endless: Vec<Value> = (0..16)
         .map(|id| json!({"jsonrpc": "2.0", "id": id, "method": "eth_call", "params": [{ "to": LOOP, "gas": format!("{gas:#x}") }]}))
         .collect();
     let flood = node.post(json!(endless).to_string());
-    let (answers, balance) = tokio::join!(
+    let (answers, balance, receipt) = tokio::join!(
         async { flood.await.json::<Vec<Value>>().await.unwrap() },
         node.call("eth_getBalance", json!([LOGGER, "latest"])),
+        node.call("eth_getTransactionReceipt", json!([keccak256(logged)])),
     );
+    assert_eq!(receipt.unwrap()["status"], "0x1", "a small receipt needs no place");
     assert_eq!(balance.unwrap(), "0x0", "small reads have their own places");
     assert!(answers.iter().all(|answer| answer["error"].is_object()), "{answers:?}");
     assert!(answers.iter().any(|answer| answer["error"]["message"] == "request timed out"));
+}
+
+#[tokio::test]
+async fn a_receipt_with_many_logs_has_the_bloom_of_its_block() {
+    let mut node = Node::start_evm().await;
+    // PUSH0 PUSH0 LOG0
+    let create = invoke(11, 0, TxKind::Create, [0x5f, 0x5f, 0xa0].repeat(200).into(), 1);
+    node.block(vec![create.clone()]).await;
+    let provider = provider(&node);
+    let receipt = provider.get_transaction_receipt(keccak256(create)).await.unwrap().unwrap();
+    let block = provider.get_block_by_number(1.into()).await.unwrap().unwrap();
+    assert_eq!(receipt.logs().len(), 200);
+    assert_eq!(*receipt.inner.logs_bloom(), block.header.logs_bloom);
 }
 
 #[test]
