@@ -183,6 +183,7 @@ mod tests {
         for (other, field) in [
             (single(false, 21_000, 1), "receiptsRoot"),
             (single(true, 30_000, 1), "gasUsed"),
+            (record(BlockReceipts::default()), "gasUsed"),
             (single(true, 21_000, 0), "logsBloom"),
         ] {
             let mixed = Record { header: good.header.clone(), receipts: other.receipts };
