@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, hash_map::Entry};
 
 use alloy_primitives::{
     Address, B256, U256,
-    map::{AddressIndexMap, B256Map, U256Map},
+    map::{AddressIndexMap, B256Map, IndexEntry, U256Map},
 };
 use revm::{
     Database, DatabaseCommit, DatabaseRef,
@@ -131,15 +131,14 @@ impl<'a, D: DatabaseRef> BlockState<'a, D> {
     }
 
     fn held(&mut self, address: Address) -> Result<&mut Held, D::Error> {
-        let place = match self.accounts.get_index_of(&address) {
-            Some(place) => place,
-            None => {
+        Ok(match self.accounts.entry(address) {
+            IndexEntry::Occupied(entry) => entry.into_mut(),
+            IndexEntry::Vacant(entry) => {
                 let info =
                     self.parent.basic_ref(address).inspect_err(|_| self.has_failed = true)?;
-                self.accounts.insert_full(address, Held::read(info.as_ref().map(Account::from))).0
+                entry.insert(Held::read(info.as_ref().map(Account::from)))
             }
-        };
-        Ok(&mut self.accounts[place])
+        })
     }
 
     fn slot(&mut self, address: Address, key: U256) -> Result<U256, D::Error> {

@@ -207,32 +207,36 @@ impl<V: Leaf> Node<V> {
 
     /// Does the work of [`reference`](Self::reference) level by level, so that many nodes are hashed at once.
     pub(super) fn hash_by_levels(&self, depth: usize) {
-        let is_new = |(node, _): &(&Self, usize)| node.reference.get().is_none();
-        let mut levels: Vec<Vec<_>> = vec![[(self, depth)].into_iter().filter(is_new).collect()];
-        while let Some(level) = levels.last().filter(|level| !level.is_empty()) {
-            let mut below = Vec::new();
-            for (node, depth) in level {
-                match &node.kind {
-                    Kind::Extension { len, child, .. } => {
-                        below.extend(Some((&**child, depth + usize::from(*len))).filter(is_new));
-                    }
-                    Kind::Branch { children, .. } => {
-                        let children = children.iter().flatten().map(|child| (&**child, depth + 1));
-                        below.extend(children.filter(is_new));
-                    }
-                    Kind::Leaf { .. } | Kind::Stored { .. } => {}
+        if self.reference.get().is_none() {
+            Self::hash_level(&[(self, depth)]);
+        }
+    }
+
+    /// Hashes new nodes, each with its depth, after the new nodes below them.
+    fn hash_level(level: &[(&Self, usize)]) {
+        let mut below = Vec::new();
+        for (node, depth) in level {
+            let is_new = |(child, _): &(&Self, usize)| child.reference.get().is_none();
+            match &node.kind {
+                Kind::Extension { len, child, .. } => {
+                    below.extend(Some((&**child, depth + usize::from(*len))).filter(is_new));
                 }
+                Kind::Branch { children, .. } => {
+                    let children = children.iter().flatten().map(|child| (&**child, depth + 1));
+                    below.extend(children.filter(is_new));
+                }
+                Kind::Leaf { .. } | Kind::Stored { .. } => {}
             }
-            levels.push(below);
+        }
+        if !below.is_empty() {
+            Self::hash_level(&below);
         }
         let mut scratch = Vec::with_capacity(LONGEST);
-        for level in levels.iter().rev() {
-            hash_encoded(
-                level,
-                |(node, depth), out| out.extend_from_slice(node.encode(*depth, &mut scratch)),
-                |(node, _), rlp, hash| _ = node.reference.set(Reference::of(rlp, || hash)),
-            );
-        }
+        hash_encoded(
+            level,
+            |(node, depth), out| out.extend_from_slice(node.encode(*depth, &mut scratch)),
+            |(node, _), rlp, hash| _ = node.reference.set(Reference::of(rlp, || hash)),
+        );
     }
 
     /// The RLP of the node.

@@ -57,7 +57,7 @@ impl StateView {
         &self,
         addresses: Vec<Address>,
     ) -> impl Iterator<Item = (Address, Option<Account>)> {
-        let keys = in_key_order(&addresses);
+        let keys = in_key_order(&addresses, 0..addresses.len());
         let read = keys.par_iter().with_min_len(READ_TOGETHER);
         let read: Vec<_> = read.map(|(key, _)| self.account_at(key).ok()).collect();
         let mut ranks = vec![0; keys.len()];

@@ -55,13 +55,16 @@ impl Leaf for AccountLeaf {
 /// Changes whose hashing takes much longer, microseconds each, than waking threads for it.
 const MANY: usize = 200;
 
-/// The hash of an address, and the place of the address in a list.
-type Key = (B256, usize);
+/// The key of an account, its address and its change.
+type Keyed<'a> = (B256, (&'a Address, &'a AccountChange));
 
-/// The keys of addresses in the order of trie and tables, in which neighbours share most of their way.
-pub(super) fn in_key_order<'a>(addresses: impl IntoIterator<Item = &'a Address>) -> Vec<Key> {
+/// The keys of addresses, each with its value, in the order of trie and tables. There neighbours share most of their way.
+pub(super) fn in_key_order<'a, T>(
+    addresses: impl IntoIterator<Item = &'a Address>,
+    values: impl IntoIterator<Item = T>,
+) -> Vec<(B256, T)> {
     let hashes = hash_all(addresses.into_iter().map(|address| address.as_slice()));
-    let mut keys: Vec<Key> = hashes.into_iter().zip(0..).collect();
+    let mut keys: Vec<_> = hashes.into_iter().zip(values).collect();
     // Numbers are compared faster than bytes.
     let number = |key: &B256| key.first_chunk().copied().map_or(0, u64::from_be_bytes);
     keys.sort_unstable_by(|(one, _), (other, _)| {
@@ -144,16 +147,16 @@ impl World {
         &mut self,
         changes: &BlockChanges,
     ) -> Result<Vec<AccountDelta>, StateError> {
-        let keys = in_key_order(changes.accounts.keys());
+        let keys = in_key_order(changes.accounts.keys(), &changes.accounts);
         if keys.len() < MANY {
-            return self.change_each(changes, &keys);
+            return self.change_each(&keys);
         }
         if self.accounts.can_be_divided()
-            && let Some(deltas) = self.change_in_parallel(changes, &keys)?
+            && let Some(deltas) = self.change_in_parallel(&keys)?
         {
             return Ok(deltas);
         }
-        let deltas = self.change_each(changes, &keys)?;
+        let deltas = self.change_each(&keys)?;
         self.accounts.hash_in_parallel();
         Ok(deltas)
     }
@@ -161,13 +164,12 @@ impl World {
     /// Changes a copy for each first nibble, and joins them. None, and no change, when too few accounts remain for that.
     fn change_in_parallel(
         &mut self,
-        changes: &BlockChanges,
-        keys: &[Key],
+        keys: &[Keyed<'_>],
     ) -> Result<Option<Vec<AccountDelta>>, StateError> {
         let start = |first| keys.partition_point(|(key, _)| nibble(key, 0) < first);
         let copies = (0..16).into_par_iter().map(|first| {
             let mut copy = self.clone();
-            let deltas = copy.change_each(changes, &keys[start(first)..start(first + 1)])?;
+            let deltas = copy.change_each(&keys[start(first)..start(first + 1)])?;
             // Now, while this core has the nodes in its cache.
             copy.accounts.hash_child(first);
             Ok((copy.accounts, deltas))
@@ -181,16 +183,9 @@ impl World {
         }))
     }
 
-    fn change_each(
-        &mut self,
-        changes: &BlockChanges,
-        keys: &[Key],
-    ) -> Result<Vec<AccountDelta>, StateError> {
+    fn change_each(&mut self, keys: &[Keyed<'_>]) -> Result<Vec<AccountDelta>, StateError> {
         let mut deltas = Vec::with_capacity(keys.len());
-        let changed = keys
-            .iter()
-            .filter_map(|(key, place)| Some((*key, changes.accounts.get_index(*place)?)));
-        for (key, (address, AccountChange { account, wiped, slots })) in changed {
+        for &(key, (address, AccountChange { account, wiped, slots })) in keys {
             if account.is_none() && slots.values().any(|value| !value.is_zero()) {
                 return Err(StateError::BadChange {
                     address: *address,
