@@ -32,14 +32,6 @@ impl ExecutedReceipt {
     pub fn envelope(&self) -> ReceiptEnvelope {
         self.receipt.clone().into()
     }
-
-    /// What its bloom filter is made of.
-    fn bloom_inputs(&self) -> impl Iterator<Item = &[u8]> {
-        self.receipt
-            .logs
-            .iter()
-            .flat_map(|log| log.topics().iter().map(B256::as_slice).chain([log.address.as_slice()]))
-    }
 }
 
 /// Receipts of a block in the order of its transactions.
@@ -53,20 +45,33 @@ pub struct BlockReceipts {
 }
 
 impl BlockReceipts {
-    /// `receiptsRoot` and `logsBloom` of an Ethereum header.
+    /// See [`root_and_bloom`].
     pub(crate) fn root_and_bloom(&self) -> (B256, Bloom) {
-        let hashes = hash_all(self.receipts.iter().flat_map(ExecutedReceipt::bloom_inputs));
-        let mut rest = hashes.as_slice();
-        let with_hashes = self.receipts.iter().map(|one| {
-            let own;
-            (own, rest) = rest.split_at(one.bloom_inputs().count());
-            (&one.receipt, own)
-        });
-        let root = ordered_root(&with_hashes.collect::<Vec<_>>(), |(receipt, own), out| {
-            receipt.eip2718_encode_with_bloom(&bloom_of(own), out);
-        });
-        (root, bloom_of(&hashes))
+        root_and_bloom(self.receipts.iter().map(|one| &one.receipt))
     }
+}
+
+/// `receiptsRoot` and `logsBloom` of the header of a block with these receipts.
+pub(super) fn root_and_bloom<'a>(
+    receipts: impl Iterator<Item = &'a EthereumReceipt> + Clone,
+) -> (B256, Bloom) {
+    let hashes = hash_all(receipts.clone().flat_map(bloom_inputs));
+    let mut rest = hashes.as_slice();
+    let with_hashes = receipts.map(|receipt| {
+        let own;
+        (own, rest) = rest.split_at(bloom_inputs(receipt).count());
+        (receipt, own)
+    });
+    let root = ordered_root(&with_hashes.collect::<Vec<_>>(), |(receipt, own), out| {
+        receipt.eip2718_encode_with_bloom(&bloom_of(own), out);
+    });
+    (root, bloom_of(&hashes))
+}
+
+/// What the bloom filter of a receipt is made of.
+fn bloom_inputs(receipt: &EthereumReceipt) -> impl Iterator<Item = &[u8]> {
+    let logs = receipt.logs.iter();
+    logs.flat_map(|log| log.topics().iter().map(B256::as_slice).chain([log.address.as_slice()]))
 }
 
 fn bloom_of(hashes: &[B256]) -> Bloom {

@@ -1,6 +1,6 @@
 //! Blocks of messages on top of the chain that nobody keeps: `eth_simulateV1`, as geth answers it.
 
-use alloy_consensus::{Eip658Value, Header, Receipt, ReceiptEnvelope, TxReceipt as _};
+use alloy_consensus::{EthereumReceipt, Header};
 use alloy_eips::eip2718::Encodable2718 as _;
 use alloy_evm::{
     Evm as _, EvmEnv, EvmFactory as _,
@@ -8,7 +8,7 @@ use alloy_evm::{
     overrides::{apply_block_overrides, apply_state_overrides},
     rpc::{CallFeesError, EthTxEnvError, TryIntoTxEnv as _},
 };
-use alloy_primitives::{Address, B256, Bloom, Bytes, Log, TxKind, U256};
+use alloy_primitives::{Address, B256, Bytes, Log, TxKind, U256};
 use alloy_rpc_types_eth::{
     TransactionInput, TransactionRequest,
     simulate::{MAX_SIMULATE_BLOCKS, SimBlock, SimCallResult, SimulateError, SimulatePayload},
@@ -24,6 +24,7 @@ use super::{
     CallError, EvmReader, ReadError, SimulationError,
     block::next_header,
     call::{Overlay, check_overrides, offer_max_fee},
+    receipts::root_and_bloom,
     spec::Spec,
     system_contracts,
     transfers::LogsWithTransfers,
@@ -201,7 +202,7 @@ struct Progress {
     transactions: Vec<Bytes>,
     senders: Vec<Address>,
     calls: Vec<SimCallResult>,
-    receipts: Vec<ReceiptEnvelope>,
+    receipts: Vec<EthereumReceipt>,
     gas_used: u64,
 }
 
@@ -246,9 +247,7 @@ impl Simulation {
         let transactions = Transactions::from(transactions);
         header.gas_used = gas_used;
         header.transactions_root = transactions.root();
-        header.receipts_root = alloy_consensus::proofs::calculate_receipt_root(&receipts);
-        header.logs_bloom =
-            receipts.iter().fold(Bloom::ZERO, |bloom, receipt| bloom | receipt.bloom());
+        (header.receipts_root, header.logs_bloom) = root_and_bloom(receipts.iter());
         let hash = header.hash_slow();
         for log in calls.iter_mut().flat_map(|call| &mut call.logs) {
             log.block_hash = Some(hash);
@@ -295,13 +294,12 @@ impl Simulation {
         let gas_used = done.result.tx_gas_used();
         self.gas_left = self.gas_left.saturating_sub(gas_used);
         progress.gas_used += gas_used;
-        let receipt = Receipt {
-            status: Eip658Value::Eip658(done.result.is_success()),
+        progress.receipts.push(EthereumReceipt {
+            tx_type: transaction.tx_type(),
+            success: done.result.is_success(),
             cumulative_gas_used: progress.gas_used,
             logs: done.result.logs().to_vec(),
-        };
-        let kind = transaction.tx_type();
-        progress.receipts.push(ReceiptEnvelope::from_typed(kind, receipt.with_bloom()));
+        });
         let first = progress.calls.iter().map(|call| call.logs.len()).sum::<usize>();
         let mut result = outcome(done.result, capped);
         if result.status {

@@ -75,6 +75,21 @@ async fn blocks_are_simulated_one_on_the_other() {
 }
 
 #[tokio::test]
+async fn a_simulated_block_has_the_receipts_of_the_real_one() {
+    let mut node = Node::start_evm().await;
+    let data = Bytes::from(B256::repeat_byte(7).0);
+    let call = json!({ "from": wallet(11).address(), "to": LOGGER, "data": data });
+    let blocks =
+        simulate(&node, json!({ "blockStateCalls": [{ "calls": [call] }] })).await.unwrap();
+    node.block(vec![invoke(11, 0, TxKind::Call(LOGGER), data, 1)]).await;
+    let real = node.call("eth_getBlockByNumber", json!(["0x1", false])).await.unwrap();
+    let simulated = &blocks[0].inner.header;
+    assert!(!simulated.logs_bloom.is_zero());
+    assert_eq!(json!(simulated.logs_bloom), real["logsBloom"]);
+    assert_eq!(json!(simulated.receipts_root), real["receiptsRoot"]);
+}
+
+#[tokio::test]
 async fn what_no_chain_could_have_is_refused_with_its_code() {
     let mut node = Node::start_evm().await;
     node.block(vec![log(11, 0, 1)]).await;
