@@ -3,7 +3,10 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs)]
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, LazyLock},
+    time::Duration,
+};
 
 use celestia_types::{
     Blob, Commitment, ExtendedHeader, nmt::Namespace, test_utils::ExtendedHeaderGenerator,
@@ -15,6 +18,7 @@ use jsonrpsee::{
     types::ErrorObjectOwned,
 };
 use parking_lot::Mutex;
+use tokio::runtime::Runtime;
 use tower::ServiceBuilder;
 use url::Url;
 
@@ -22,6 +26,10 @@ use url::Url;
 const FIRST: u64 = 100;
 /// Longest wait for its port.
 const LIMIT: Duration = Duration::from_secs(60);
+
+/// Answers are made apart from the test: encoding large blobs would stop its only thread, while the time of its own
+/// requests runs out.
+static SERVING: LazyLock<Runtime> = LazyLock::new(|| Runtime::new().unwrap());
 
 /// What is wrong with it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -111,7 +119,10 @@ impl LocalNode {
                 request
             });
             let address = ("127.0.0.1", self.port);
-            let config = ServerConfig::builder().max_response_body_size(64 << 20).build();
+            let config = ServerConfig::builder()
+                .max_response_body_size(64 << 20)
+                .custom_tokio_runtime(SERVING.handle().clone())
+                .build();
             let server = Server::builder().set_config(config);
             match server.set_http_middleware(heard).build(address).await {
                 Ok(server) => break server,
