@@ -96,7 +96,16 @@ async fn one_node_becomes_three_and_their_leader_leaves() -> Result<()> {
             snapshot("import", cluster.node(2)?.dir(), &file).await?;
             cluster.restart(2)?;
             cluster.wait_included(&report.acknowledged).await?;
-            agree(cluster).await.map(|_| ())
+            agree(cluster).await?;
+
+            // On a quiet chain a change comes before the last one counts.
+            let joins = taken(cluster, 1, &["add", &urls[2]]).await?;
+            let leads = taken(cluster, 1, &["promote", &urls[1]]).await?;
+            ensure!(
+                leads > joins,
+                "the second change counts from {leads} on, the first from {joins}"
+            );
+            Ok(())
         })
         .await
 }
