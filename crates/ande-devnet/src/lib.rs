@@ -21,6 +21,7 @@ mod contracts;
 mod deployment;
 mod genesis;
 mod haproxy;
+mod interrupts;
 mod keys;
 mod load;
 mod machines;
@@ -48,6 +49,7 @@ pub use genesis::{
     CREATE2_FACTORY, CREATE2_FACTORY_CODE, Executor, FUNDED_ACCOUNTS, L2_CHAIN_ID, account_key,
     genesis_file, write_genesis,
 };
+pub use interrupts::Interrupts;
 pub use keys::{NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE};
 pub use load::{Acknowledged, LOAD_SENDERS, Load, LoadCounts, LoadPlan, LoadReport};
 pub use machines::{Machine, MachinesOptions, init_machines};

@@ -1,8 +1,9 @@
 //! The endpoints. Names and texts are those that clients know.
 
-use std::{io, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use alloy::contract::Error as CallError;
+use ande_http::{Outbox, Server};
 use axum::{
     Json, Router,
     extract::{FromRequestParts, Path, State},
@@ -14,12 +15,15 @@ use serde::Deserialize;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
 use tower_http::timeout::TimeoutLayer;
 
 use crate::{Log, Payload, Refusal};
 
-/// Longest wait for the node.
+/// Longest wait for the node, and for the head of a request.
 const LIMIT: Duration = Duration::from_secs(10);
+/// Open connections; more are closed at once.
+const CONNECTIONS: usize = 256;
 
 /// What `POST /commit` must bring. Only its hash is kept, whose comparison tells nothing by its time.
 #[derive(Clone, Debug)]
@@ -39,12 +43,15 @@ struct Adapter {
     token: Option<Token>,
 }
 
-/// Answers clients until the process ends. Without a token whoever reaches the listener may commit.
-///
-/// # Errors
-/// When the listener fails.
-pub async fn serve(listener: TcpListener, log: Log, token: Option<Token>) -> io::Result<()> {
-    let app = Router::new()
+/// Answers clients until `shutdown`, then lets open requests finish. Without a token whoever reaches the
+/// listener may commit.
+pub async fn serve(
+    listener: TcpListener,
+    log: Log,
+    token: Option<Token>,
+    shutdown: impl Future<Output = ()>,
+) {
+    let front = Router::new()
         .route("/health", get(health))
         .route("/leader", get(leader))
         .route("/latest", get(latest))
@@ -53,7 +60,22 @@ pub async fn serve(listener: TcpListener, log: Log, token: Option<Token>) -> io:
         .route("/acknowledge", post(acknowledge))
         .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, LIMIT))
         .with_state(Adapter { log: Arc::new(log), token });
-    axum::serve(listener, app).await
+    let server = Server {
+        front,
+        connections: CONNECTIONS,
+        open: Default::default(),
+        // Nothing here is upgraded.
+        outbox: Outbox::new(0),
+        head_timeout: LIMIT,
+        grace: LIMIT,
+        shutdown: CancellationToken::new(),
+    };
+    let stop = server.shutdown.clone();
+    let stop = async {
+        shutdown.await;
+        stop.cancel();
+    };
+    tokio::join!(server.run(vec![listener]), stop);
 }
 
 /// The node gives no answer.

@@ -9,6 +9,7 @@ use std::{
 use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::{B256, keccak256};
 use ande_consensus::Heads;
+use ande_http::Outbox;
 use ande_primitives::{Commit, Domain, EpochSet, Height, NodeId};
 use ande_telemetry::BuildLabels;
 use tokio::sync::{Semaphore, watch};
@@ -32,6 +33,8 @@ pub(crate) struct Context {
     pub(crate) state_reads: Arc<Semaphore>,
     /// Bounds reads that may keep a core busy.
     pub(crate) heavy_reads: Arc<Semaphore>,
+    /// Bounds the answers that wait for their clients.
+    pub(crate) outbox: Outbox,
     /// What is served here.
     pub(crate) namespaces: BTreeSet<Namespace>,
     /// Headers read lately.
@@ -70,6 +73,7 @@ impl Context {
             sync_waits: Arc::new(Semaphore::new(limits.sync_waits)),
             state_reads: Arc::new(Semaphore::new(limits.state_reads.max(1))),
             heavy_reads: Arc::new(Semaphore::new(limits.heavy_reads.max(1))),
+            outbox: Outbox::new(limits.unsent_bytes),
             namespaces,
             headers: HeaderCache::default(),
             feed: Feed::after(shown(stored, &services).latest),

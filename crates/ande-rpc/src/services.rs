@@ -78,6 +78,8 @@ pub struct RpcLimits {
     pub body_bytes: u32,
     /// Largest answer of a call or batch in bytes.
     pub answer_bytes: u32,
+    /// Bytes of answers that wait for their clients; with more, large answers are refused.
+    pub unsent_bytes: usize,
     /// Most calls in one batch.
     pub batch_calls: u32,
     /// Calls of one batch that are worked on at the same time.
@@ -139,6 +141,7 @@ impl Default for RpcLimits {
             connections: 4000,
             body_bytes: 5 << 20,
             answer_bytes: 32 << 20,
+            unsent_bytes: 1 << 30,
             batch_calls: 1000,
             batch_concurrency: 32,
             calls_at_once: 1024,

@@ -2,6 +2,7 @@
 
 use std::{net::SocketAddr, path::PathBuf};
 
+use ande_devnet::Interrupts;
 use ande_payloads::{Log, Token, serve};
 use clap::Args;
 use eyre::{Context as _, Result, bail, ensure};
@@ -50,11 +51,13 @@ impl PayloadsArgs {
                 self.rpc
             )
         })?;
+        let mut interrupts = Interrupts::new()?;
         let started = json!({ "listen": listener.local_addr()?, "contract": log.address() });
         output.show(&started, |_| {
             format!("http://{} takes payloads; their log is at {}\n", self.listen, log.address())
         })?;
-        Ok(serve(listener, log, token).await?)
+        serve(listener, log, token, interrupts.next()).await;
+        Ok(())
     }
 
     /// What clients must bring to commit; nothing where only this machine can.

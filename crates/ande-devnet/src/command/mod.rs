@@ -9,7 +9,6 @@ use std::{
 };
 
 use eyre::{Result, bail};
-use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use self::live::LiveView;
 pub use self::{
@@ -17,6 +16,7 @@ pub use self::{
     options::{Options, parse_duration},
 };
 use crate::{
+    Interrupts,
     cluster::Cluster,
     load::{LOAD_SENDERS, Load, LoadPlan},
 };
@@ -24,25 +24,6 @@ use crate::{
 const RESTART_AFTER: Duration = Duration::from_secs(3);
 /// Exit codes with which a node says that a restart cannot help: configuration and keys.
 const HOPELESS: [i32; 2] = [78, 77];
-
-/// Ctrl-C or SIGTERM.
-struct Interrupts {
-    int: Signal,
-    term: Signal,
-}
-
-impl Interrupts {
-    fn new() -> Result<Self> {
-        Ok(Self { int: signal(SignalKind::interrupt())?, term: signal(SignalKind::terminate())? })
-    }
-
-    async fn next(&mut self) {
-        tokio::select! {
-            _ = self.int.recv() => {}
-            _ = self.term.recv() => {}
-        }
-    }
-}
 
 /// Runs the network that `options` describe until it is interrupted or its time is over, and stops
 /// it. What happens is told to people; with [`Voice::Error`] standard output gets nothing but

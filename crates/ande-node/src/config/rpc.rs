@@ -33,6 +33,9 @@ pub struct RawRpc {
     pub body_bytes: u32,
     /// Largest answer of a call or a batch, bytes.
     pub answer_bytes: u32,
+    /// Bytes of answers that wait in memory until their clients take them. With more, or a quarter of that
+    /// for one WebSocket, answers above 64 KiB are refused with code -32005, single calls over HTTP with status 429.
+    pub unsent_bytes: usize,
     /// Most calls in one batch.
     pub batch_calls: u32,
     /// Calls of one batch that are worked on at the same time.
@@ -99,6 +102,7 @@ impl Default for RawRpc {
             connections: limits.connections,
             body_bytes: limits.body_bytes,
             answer_bytes: limits.answer_bytes,
+            unsent_bytes: limits.unsent_bytes,
             batch_calls: limits.batch_calls,
             batch_concurrency: limits.batch_concurrency,
             calls_at_once: limits.calls_at_once,
@@ -202,6 +206,7 @@ impl Checker {
             connections: self.count("rpc.connections", raw.connections, 1, 1_000_000),
             body_bytes: raw.body_bytes,
             answer_bytes: raw.answer_bytes,
+            unsent_bytes: self.count("rpc.unsent_bytes", raw.unsent_bytes, 1 << 20, 1 << 40),
             batch_calls: raw.batch_calls,
             batch_concurrency: self.count(
                 "rpc.batch_concurrency",
@@ -309,12 +314,14 @@ mod tests {
                     heavy_reads = 15\ncall_gas = 160000\nlog_blocks = 17\nlogs = 18\n\
                     filters = 19\nfilter_lifetime_ms = 20000\nsubscriptions = 21\n\
                     socket_queue = 22\nslow_client_ms = 230\nsync_wait_ms = 24\n\
-                    max_sync_wait_ms = 25\nsync_waits = 26\ndefault_tip = 27";
+                    max_sync_wait_ms = 25\nsync_waits = 26\ndefault_tip = 27\n\
+                    unsent_bytes = 2800000";
         let millis = Duration::from_millis;
         let expected = RpcLimits {
             connections: 10,
             body_bytes: 2000,
             answer_bytes: 3000,
+            unsent_bytes: 2_800_000,
             batch_calls: 4,
             batch_concurrency: 5,
             calls_at_once: 6,

@@ -2,7 +2,7 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use ande_telemetry::MethodLabels;
+use ande_http::Unsent;
 use axum::{
     body::Body,
     extract::Request,
@@ -10,14 +10,15 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use jsonrpsee::server::{
-    BatchRequestConfig, HttpResponse, PingConfig, RegisterMethodError, Server, ServerConfig,
-    ServerHandle, http::response::too_large, middleware::rpc::RpcServiceBuilder, stop_channel,
+    BatchRequestConfig, HttpResponse, Methods, PingConfig, RegisterMethodError, Server,
+    ServerConfig, ServerHandle, http::response::too_large, middleware::rpc::RpcServiceBuilder,
+    stop_channel,
 };
 use tokio::sync::Semaphore;
 
 use super::{
     call_ids,
-    middleware::{CallMiddleware, Forbidden, Posted, TOO_MANY},
+    middleware::{CallMiddleware, Calls, Forbidden, NO_ROOM, TOO_MANY},
     request_body::{self, Unread},
 };
 use crate::{
@@ -54,25 +55,16 @@ pub(super) fn json_rpc(
     RegisterMethodError,
 > {
     let limits = context.services.limits;
-    let metrics = context.services.metrics.clone();
-    let admitted = Arc::new(Semaphore::new(limits.calls_waiting));
-    let working = Arc::new(Semaphore::new(limits.calls_at_once));
     let table = Table::new(context.clone())?;
-    let read_only = context.services.apis.read_only;
-    let methods = Arc::new(table.names);
-    let (places, refusals) = (admitted.clone(), metrics.clone());
-    // Called for each HTTP request and for each WebSocket.
-    let around = RpcServiceBuilder::new().layer_fn(move |inner| CallMiddleware {
-        inner,
-        methods: methods.clone(),
-        read_only,
-        metrics: metrics.clone(),
-        call_timeout: limits.call_timeout,
-        admitted: admitted.clone(),
-        working: working.clone(),
-        own: Arc::new(Semaphore::new(limits.calls_per_socket)),
-        batch_concurrency: limits.batch_concurrency,
-        answer_bytes: limits.answer_bytes as usize,
+    let methods = Methods::from(table.module);
+    let all = Arc::new(Calls {
+        methods: table.names,
+        read_only: context.services.apis.read_only,
+        metrics: context.services.metrics.clone(),
+        limits,
+        admitted: Semaphore::new(limits.calls_waiting),
+        working: Semaphore::new(limits.calls_at_once),
+        outbox: context.outbox.clone(),
     });
     let config = ServerConfig::builder()
         .max_connections(u32::try_from(limits.connections).unwrap_or(u32::MAX))
@@ -85,25 +77,23 @@ pub(super) fn json_rpc(
         .enable_ws_ping(PingConfig::new().ping_interval(PING_INTERVAL).inactive_limit(PING_LIMIT))
         .build();
     let (stop, handle) = stop_channel();
-    let service = Server::builder()
-        .set_config(config)
-        .set_rpc_middleware(around)
-        .to_service_builder()
-        .build(table.module, stop);
+    let builder = Server::builder().set_config(config).to_service_builder();
     let rpc = tower::service_fn(move |request: Request| {
-        let service = service.clone();
-        // Before the body is read: what is refused must cost little.
-        let counted = refusals.clone();
-        let refused = places.available_permits() == 0 && request.method() == Method::POST;
+        let is_post = request.method() == Method::POST;
+        let socket = request.extensions().get::<Unsent>().filter(|_| !is_post).cloned();
+        let (shared, own) = (all.clone(), Arc::new(Semaphore::new(limits.calls_per_socket)));
+        let around = RpcServiceBuilder::new().layer_fn(move |inner| CallMiddleware {
+            inner,
+            all: shared.clone(),
+            own: own.clone(),
+            socket: socket.clone(),
+        });
+        let service = builder.clone().set_rpc_middleware(around);
+        let service = service.build(methods.clone(), stop.clone());
+        let all = all.clone();
         async move {
-            if refused {
-                let labels = MethodLabels { method: "other" };
-                counted.rpc_requests.inc(&labels);
-                counted.rpc_errors.inc(&labels);
-                return Ok(too_many_requests());
-            }
-            Ok(if request.method() == Method::POST {
-                answer_post(service, request, limits.body_bytes).await
+            Ok(if is_post {
+                answer_post(service, request, &all).await
             } else {
                 answer(service, request).await
             })
@@ -125,11 +115,16 @@ where
     }
 }
 
-/// Answers a call or a batch of at most `most` bytes.
-async fn answer_post<S>(service: S, request: Request, most: u32) -> Response
+/// Answers a call or a batch.
+async fn answer_post<S>(service: S, request: Request, all: &Calls) -> Response
 where
     S: tower::Service<Request, Response = HttpResponse, Error: std::fmt::Display>,
 {
+    // Before the body is read: what is refused must cost little.
+    if all.admitted.available_permits() == 0 {
+        return refuse(all, TOO_MANY);
+    }
+    let most = all.limits.body_bytes;
     let (mut parts, body) = request.into_parts();
     let body = match request_body::read(&parts.headers, body, most as usize).await {
         Ok(body) => body,
@@ -139,30 +134,30 @@ where
     let (body, ids) = call_ids::replace(body);
     // The library copies them for every call of a batch.
     parts.extensions.clear();
-    parts.extensions.insert(Posted);
     let mut response = answer(service, Request::from_parts(parts, body.into())).await;
     if response.extensions().get::<Forbidden>().is_some() {
         *response.status_mut() = StatusCode::FORBIDDEN;
     }
-    if ids.is_empty() {
-        return response;
-    }
     let (parts, body) = response.into_parts();
-    match axum::body::to_bytes(body, usize::MAX).await {
-        Ok(body) => {
-            let body = ids.restore(&String::from_utf8_lossy(&body));
-            Response::from_parts(parts, body.into())
-        }
-        Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+    let Ok(mut body) = axum::body::to_bytes(body, usize::MAX).await else {
+        return StatusCode::INTERNAL_SERVER_ERROR.into_response();
+    };
+    if !ids.is_empty() {
+        body = ids.restore(&String::from_utf8_lossy(&body)).into();
+    }
+    match all.outbox.hold(body) {
+        Some(body) => Response::from_parts(parts, body.into()),
+        None => refuse(all, NO_ROOM),
     }
 }
 
 /// The answer to an HTTP request for which there is no place.
-fn too_many_requests() -> Response {
+fn refuse(all: &Calls, reason: &str) -> Response {
+    all.count_refusal();
     let body = serde_json::json!({
         "jsonrpc": "2.0",
         "id": null,
-        "error": { "code": LIMIT_EXCEEDED, "message": TOO_MANY },
+        "error": { "code": LIMIT_EXCEEDED, "message": reason },
     });
     let retry = [(header::RETRY_AFTER, "1")];
     (StatusCode::TOO_MANY_REQUESTS, retry, axum::Json(body)).into_response()

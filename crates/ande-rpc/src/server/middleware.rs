@@ -1,23 +1,29 @@
 //! What happens around every call: limits, metrics, batches.
 
-use std::{borrow::Cow, collections::HashSet, future::Future, sync::Arc, time::Duration};
+use std::{borrow::Cow, collections::HashSet, future::Future, sync::Arc};
 
+use ande_http::{Outbox, Room, Unsent};
 use ande_telemetry::{MethodLabels, Metrics};
 use futures::stream::{FuturesOrdered, StreamExt as _};
 use jsonrpsee::{
     core::middleware::{Batch, BatchEntry, BatchEntryErr, Notification, RpcServiceT},
     server::{BatchResponseBuilder, MethodResponse},
-    types::{ErrorObjectOwned, Id, Request, error::INVALID_REQUEST_CODE},
+    types::{
+        ErrorObjectOwned, Id, Request,
+        error::{INVALID_REQUEST_CODE, reject_too_big_batch_response},
+    },
 };
 use tokio::sync::Semaphore;
 
 use crate::{
-    error_codes,
+    RpcLimits, error_codes,
     methods::{SUBSCRIBE, UNSUBSCRIBE, WAITING},
 };
 
 /// Text of geth where a subscription is impossible.
 const NO_NOTIFICATIONS: &str = "notifications not supported";
+/// Text for an answer that has no room to wait for its client.
+pub(crate) const NO_ROOM: &str = "too many large answers wait for their clients";
 /// Text for what is refused because too much is going on.
 pub(crate) const TOO_MANY: &str = "too many requests at the same time";
 
@@ -29,31 +35,42 @@ const READS_ONLY: &str = "not leader - reads only";
 /// Text for a message that came over WebSocket without an id that can be answered.
 const UNREADABLE_ID: &str = "invalid request: over WebSocket an id is a text or a whole number";
 
-/// Marks calls that came over HTTP, where every id is read.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Posted;
-
 /// Marks the answer to a single call that this node never does for clients.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Forbidden;
 
-/// Wraps the dispatcher: metrics, a time limit, geth's text for unknown methods, and batches whose
-/// calls overlap.
-#[derive(Clone)]
-pub(crate) struct CallMiddleware<S> {
-    pub(crate) inner: S,
-    pub(crate) methods: Arc<HashSet<&'static str>>,
+/// What the calls of all clients share.
+pub(crate) struct Calls {
+    pub(crate) methods: HashSet<&'static str>,
     /// Whether transactions of clients are refused.
     pub(crate) read_only: bool,
     pub(crate) metrics: Metrics,
-    pub(crate) call_timeout: Duration,
+    pub(crate) limits: RpcLimits,
     /// A WebSocket client may send calls without waiting for answers: these bound all clients.
-    pub(crate) admitted: Arc<Semaphore>,
-    pub(crate) working: Arc<Semaphore>,
+    pub(crate) admitted: Semaphore,
+    pub(crate) working: Semaphore,
+    pub(crate) outbox: Outbox,
+}
+
+impl Calls {
+    /// Counts a refusal that is not that of one method.
+    pub(crate) fn count_refusal(&self) {
+        let labels = MethodLabels { method: "other" };
+        self.metrics.rpc_requests.inc(&labels);
+        self.metrics.rpc_errors.inc(&labels);
+    }
+}
+
+/// Wraps the dispatcher for one HTTP request or one WebSocket: metrics, a time limit, geth's text for
+/// unknown methods, and batches whose calls overlap.
+#[derive(Clone)]
+pub(crate) struct CallMiddleware<S> {
+    pub(crate) inner: S,
+    pub(crate) all: Arc<Calls>,
     /// This bounds the one client, so that none takes the place of all others.
     pub(crate) own: Arc<Semaphore>,
-    pub(crate) batch_concurrency: usize,
-    pub(crate) answer_bytes: usize,
+    /// The answers that wait for the WebSocket; none over HTTP.
+    pub(crate) socket: Option<Unsent>,
 }
 
 impl<S> RpcServiceT for CallMiddleware<S>
@@ -75,7 +92,8 @@ where
         let this = self.clone();
         async move {
             let forbidden = this.forbids(&request.method);
-            let mut answer = this.observed(request).await;
+            let id = request.id.clone();
+            let mut answer = this.queued(id, this.observed(request).await);
             if forbidden {
                 answer.extensions_mut().insert(Forbidden);
             }
@@ -85,33 +103,7 @@ where
 
     fn batch<'a>(&self, batch: Batch<'a>) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
-        async move {
-            let mut answers = BatchResponseBuilder::new_with_limit(this.answer_bytes);
-            let mut notified = false;
-            // Started in order and answered in order; those in between overlap.
-            let mut entries = batch.into_iter();
-            let mut calls = FuturesOrdered::new();
-            loop {
-                while calls.len() < this.batch_concurrency.max(1) {
-                    let Some(entry) = entries.next() else { break };
-                    calls.push_back(this.entry(entry));
-                }
-                match calls.next().await {
-                    None => break,
-                    Some(None) => notified = true,
-                    Some(Some(answer)) => {
-                        if let Err(too_large) = answers.append(answer) {
-                            return too_large;
-                        }
-                    }
-                }
-            }
-            if answers.is_empty() && notified {
-                MethodResponse::notification()
-            } else {
-                MethodResponse::from_batch(answers.finish())
-            }
-        }
+        async move { this.queued(Id::Null, this.entries(batch).await) }
     }
 
     fn notification<'a>(
@@ -121,7 +113,7 @@ where
         let this = self.clone();
         async move {
             let answer = this.without_id(notification).await;
-            answer.unwrap_or_else(MethodResponse::notification)
+            answer.map_or_else(MethodResponse::notification, |it| this.queued(Id::Null, it))
         }
     }
 }
@@ -130,6 +122,63 @@ impl<S> CallMiddleware<S>
 where
     S: RpcServiceT<MethodResponse = MethodResponse>,
 {
+    /// Counts an answer that will wait for a WebSocket, or refuses it.
+    fn queued(&self, id: Id<'_>, answer: MethodResponse) -> MethodResponse {
+        let Some(socket) = &self.socket else { return answer };
+        let has_room = |answer: &MethodResponse| socket.admit(answer.as_json().get().len());
+        if has_room(&answer) {
+            return answer;
+        }
+        self.all.count_refusal();
+        // The id may be what is large.
+        Some(no_room(id)).filter(has_room).unwrap_or_else(|| no_room(Id::Null))
+    }
+
+    async fn entries(&self, batch: Batch<'_>) -> MethodResponse {
+        let limits = &self.all.limits;
+        let mut answers = BatchResponseBuilder::new_with_limit(limits.answer_bytes as usize);
+        let (room, mut notified) = (self.all.outbox.room(), false);
+        // Started in order and answered in order; those in between overlap.
+        let mut entries = batch.into_iter();
+        let mut calls = FuturesOrdered::new();
+        loop {
+            while calls.len() < limits.batch_concurrency.max(1) {
+                let Some(entry) = entries.next() else { break };
+                calls.push_back(async {
+                    self.entry(entry).await.map(|answer| self.kept(answer, &room))
+                });
+            }
+            match calls.next().await {
+                None => break,
+                Some(None) => notified = true,
+                Some(Some(answer)) => {
+                    if let Err(refusal) = answer.and_then(|answer| answers.append(answer)) {
+                        return refusal;
+                    }
+                }
+            }
+        }
+        if answers.is_empty() && notified {
+            MethodResponse::notification()
+        } else {
+            MethodResponse::from_batch(answers.finish())
+        }
+    }
+
+    /// Counts an answer as soon as it is there, though it may wait for those before it. Else the answer to the
+    /// whole batch.
+    fn kept(&self, answer: MethodResponse, room: &Room) -> Result<MethodResponse, MethodResponse> {
+        let (bytes, most) = (answer.as_json().get().len(), self.all.limits.answer_bytes as usize);
+        if room.bytes() + bytes > most {
+            Err(MethodResponse::error(Id::Null, reject_too_big_batch_response(most)))
+        } else if room.grow(bytes) {
+            Ok(answer)
+        } else {
+            self.all.count_refusal();
+            Err(no_room(Id::Null))
+        }
+    }
+
     async fn entry(
         &self,
         entry: Result<BatchEntry<'_>, BatchEntryErr<'_>>,
@@ -152,7 +201,7 @@ where
     /// calls for such ones whose ids it cannot read, and their clients wait.
     async fn without_id(&self, call: Notification<'_>) -> Option<MethodResponse> {
         let Notification { jsonrpc, method, params, extensions } = call;
-        if extensions.get::<Posted>().is_none() {
+        if self.socket.is_some() {
             return Some(failure(Id::Null, INVALID_REQUEST_CODE, UNREADABLE_ID.into()));
         }
         self.observed(Request { jsonrpc, id: Id::Null, method, params, extensions }).await;
@@ -160,18 +209,18 @@ where
     }
 
     fn forbids(&self, method: &str) -> bool {
-        self.read_only && WRITES.contains(&method)
+        self.all.read_only && WRITES.contains(&method)
     }
 
     async fn observed(&self, request: Request<'_>) -> MethodResponse {
-        let known = self.methods.get(request.method.as_ref()).copied();
+        let known = self.all.methods.get(request.method.as_ref()).copied();
         let labels = MethodLabels { method: known.unwrap_or("other") };
         let started = std::time::Instant::now();
         let id = request.id.clone().into_owned();
         let answer = if self.forbids(&request.method) {
             failure(id, error_codes::NOT_SERVED, READS_ONLY.into())
         } else if known.is_some() {
-            match (self.own.try_acquire(), self.admitted.try_acquire()) {
+            match (self.own.try_acquire(), self.all.admitted.try_acquire()) {
                 (Ok(_own), Ok(_admitted)) => self.limited(id, request).await,
                 _ => failure(id, error_codes::LIMIT_EXCEEDED, TOO_MANY.into()),
             }
@@ -180,11 +229,11 @@ where
             let text = format!("the method {name} does not exist/is not available");
             failure(id, error_codes::NOT_SERVED, text.into())
         };
-        self.metrics.rpc_requests.inc(&labels);
+        self.all.metrics.rpc_requests.inc(&labels);
         if answer.is_error() {
-            self.metrics.rpc_errors.inc(&labels);
+            self.all.metrics.rpc_errors.inc(&labels);
         }
-        self.metrics.rpc_duration.observe(started.elapsed());
+        self.all.metrics.rpc_duration.observe(started.elapsed());
         answer
     }
 
@@ -193,7 +242,7 @@ where
             // Those that wait for a block are bounded on their own and keep nobody from working.
             let _working = match request.method.as_ref() {
                 WAITING => None,
-                _ => self.working.acquire().await.ok(),
+                _ => self.all.working.acquire().await.ok(),
             };
             let subscribes = [SUBSCRIBE, UNSUBSCRIBE].contains(&request.method.as_ref());
             let id = request.id.clone().into_owned();
@@ -204,11 +253,15 @@ where
             }
             answer
         };
-        match tokio::time::timeout(self.call_timeout, work).await {
+        match tokio::time::timeout(self.all.limits.call_timeout, work).await {
             Ok(answer) => answer,
             Err(_) => failure(id, error_codes::UNAVAILABLE, "request timed out".into()),
         }
     }
+}
+
+fn no_room(id: Id<'_>) -> MethodResponse {
+    failure(id, error_codes::LIMIT_EXCEEDED, NO_ROOM.into())
 }
 
 fn failure(id: Id<'_>, code: i32, text: Cow<'static, str>) -> MethodResponse {

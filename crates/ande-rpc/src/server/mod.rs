@@ -2,10 +2,9 @@
 //! of its own, and other paths beside it.
 
 mod call_ids;
-mod header_timeout;
+mod front;
 mod health;
 mod json_rpc;
-mod listener;
 mod middleware;
 mod ops;
 mod page;
@@ -14,17 +13,18 @@ mod request_body;
 mod response_headers;
 mod rest;
 
-use std::{convert::Infallible, sync::Arc};
+use std::convert::Infallible;
 
+use ande_http::Server;
 use ande_telemetry::Gauge;
 use axum::{extract::Request, http::StatusCode, response::Response};
 use jsonrpsee::server::ServerHandle;
-use tokio::{net::TcpListener, sync::Semaphore};
-use tokio_util::{sync::CancellationToken, task::TaskTracker};
+use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
 use tower::Service;
 use tower_http::timeout::TimeoutLayer;
 
-use self::listener::{Acceptor, Front};
+use self::front::Front;
 pub use self::{
     ops::serve_ops,
     public::serve_public,
@@ -38,7 +38,7 @@ async fn serve<R>(
     front: Front<R>,
     sessions: ServerHandle,
     connections: usize,
-    open: Option<Gauge>,
+    open: Gauge,
     shutdown: CancellationToken,
 ) where
     R: Service<Request, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
@@ -46,30 +46,21 @@ async fn serve<R>(
 {
     let limits = front.context.services.limits;
     let feeding = tokio::spawn(feed(front.context.clone(), shutdown.clone()));
-    let acceptor = Arc::new(Acceptor {
+    let server = Server {
+        outbox: front.context.outbox.clone(),
         front,
-        slots: Arc::new(Semaphore::new(connections)),
+        connections,
         open,
         head_timeout: limits.head_timeout,
         grace: limits.grace,
         shutdown: shutdown.clone(),
-        connections: TaskTracker::new(),
-    });
-    let connections = acceptor.connections.clone();
-    let accepting: Vec<_> =
-        listeners.into_iter().map(|listener| acceptor.clone().run(listener)).collect();
-    // Every copy of the routes counts as an open session of JSON-RPC.
-    drop(acceptor);
-    futures::future::join_all(accepting).await;
-    // Also without a listener this serves until it is told to stop.
-    shutdown.cancelled().await;
-    let _ = sessions.stop();
-    connections.close();
-    let _ = tokio::time::timeout(limits.grace, async {
-        connections.wait().await;
-        sessions.stopped().await;
-    })
-    .await;
+    };
+    let end_sessions = async {
+        shutdown.cancelled().await;
+        let _ = sessions.stop();
+        let _ = tokio::time::timeout(limits.grace, sessions.stopped()).await;
+    };
+    tokio::join!(server.run(listeners), end_sessions);
     feeding.abort();
 }
 

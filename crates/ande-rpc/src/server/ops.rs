@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ande_clock::now_ms;
-use ande_telemetry::METRICS_CONTENT_TYPE;
+use ande_telemetry::{Gauge, METRICS_CONTENT_TYPE};
 use axum::{
     Json,
     extract::State,
@@ -16,7 +16,7 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceBuilder;
 
-use super::{health, json_rpc::json_rpc, listener::Front, page, serve, timeout};
+use super::{front::Front, health, json_rpc::json_rpc, page, serve, timeout};
 use crate::{
     RpcServices,
     context::Context,
@@ -47,7 +47,7 @@ pub fn serve_ops(
         .layer(timeout(&limits));
     let rpc = page::before(ServiceBuilder::new().layer(timeout(&limits)).service(rpc));
     let front = Front { rpc, routes, context };
-    Ok(serve(vec![listener], front, sessions, OPS_CONNECTIONS, None, shutdown))
+    Ok(serve(vec![listener], front, sessions, OPS_CONNECTIONS, Gauge::default(), shutdown))
 }
 
 async fn metrics(State(context): State<Arc<Context>>) -> Response {

@@ -17,7 +17,7 @@ use tower::ServiceBuilder;
 use tower_http::cors::{Any, CorsLayer};
 
 use super::{
-    HEADER_NODE, HEADER_PROPOSER, health, json_rpc::json_rpc, listener::Front, rest, serve, timeout,
+    HEADER_NODE, HEADER_PROPOSER, front::Front, health, json_rpc::json_rpc, rest, serve, timeout,
 };
 use crate::{RpcServices, context::Context};
 
@@ -51,7 +51,7 @@ pub fn serve_public(
         .merge(peer.layer(from_fn_with_state(context.clone(), count_peer_request)));
     let rpc = ServiceBuilder::new().layer(cors).layer(timeout(&limits)).service(rpc);
     let front = Front { rpc, routes, context };
-    Ok(serve(listeners, front, sessions, limits.connections, Some(open), shutdown))
+    Ok(serve(listeners, front, sessions, limits.connections, open, shutdown))
 }
 
 async fn count_peer_request(

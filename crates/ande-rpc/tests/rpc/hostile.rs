@@ -2,13 +2,19 @@
 
 use std::time::Duration;
 
+use alloy_primitives::TxKind;
 use ande_rpc::RpcLimits;
+use ande_telemetry::MethodLabels;
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
-use tokio_tungstenite::{connect_async, tungstenite::Message};
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    net::TcpStream,
+};
+use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async, tungstenite::Message};
 
 use crate::{
-    fixture::{Node, transfer},
+    fixture::{Node, invoke, transfer},
     http::until,
 };
 
@@ -17,6 +23,15 @@ const FOR_EVER: Duration = Duration::from_secs(3600);
 
 fn call(id: u64, method: &str, params: Value) -> Value {
     json!({"jsonrpc": "2.0", "id": id, "method": method, "params": params})
+}
+
+/// Pings come in between.
+async fn next_answer(socket: &mut WebSocketStream<MaybeTlsStream<TcpStream>>) -> Value {
+    loop {
+        if let Message::Text(text) = socket.next().await.unwrap().unwrap() {
+            return serde_json::from_str(&text).unwrap();
+        }
+    }
 }
 
 #[tokio::test]
@@ -66,13 +81,93 @@ async fn one_socket_cannot_take_the_places_of_all() {
     for (socket, expected) in [(&mut greedy, json!(-32005)), (&mut honest, Value::Null)] {
         let quick = call(9, "eth_chainId", json!([]));
         socket.send(Message::text(quick.to_string())).await.unwrap();
-        // Pings come in between.
-        let answer: Value = loop {
-            if let Message::Text(text) = socket.next().await.unwrap().unwrap() {
-                break serde_json::from_str(&text).unwrap();
-            }
-        };
+        let answer = next_answer(socket).await;
         assert_eq!((&answer["id"], &answer["error"]["code"]), (&json!(9), &expected), "{answer}");
+    }
+}
+
+/// A node with room for one large answer, a call whose answer is one, and a batch whose answer is more than a
+/// connection holds.
+async fn with_large_answers() -> (Node, Value, Value) {
+    let limits = RpcLimits { unsent_bytes: 1, call_timeout: FOR_EVER, ..RpcLimits::default() };
+    let mut node = Node::start_with(limits).await;
+    node.block(vec![invoke(11, 0, TxKind::Create, vec![7; 120_000].into(), 1)]).await;
+    let large = call(1, "eth_getBlockByNumber", json!(["0x1", true]));
+    let huge = json!(vec![&large; 60]);
+    (node, large, huge)
+}
+
+/// Waits until a call is served over HTTP, and takes the whole answer.
+async fn until_served(node: &Node, call: &Value) {
+    let ask = async {
+        loop {
+            let answer = node.post(call.to_string()).await;
+            let is_served = answer.status() == 200;
+            answer.bytes().await.unwrap();
+            if is_served {
+                break;
+            }
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(30), ask).await.expect("it stays refused");
+}
+
+#[tokio::test]
+async fn an_answer_that_nobody_takes_has_large_ones_refused_until_its_client_is_gone() {
+    let (node, large, huge) = with_large_answers().await;
+    let mut slow = TcpStream::connect(node.rpc).await.unwrap();
+    let (head, body) =
+        ("POST / HTTP/1.1\r\nhost: x\r\ncontent-type: application/json", huge.to_string());
+    let request = format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+    slow.write_all(request.as_bytes()).await.unwrap();
+    slow.read_u8().await.unwrap();
+
+    let refused = node.post(large.to_string()).await;
+    assert_eq!(refused.status(), 429);
+    assert_eq!(refused.json::<Value>().await.unwrap()["error"]["code"], -32005);
+    assert_eq!(node.call("eth_chainId", json!([])).await.unwrap(), "0x181e");
+    drop(slow);
+    until_served(&node, &large).await;
+}
+
+#[tokio::test]
+async fn answers_count_while_they_wait_for_the_rest_of_their_batch() {
+    let (node, large, _) = with_large_answers().await;
+    *node.pool.delay.lock().unwrap() = Some(FOR_EVER);
+    let stuck = call(0, "eth_sendRawTransaction", json!([transfer(12, 0)]));
+    let batch = node.post(json!([stuck, large]).to_string());
+    let refused = async {
+        let calls = MethodLabels { method: "eth_getBlockByNumber" };
+        until(|| node.metrics.rpc_requests.get(&calls) == 1).await;
+        node.post(large.to_string()).await.status()
+    };
+    tokio::select! {
+        _ = batch => panic!("the batch has ended"),
+        status = refused => assert_eq!(status, 429),
+    }
+}
+
+#[tokio::test]
+async fn answers_that_a_socket_does_not_take_count_until_it_does_or_ends() {
+    let (node, large, huge) = with_large_answers().await;
+    let open = async || connect_async(format!("ws://{}", node.ws)).await.unwrap().0;
+    let mut other = open().await;
+    let calls = MethodLabels { method: "eth_getBlockByNumber" };
+    for takes_it in [true, false] {
+        let (mut slow, before) = (open().await, node.metrics.rpc_requests.get(&calls));
+        slow.send(Message::text(huge.to_string())).await.unwrap();
+        until(|| node.metrics.rpc_requests.get(&calls) == before + 60).await;
+        for (asked, id) in [(large.clone(), json!(1)), (json!([large]), Value::Null)] {
+            other.send(Message::text(asked.to_string())).await.unwrap();
+            let answer = next_answer(&mut other).await;
+            assert_eq!((&answer["id"], &answer["error"]["code"]), (&id, &json!(-32005)));
+        }
+        if takes_it {
+            assert_eq!(next_answer(&mut slow).await[59]["result"]["number"], "0x1");
+        } else {
+            drop(slow);
+        }
+        until_served(&node, &large).await;
     }
 }
 

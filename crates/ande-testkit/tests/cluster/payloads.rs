@@ -1,15 +1,20 @@
 //! An external sequencer that has its payloads ordered and stored by the nodes (`ande payloads`).
 
-use std::{path::Path, time::Duration};
+use std::{ffi::OsString, path::Path, time::Duration};
 
-use ande_devnet::{FUNDED_ACCOUNTS, Mode, account_key, cli_binary, wait_until};
+use ande_devnet::{
+    FUNDED_ACCOUNTS, Launch, Mode, OnOrphan, Process, account_key, cli_binary, wait_until,
+};
 use ande_node::{write_secret, write_validator_key};
 use ande_primitives::ValidatorKey;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{Result, ensure};
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
-use tokio::process::{Child, Command};
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    net::TcpStream,
+};
 
 const LIMIT: Duration = Duration::from_secs(30);
 /// Most bytes of a payload as JSON, as the documentation says.
@@ -19,7 +24,7 @@ const MAX_BYTES: usize = 130_560;
 struct Adapter {
     url: String,
     http: reqwest::Client,
-    _process: Child,
+    process: Process,
 }
 
 impl Adapter {
@@ -30,15 +35,22 @@ impl Adapter {
         token: Option<&Path>,
     ) -> Result<Self> {
         let listen = format!("127.0.0.1:{}", ande_ports::reserve()?);
-        let process = Command::new(cli_binary()?)
-            .args(["payloads", "--listen", &listen, "--rpc", &cluster.node(index)?.rpc_url()])
-            .arg("--key")
-            .arg(key)
-            .args(token.iter().flat_map(|file| [Path::new("--token-file"), *file]))
-            .kill_on_drop(true)
-            .spawn()?;
+        let rpc = cluster.node(index)?.rpc_url();
+        let mut args =
+            ["payloads", "--listen", &listen, "--rpc", &rpc, "--key"].map(OsString::from).to_vec();
+        args.push(key.into());
+        args.extend(token.iter().flat_map(|file| ["--token-file".into(), file.into()]));
+        let process = Process::spawn(&Launch {
+            name: "ande payloads".into(),
+            program: cli_binary()?,
+            args,
+            dir: cluster.dir().into(),
+            env: Vec::new(),
+            log: cluster.dir().join("payloads.log"),
+            on_orphan: OnOrphan::Kill,
+        })?;
         let http = reqwest::Client::builder().no_proxy().build()?;
-        let adapter = Self { url: format!("http://{listen}"), http, _process: process };
+        let adapter = Self { url: format!("http://{listen}"), http, process };
         wait_until("the adapter answers", LIMIT, async || {
             Ok(adapter.get("/health").await.ok().filter(|(code, _)| *code == 200))
         })
@@ -172,6 +184,9 @@ async fn payloads_of_an_external_sequencer_outlive_the_leader() -> Result<()> {
             for index in 0..cluster.size() {
                 adapters.push(Adapter::start(cluster, index, &key, None).await?);
             }
+            let mut slow =
+                TcpStream::connect(adapters[0].url.trim_start_matches("http://")).await?;
+            slow.write_all(b"GET /health HTTP/1.1\r\nhost:").await?;
             let leader = async |lost: Option<usize>| {
                 wait_until("a node leads", LIMIT, async || {
                     for (index, adapter) in adapters.iter().enumerate() {
@@ -201,7 +216,10 @@ async fn payloads_of_an_external_sequencer_outlive_the_leader() -> Result<()> {
 
             let token = cluster.dir().join("token");
             write_secret(&token, "secret\n")?;
-            asks_for_the_token(&Adapter::start(cluster, first, &key, Some(&token)).await?).await?;
+            let mut guarded = Adapter::start(cluster, first, &key, Some(&token)).await?;
+            asks_for_the_token(&guarded).await?;
+            let end = guarded.process.stop(LIMIT).await?;
+            ensure!(end.success(), "SIGTERM gave {end}");
 
             cluster.kill(first).await?;
             let second = leader(Some(first)).await?;
@@ -211,7 +229,11 @@ async fn payloads_of_an_external_sequencer_outlive_the_leader() -> Result<()> {
             let (_, after) = leading.get("/leader").await?;
             ensure!(after["next_height"] == 4, "{after}");
             ensure!(after["epoch"].as_u64() > before["epoch"].as_u64(), "{before} {after}");
-            leading.certify(4, &filled(payload(4, "a"), MAX_BYTES)).await
+            leading.certify(4, &filled(payload(4, "a"), MAX_BYTES)).await?;
+            let cut_off =
+                tokio::time::timeout(LIMIT, slow.read_to_end(&mut Vec::new())).await.is_ok();
+            ensure!(cut_off, "a request that never ends keeps its connection");
+            Ok(())
         })
         .await
 }
