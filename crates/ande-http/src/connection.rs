@@ -156,7 +156,7 @@ mod tests {
     #[tokio::test]
     async fn a_client_is_heard_again_when_its_backlog_is_short() {
         let (mut client, mut connection) = connect(8);
-        assert!(connection.unsent.admit(BACKLOG + 2));
+        connection.unsent.admit(BACKLOG + 2).unwrap().queued();
         client.write_all(b"?").await.unwrap();
         for is_heard in [false, true] {
             connection.write_all(b"!").await.unwrap();
@@ -167,7 +167,7 @@ mod tests {
     #[tokio::test]
     async fn a_backlog_does_not_keep_the_session_of_a_client_that_is_gone() {
         let (client, mut connection) = connect(8);
-        assert!(connection.unsent.admit(2 * BACKLOG));
+        connection.unsent.admit(2 * BACKLOG).unwrap().queued();
         drop(client);
         connection.write_all(b"!").await.unwrap_err();
         assert!(matches!(poll!(Box::pin(connection.read_u8())), Poll::Ready(Err(_))));

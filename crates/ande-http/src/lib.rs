@@ -5,5 +5,5 @@ mod header_timeout;
 mod outbox;
 mod server;
 
-pub use outbox::{Outbox, Room, Unsent};
+pub use outbox::{Admitted, Outbox, Room, Unsent};
 pub use server::{Answer, Server};

@@ -100,10 +100,12 @@ pub struct Unsent(Arc<Room>);
 
 impl Unsent {
     /// Counts an answer of so many bytes, if there is room for it.
-    pub fn admit(&self, answer: usize) -> bool {
+    #[must_use]
+    pub fn admit(&self, answer: usize) -> Option<Admitted<'_>> {
         let all = &self.0.all;
         let is_free = self.bytes() <= all.most / SHARES && all.bytes.load(SeqCst) <= all.most;
-        self.0.add_if(answer <= SMALL || is_free, answer)
+        let is_in = self.0.add_if(answer <= SMALL || is_free, answer);
+        is_in.then(|| Admitted { unsent: self, bytes: answer })
     }
 
     pub(crate) fn bytes(&self) -> usize {
@@ -118,22 +120,55 @@ impl Unsent {
     }
 }
 
+/// An answer on its way to the connection. Dropped on that way it counts no longer.
+#[derive(Debug)]
+pub struct Admitted<'a> {
+    unsent: &'a Unsent,
+    bytes: usize,
+}
+
+impl Admitted<'_> {
+    /// The connection will write it.
+    pub fn queued(mut self) {
+        self.bytes = 0;
+    }
+}
+
+impl Drop for Admitted<'_> {
+    fn drop(&mut self) {
+        self.unsent.written(self.bytes);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     const LARGE: usize = SMALL + 1;
 
+    fn queue(client: &Unsent, bytes: usize) -> bool {
+        client.admit(bytes).map(Admitted::queued).is_some()
+    }
+
+    #[test]
+    fn what_is_never_queued_counts_no_longer() {
+        let client = Outbox::new(0).client();
+        let given_up = client.admit(LARGE).unwrap();
+        assert!(!queue(&client, LARGE));
+        drop(given_up);
+        assert!(queue(&client, LARGE));
+    }
+
     #[test]
     fn one_client_gets_a_share_and_more_as_it_takes_its_answers() {
         let outbox = Outbox::new(SHARES * LARGE);
         let (greedy, other) = (outbox.client(), outbox.client());
-        assert_eq!([LARGE; 3].map(|bytes| greedy.admit(bytes)), [true, true, false]);
-        assert!(greedy.admit(SMALL) && other.admit(LARGE));
+        assert_eq!([LARGE; 3].map(|bytes| queue(&greedy, bytes)), [true, true, false]);
+        assert!(queue(&greedy, SMALL) && queue(&other, LARGE));
         greedy.written(LARGE);
-        assert!(!greedy.admit(LARGE), "the small answer counts too");
+        assert!(!queue(&greedy, LARGE), "the small answer counts too");
         greedy.written(SMALL);
-        assert!(greedy.admit(LARGE));
+        assert!(queue(&greedy, LARGE));
         greedy.written(usize::MAX);
         assert_eq!(outbox.bytes.load(SeqCst), LARGE, "what else it writes frees nothing of others");
         drop(other);
@@ -155,7 +190,7 @@ mod tests {
         let outbox = Outbox::new(0);
         let hold = |bytes| outbox.hold(vec![1; bytes].into());
         let rest = hold(LARGE).unwrap().split_off(SMALL);
-        assert!(hold(LARGE).is_none() && !outbox.client().admit(LARGE));
+        assert!(hold(LARGE).is_none() && !queue(&outbox.client(), LARGE));
         assert!(hold(SMALL).is_some());
         drop(rest);
         assert_eq!(hold(LARGE).unwrap(), vec![1; LARGE]);

@@ -33,8 +33,8 @@ pub struct RawRpc {
     pub body_bytes: u32,
     /// Largest answer of a call or a batch, bytes.
     pub answer_bytes: u32,
-    /// Bytes of answers that wait in memory until their clients take them. With more, or a quarter of that
-    /// for one WebSocket, answers above 64 KiB are refused with code -32005, single calls over HTTP with status 429.
+    /// Bytes of answers and notifications that wait in memory until their clients take them. With more, or a
+    /// quarter of that for one WebSocket, one above 64 KiB is refused with code -32005 or ends its subscription.
     pub unsent_bytes: usize,
     /// Most calls in one batch.
     pub batch_calls: u32,

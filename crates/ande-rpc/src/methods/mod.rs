@@ -104,7 +104,7 @@ impl Table {
                 SUBSCRIBE,
                 "eth_subscription",
                 UNSUBSCRIBE,
-                |params, pending, context, _| subscriptions::subscribe(params, pending, context),
+                subscriptions::subscribe,
             )?;
         }
         Ok(())

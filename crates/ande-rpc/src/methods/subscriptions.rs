@@ -7,10 +7,11 @@ use alloy::rpc::types::{
     pubsub::{PubSubSyncStatus, SyncStatusMetadata},
 };
 use alloy_primitives::B256;
+use ande_http::Unsent;
 use ande_primitives::Height;
 use ande_telemetry::{Metrics, SubscriptionEndLabels, TopicLabels};
 use jsonrpsee::{
-    PendingSubscriptionSink, SubscriptionSink,
+    Extensions, PendingSubscriptionSink, SubscriptionSink,
     core::{SubscriptionError, traits::IdProvider},
     types::{Params, SubscriptionId},
 };
@@ -115,6 +116,8 @@ enum Ended {
     TooSlow,
     /// The client took messages more slowly than they came.
     Lagging,
+    /// A large message found no room to wait for the client.
+    Full,
     Stopping,
     Failed,
 }
@@ -124,6 +127,7 @@ impl Ended {
         SubscriptionEndLabels::new(match self {
             Self::TooSlow => "slow",
             Self::Lagging => "lagging",
+            Self::Full => "full",
             Self::Stopping => "stopping",
             Self::Failed => "failed",
         })
@@ -134,6 +138,7 @@ impl fmt::Display for Ended {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::TooSlow | Self::Lagging => "the subscription ended: the client is too slow",
+            Self::Full => "the subscription ended: too many large answers wait for their clients",
             Self::Stopping => "the subscription ended: the node is stopping",
             Self::Failed => "the subscription ended: the node cannot read a block",
         })
@@ -145,7 +150,9 @@ pub(crate) async fn subscribe(
     params: Params<'static>,
     pending: PendingSubscriptionSink,
     context: Arc<Context>,
+    mut socket: Extensions,
 ) -> Result<(), SubscriptionError> {
+    let unsent = socket.remove::<Unsent>().ok_or("a subscription needs a WebSocket")?;
     let topic = match topic(&context, &params) {
         Ok(topic) => topic,
         Err(error) => {
@@ -156,7 +163,7 @@ pub(crate) async fn subscribe(
     // Before the client hears that it is subscribed, so that it misses nothing after it.
     let blocks = Blocks { seen: context.heads().latest, feed: context.feed.subscribe() };
     let sink = pending.accept().await?;
-    let client = Client::new(sink, &context, &topic);
+    let client = Client::new(sink, unsent, &context, &topic);
     let ended = tokio::select! {
         () = client.sink.closed() => return Ok(()),
         ended = async {
@@ -182,6 +189,7 @@ pub(crate) async fn subscribe(
 /// A subscribed client; counts as an open subscription until it is dropped.
 struct Client {
     sink: SubscriptionSink,
+    unsent: Unsent,
     patience: Duration,
     metrics: Metrics,
     labels: TopicLabels,
@@ -194,10 +202,10 @@ impl Drop for Client {
 }
 
 impl Client {
-    fn new(sink: SubscriptionSink, context: &Context, topic: &Topic) -> Self {
+    fn new(sink: SubscriptionSink, unsent: Unsent, context: &Context, topic: &Topic) -> Self {
         let (labels, metrics) = (TopicLabels::new(topic.name()), context.services.metrics.clone());
         metrics.rpc_subscriptions.inc(&labels);
-        Self { sink, patience: context.services.limits.slow_client, metrics, labels }
+        Self { sink, unsent, patience: context.services.limits.slow_client, metrics, labels }
     }
 
     async fn tell(&self, message: &impl Serialize) -> Result<(), Ended> {
@@ -205,7 +213,9 @@ impl Client {
             tracing::error!(%error, "a notification cannot be encoded");
             Ended::Failed
         })?;
+        let admitted = self.unsent.admit(message.get().len()).ok_or(Ended::Full)?;
         self.sink.send_timeout(message, self.patience).await.map_err(|_| Ended::TooSlow)?;
+        admitted.queued();
         self.metrics.rpc_notifications.inc(&self.labels);
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, collections::HashSet, future::Future, sync::Arc};
 
-use ande_http::{Outbox, Room, Unsent};
+use ande_http::{Admitted, Outbox, Room, Unsent};
 use ande_telemetry::{MethodLabels, Metrics};
 use futures::stream::{FuturesOrdered, StreamExt as _};
 use jsonrpsee::{
@@ -124,8 +124,13 @@ where
 {
     /// Counts an answer that will wait for a WebSocket, or refuses it.
     fn queued(&self, id: Id<'_>, answer: MethodResponse) -> MethodResponse {
-        let Some(socket) = &self.socket else { return answer };
-        let has_room = |answer: &MethodResponse| socket.admit(answer.as_json().get().len());
+        // The answer to a subscription has gone out by itself.
+        let Some(socket) = self.socket.as_ref().filter(|_| !answer.is_subscription()) else {
+            return answer;
+        };
+        let has_room = |answer: &MethodResponse| {
+            socket.admit(answer.as_json().get().len()).map(Admitted::queued).is_some()
+        };
         if has_room(&answer) {
             return answer;
         }

@@ -192,6 +192,31 @@ async fn clients_that_do_not_keep_up_lose_their_subscription() {
 }
 
 #[tokio::test]
+async fn large_notifications_that_nobody_takes_end_their_subscription() {
+    let limits = RpcLimits { unsent_bytes: 1 << 20, socket_queue: 1_000, ..RpcLimits::default() };
+    let apis = RpcApis { pending_transactions: true, ..RpcApis::default() };
+    let node = Node::start_evm_with(limits, apis).await;
+    let raw = invoke(11, 0, TxKind::Call(LOGGER), vec![7; 120_000].into(), 1);
+    node.call("eth_sendRawTransaction", json!([raw])).await.unwrap();
+    let mut deaf = Client::open(&node).await;
+    let topic = watched_by(&mut deaf, true).await;
+    let told = || node.metrics.rpc_notifications.get(&topic);
+    let is_ended =
+        || node.metrics.rpc_subscriptions_ended.get(&SubscriptionEndLabels::new("full")) == 1;
+    while !is_ended() {
+        let before = told();
+        assert!(before < 200, "more than a connection holds");
+        node.pool.arrivals.send(keccak256(&raw)).unwrap();
+        until(|| told() > before || is_ended()).await;
+    }
+    for _ in 0..told() {
+        assert_eq!(deaf.next().await["params"]["result"]["hash"], json!(keccak256(&raw)));
+    }
+    assert!(deaf.next().await["params"]["error"].as_str().unwrap().contains("large answers"));
+    assert_eq!(deaf.call("eth_chainId", json!([])).await["result"], "0x181e");
+}
+
+#[tokio::test]
 async fn the_state_of_syncing_is_told_at_once_and_when_it_changes() {
     let node = Node::start_evm().await;
     let mut client = Client::open(&node).await;
