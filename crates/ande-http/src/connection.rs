@@ -55,6 +55,8 @@ impl<S> Connection<S> {
     ) -> Poll<io::Result<usize>> {
         let written = match written {
             Poll::Ready(written) => written,
+            // The goodbye of a WebSocket would wait as long again.
+            Poll::Pending if self.failure.is_some() => Err(io::ErrorKind::TimedOut.into()),
             Poll::Pending => {
                 let sleep = || Box::pin(tokio::time::sleep(STALL_TIMEOUT));
                 ready!(self.blocked.get_or_insert_with(sleep).as_mut().poll(cx));
@@ -144,13 +146,13 @@ mod tests {
     };
 
     use super::*;
-    use crate::Outbox;
+    use crate::AnswerBudget;
 
     /// A client and its connection, between which so many bytes fit.
     fn connect(buffer: usize) -> (DuplexStream, Connection<DuplexStream>) {
         let (client, server) = tokio::io::duplex(buffer);
         let slot = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
-        (client, Connection::new(server, slot, Gauge::default(), Outbox::new(0).client()))
+        (client, Connection::new(server, slot, Gauge::default(), AnswerBudget::new(0).client()))
     }
 
     #[tokio::test]
@@ -209,5 +211,6 @@ mod tests {
         let (wrote, read) = tokio::time::timeout(2 * STALL_TIMEOUT, both).await.unwrap();
         assert_eq!(wrote.unwrap_err().kind(), io::ErrorKind::TimedOut);
         assert_eq!(read.unwrap_err().kind(), io::ErrorKind::TimedOut);
+        assert!(matches!(poll!(Box::pin(writing.write_all(b"bye"))), Poll::Ready(Err(_))));
     }
 }

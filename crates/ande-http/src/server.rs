@@ -24,7 +24,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tower::ServiceExt as _;
 
 use crate::{
-    Outbox,
+    AnswerBudget,
     connection::Connection,
     header_timeout::{HeaderTimer, IDLE_TIMEOUT},
 };
@@ -55,7 +55,7 @@ pub struct Server<A> {
     /// Counts them.
     pub open: Gauge,
     /// Where the answers of upgraded connections count.
-    pub outbox: Outbox,
+    pub budget: AnswerBudget,
     /// Time for the head of a request to arrive.
     pub head_timeout: Duration,
     /// Time for open requests to finish at the end.
@@ -99,7 +99,7 @@ impl<A: Answer> Server<A> {
             };
             // Answers are small and complete; waiting for more to send costs 40 ms.
             let _ = stream.set_nodelay(true);
-            let connection = Connection::new(stream, slot, self.open.clone(), self.outbox.client());
+            let connection = Connection::new(stream, slot, self.open.clone(), self.budget.client());
             tasks.spawn(self.clone().serve(connection));
         }
     }
@@ -183,7 +183,7 @@ mod tests {
             front: Router::new(),
             connections: 1,
             open: Gauge::default(),
-            outbox: Outbox::new(0),
+            budget: AnswerBudget::new(0),
             head_timeout: IDLE_TIMEOUT,
             grace: IDLE_TIMEOUT,
             shutdown: CancellationToken::new(),

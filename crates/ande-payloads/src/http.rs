@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use alloy::contract::Error as CallError;
-use ande_http::{Outbox, Server};
+use ande_http::{AnswerBudget, Server};
 use axum::{
     Json, Router,
     extract::{FromRequestParts, Path, State},
@@ -65,7 +65,7 @@ pub async fn serve(
         connections: CONNECTIONS,
         open: Default::default(),
         // Nothing here is upgraded.
-        outbox: Outbox::new(0),
+        budget: AnswerBudget::new(0),
         head_timeout: LIMIT,
         grace: LIMIT,
         shutdown: CancellationToken::new(),

@@ -9,7 +9,7 @@ use std::{
 use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::{B256, keccak256};
 use ande_consensus::Heads;
-use ande_http::Outbox;
+use ande_http::AnswerBudget;
 use ande_primitives::{Commit, Domain, EpochSet, Height, NodeId};
 use ande_telemetry::BuildLabels;
 use tokio::sync::{Semaphore, watch};
@@ -34,7 +34,7 @@ pub(crate) struct Context {
     /// Bounds reads that may keep a core busy.
     pub(crate) heavy_reads: Arc<Semaphore>,
     /// Bounds the answers that wait for their clients.
-    pub(crate) outbox: Outbox,
+    pub(crate) budget: AnswerBudget,
     /// What is served here.
     pub(crate) namespaces: BTreeSet<Namespace>,
     /// Headers read lately.
@@ -73,7 +73,7 @@ impl Context {
             sync_waits: Arc::new(Semaphore::new(limits.sync_waits)),
             state_reads: Arc::new(Semaphore::new(limits.state_reads.max(1))),
             heavy_reads: Arc::new(Semaphore::new(limits.heavy_reads.max(1))),
-            outbox: Outbox::new(limits.unsent_bytes),
+            budget: AnswerBudget::new(limits.unsent_bytes),
             namespaces,
             headers: HeaderCache::default(),
             feed: Feed::after(shown(stored, &services).latest),

@@ -66,8 +66,8 @@ pub const ERROR_CODES: &[ErrorCode] = &[
     code(
         LIMIT_EXCEEDED,
         "more than the node serves: a search over too many blocks or logs, too many filters, too \
-         many requests at the same time, too many large answers that wait for their clients \
-         (whole HTTP requests with status 429)",
+         many requests at the same time (whole HTTP requests with status 429), too many large \
+         answers that wait for their clients",
         "with less, or later",
     ),
     simulation(simulation_code::NONCE_TOO_LOW, "`nonce too low`"),

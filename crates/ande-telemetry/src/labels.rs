@@ -58,7 +58,7 @@ labels!(
     /// A subscription that the node ended.
     SubscriptionEndLabels {
         /// `slow`: the client takes no message; `lagging`: it takes them more slowly than they
-        /// come; `stopping` and `failed`: the node's own doing.
+        /// come; `full`: too many answers wait for their clients; `stopping` and `failed`: the node's own doing.
         reason
     }
 );

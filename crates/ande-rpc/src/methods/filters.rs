@@ -8,6 +8,7 @@ use std::{
 
 use alloy::rpc::types::{FilterBlockOption, FilterChanges, Log, Transaction};
 use alloy_primitives::B256;
+use jsonrpsee::types::Params;
 use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::sync::broadcast::{Receiver, error::TryRecvError};
@@ -39,6 +40,13 @@ struct Entry {
     next: u64,
     touched: Instant,
     places: usize,
+}
+
+/// How far a filter had told.
+#[derive(Debug)]
+pub(crate) struct Mark {
+    id: String,
+    next: u64,
 }
 
 /// The filters of all clients. Their names cannot be guessed.
@@ -81,6 +89,18 @@ impl Filters {
     fn remove(&self, id: &str) -> bool {
         let removed = self.entries.lock().remove(id);
         removed.is_some_and(|entry| entry.touched.elapsed() < self.lifetime)
+    }
+
+    /// How far the filter has told that a poll names.
+    pub(crate) fn mark(&self, poll: &Params<'_>) -> Option<Mark> {
+        let id = FilterId::of(&Args::parse(poll, 1).ok()?).ok()?;
+        let next = self.with(&id, |entry| entry.next).ok()?;
+        Some(Mark { id, next })
+    }
+
+    /// Has the blocks or logs of an answer that was not sent told again. Pending transactions are not kept for that.
+    pub(crate) fn go_back(&self, mark: &Mark) {
+        let _ = self.with(&mark.id, |entry| entry.next = entry.next.min(mark.next));
     }
 
     /// Works on a living filter and keeps it alive.

@@ -35,6 +35,8 @@ use crate::{Namespace, RpcError, context::Context};
 pub(crate) const SUBSCRIBE: &str = "eth_subscribe";
 /// Ends one.
 pub(crate) const UNSUBSCRIBE: &str = "eth_unsubscribe";
+/// Tells what a filter has not told yet.
+pub(crate) const FILTER_CHANGES: &str = "eth_getFilterChanges";
 /// Answers only when a block came.
 pub(crate) const WAITING: &str = "eth_sendRawTransactionSync";
 
@@ -96,7 +98,7 @@ impl Table {
     fn filters(&mut self) -> Result<(), RegisterMethodError> {
         self.add("eth_newBlockFilter", 0, filters::new_block_filter)?;
         self.add("eth_newPendingTransactionFilter", 1, filters::new_pending_transaction_filter)?;
-        self.add("eth_getFilterChanges", 1, filters::get_filter_changes)?;
+        self.add(FILTER_CHANGES, 1, filters::get_filter_changes)?;
         self.add("eth_uninstallFilter", 1, filters::uninstall_filter)?;
         if self.serves(SUBSCRIBE) {
             self.names.extend([SUBSCRIBE, UNSUBSCRIBE]);

@@ -2,7 +2,7 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use ande_http::Unsent;
+use ande_http::{Room, Unsent};
 use axum::{
     body::Body,
     extract::Request,
@@ -64,7 +64,7 @@ pub(super) fn json_rpc(
         limits,
         admitted: Semaphore::new(limits.calls_waiting),
         working: Semaphore::new(limits.calls_at_once),
-        outbox: context.outbox.clone(),
+        context: context.clone(),
     });
     let config = ServerConfig::builder()
         .max_connections(u32::try_from(limits.connections).unwrap_or(u32::MAX))
@@ -138,14 +138,15 @@ where
     if response.extensions().get::<Forbidden>().is_some() {
         *response.status_mut() = StatusCode::FORBIDDEN;
     }
-    let (parts, body) = response.into_parts();
+    let (mut parts, body) = response.into_parts();
     let Ok(mut body) = axum::body::to_bytes(body, usize::MAX).await else {
         return StatusCode::INTERNAL_SERVER_ERROR.into_response();
     };
     if !ids.is_empty() {
         body = ids.restore(&String::from_utf8_lossy(&body)).into();
     }
-    match all.outbox.hold(body) {
+    let room = parts.extensions.remove::<Arc<Room>>();
+    match room.unwrap_or_else(|| Arc::new(all.context.budget.room())).hold(body) {
         Some(body) => Response::from_parts(parts, body.into()),
         None => refuse(all, NO_ROOM),
     }

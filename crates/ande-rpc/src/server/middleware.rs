@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, collections::HashSet, future::Future, sync::Arc};
 
-use ande_http::{Admitted, Outbox, Room, Unsent};
+use ande_http::{Room, Unsent};
 use ande_telemetry::{MethodLabels, Metrics};
 use futures::stream::{FuturesOrdered, StreamExt as _};
 use jsonrpsee::{
@@ -16,8 +16,10 @@ use jsonrpsee::{
 use tokio::sync::Semaphore;
 
 use crate::{
-    RpcLimits, error_codes,
-    methods::{SUBSCRIBE, UNSUBSCRIBE, WAITING},
+    RpcLimits,
+    context::Context,
+    error_codes,
+    methods::{FILTER_CHANGES, SUBSCRIBE, UNSUBSCRIBE, WAITING},
 };
 
 /// Text of geth where a subscription is impossible.
@@ -49,7 +51,7 @@ pub(crate) struct Calls {
     /// A WebSocket client may send calls without waiting for answers: these bound all clients.
     pub(crate) admitted: Semaphore,
     pub(crate) working: Semaphore,
-    pub(crate) outbox: Outbox,
+    pub(crate) context: Arc<Context>,
 }
 
 impl Calls {
@@ -92,8 +94,8 @@ where
         let this = self.clone();
         async move {
             let forbidden = this.forbids(&request.method);
-            let id = request.id.clone();
-            let mut answer = this.queued(id, this.observed(request).await);
+            let room = this.all.context.budget.room();
+            let mut answer = this.queued(this.observed(request, &room).await, room);
             if forbidden {
                 answer.extensions_mut().insert(Forbidden);
             }
@@ -103,7 +105,10 @@ where
 
     fn batch<'a>(&self, batch: Batch<'a>) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
-        async move { this.queued(Id::Null, this.entries(batch).await) }
+        async move {
+            let room = this.all.context.budget.room();
+            this.queued(this.entries(batch, &room).await, room)
+        }
     }
 
     fn notification<'a>(
@@ -113,7 +118,9 @@ where
         let this = self.clone();
         async move {
             let answer = this.without_id(notification).await;
-            answer.map_or_else(MethodResponse::notification, |it| this.queued(Id::Null, it))
+            answer.map_or_else(MethodResponse::notification, |it| {
+                this.queued(it, this.all.context.budget.room())
+            })
         }
     }
 }
@@ -122,27 +129,36 @@ impl<S> CallMiddleware<S>
 where
     S: RpcServiceT<MethodResponse = MethodResponse>,
 {
-    /// Counts an answer that will wait for a WebSocket, or refuses it.
-    fn queued(&self, id: Id<'_>, answer: MethodResponse) -> MethodResponse {
-        // The answer to a subscription has gone out by itself.
-        let Some(socket) = self.socket.as_ref().filter(|_| !answer.is_subscription()) else {
-            return answer;
-        };
-        let has_room = |answer: &MethodResponse| {
-            socket.admit(answer.as_json().get().len()).map(Admitted::queued).is_some()
-        };
-        if has_room(&answer) {
-            return answer;
+    /// Has a whole answer count until its client takes it.
+    fn queued(&self, mut answer: MethodResponse, room: Room) -> MethodResponse {
+        match &self.socket {
+            // It has gone out by itself.
+            Some(_) if answer.is_subscription() => {}
+            Some(socket) => socket.queue(size(&answer)),
+            None => drop(answer.extensions_mut().insert(Arc::new(room))),
         }
-        self.all.count_refusal();
-        // The id may be what is large.
-        Some(no_room(id)).filter(has_room).unwrap_or_else(|| no_room(Id::Null))
+        answer
     }
 
-    async fn entries(&self, batch: Batch<'_>) -> MethodResponse {
-        let limits = &self.all.limits;
-        let mut answers = BatchResponseBuilder::new_with_limit(limits.answer_bytes as usize);
-        let (room, mut notified) = (self.all.outbox.room(), false);
+    /// Counts the answer to a call as soon as it is there. Else what the client gets in its place.
+    fn kept(
+        &self,
+        id: Id<'_>,
+        answer: MethodResponse,
+        room: &Room,
+    ) -> Result<MethodResponse, MethodResponse> {
+        let has_room = |answer: &MethodResponse| room.grow(size(answer), self.socket.as_ref());
+        if answer.is_subscription() || has_room(&answer) {
+            return Ok(answer);
+        }
+        // The id may be what is large.
+        Err(Some(no_room(id)).filter(has_room).unwrap_or_else(|| no_room(Id::Null)))
+    }
+
+    async fn entries(&self, batch: Batch<'_>, room: &Room) -> MethodResponse {
+        let (limits, mut notified) = (&self.all.limits, false);
+        let most = limits.answer_bytes as usize;
+        let mut answers = BatchResponseBuilder::new_with_limit(most);
         // Started in order and answered in order; those in between overlap.
         let mut entries = batch.into_iter();
         let mut calls = FuturesOrdered::new();
@@ -150,7 +166,12 @@ where
             while calls.len() < limits.batch_concurrency.max(1) {
                 let Some(entry) = entries.next() else { break };
                 calls.push_back(async {
-                    self.entry(entry).await.map(|answer| self.kept(answer, &room))
+                    let answer = self.entry(entry, room).await;
+                    // Too much does not wait for the answers before it.
+                    let too_big =
+                        || MethodResponse::error(Id::Null, reject_too_big_batch_response(most));
+                    answer
+                        .map(|answer| (room.bytes() <= most).then_some(answer).ok_or_else(too_big))
                 });
             }
             match calls.next().await {
@@ -170,36 +191,23 @@ where
         }
     }
 
-    /// Counts an answer as soon as it is there, though it may wait for those before it. Else the answer to the
-    /// whole batch.
-    fn kept(&self, answer: MethodResponse, room: &Room) -> Result<MethodResponse, MethodResponse> {
-        let (bytes, most) = (answer.as_json().get().len(), self.all.limits.answer_bytes as usize);
-        if room.bytes() + bytes > most {
-            Err(MethodResponse::error(Id::Null, reject_too_big_batch_response(most)))
-        } else if room.grow(bytes) {
-            Ok(answer)
-        } else {
-            self.all.count_refusal();
-            Err(no_room(Id::Null))
-        }
-    }
-
     async fn entry(
         &self,
         entry: Result<BatchEntry<'_>, BatchEntryErr<'_>>,
+        room: &Room,
     ) -> Option<MethodResponse> {
-        match entry {
+        let (error, id) = match entry {
             // The answer to a subscription goes out by itself, not in the batch.
             Ok(BatchEntry::Call(request)) if request.method == SUBSCRIBE => {
-                Some(failure(request.id, error_codes::NOT_SERVED, NO_NOTIFICATIONS.into()))
+                (error(error_codes::NOT_SERVED, NO_NOTIFICATIONS.into()), request.id)
             }
-            Ok(BatchEntry::Call(request)) => Some(self.observed(request).await),
-            Ok(BatchEntry::Notification(notification)) => self.without_id(notification).await,
-            Err(invalid) => {
-                let (error, id) = invalid.into_parts();
-                Some(MethodResponse::error(id, error))
-            }
-        }
+            Ok(BatchEntry::Call(request)) => return Some(self.observed(request, room).await),
+            Ok(BatchEntry::Notification(call)) => return self.without_id(call).await,
+            Err(invalid) => invalid.into_parts(),
+        };
+        let (Ok(answer) | Err(answer)) =
+            self.kept(id.clone(), MethodResponse::error(id, error), room);
+        Some(answer)
     }
 
     /// Does what a call without an id asks for, and answers nothing. Over WebSocket the library takes
@@ -209,7 +217,8 @@ where
         if self.socket.is_some() {
             return Some(failure(Id::Null, INVALID_REQUEST_CODE, UNREADABLE_ID.into()));
         }
-        self.observed(Request { jsonrpc, id: Id::Null, method, params, extensions }).await;
+        let request = Request { jsonrpc, id: Id::Null, method, params, extensions };
+        self.observed(request, &self.all.context.budget.room()).await;
         None
     }
 
@@ -217,23 +226,32 @@ where
         self.all.read_only && WRITES.contains(&method)
     }
 
-    async fn observed(&self, request: Request<'_>) -> MethodResponse {
+    async fn observed(&self, request: Request<'_>, room: &Room) -> MethodResponse {
         let known = self.all.methods.get(request.method.as_ref()).copied();
         let labels = MethodLabels { method: known.unwrap_or("other") };
         let started = std::time::Instant::now();
-        let id = request.id.clone().into_owned();
+        let (id, filters) = (request.id.clone(), &self.all.context.filters);
+        let polled = known
+            .filter(|name| *name == FILTER_CHANGES)
+            .and_then(|_| filters.mark(&request.params()));
         let answer = if self.forbids(&request.method) {
-            failure(id, error_codes::NOT_SERVED, READS_ONLY.into())
+            failure(id.clone(), error_codes::NOT_SERVED, READS_ONLY.into())
         } else if known.is_some() {
             match (self.own.try_acquire(), self.all.admitted.try_acquire()) {
-                (Ok(_own), Ok(_admitted)) => self.limited(id, request).await,
-                _ => failure(id, error_codes::LIMIT_EXCEEDED, TOO_MANY.into()),
+                (Ok(_own), Ok(_admitted)) => self.limited(id.clone(), request).await,
+                _ => failure(id.clone(), error_codes::LIMIT_EXCEEDED, TOO_MANY.into()),
             }
         } else {
             let name: String = request.method.chars().take(100).collect();
             let text = format!("the method {name} does not exist/is not available");
-            failure(id, error_codes::NOT_SERVED, text.into())
+            failure(id.clone(), error_codes::NOT_SERVED, text.into())
         };
+        let answer = self.kept(id, answer, room).unwrap_or_else(|refusal| {
+            if let Some(mark) = polled {
+                filters.go_back(&mark);
+            }
+            refusal
+        });
         self.all.metrics.rpc_requests.inc(&labels);
         if answer.is_error() {
             self.all.metrics.rpc_errors.inc(&labels);
@@ -265,10 +283,18 @@ where
     }
 }
 
+fn size(answer: &MethodResponse) -> usize {
+    answer.as_json().get().len()
+}
+
 fn no_room(id: Id<'_>) -> MethodResponse {
     failure(id, error_codes::LIMIT_EXCEEDED, NO_ROOM.into())
 }
 
 fn failure(id: Id<'_>, code: i32, text: Cow<'static, str>) -> MethodResponse {
-    MethodResponse::error(id, ErrorObjectOwned::owned(code, text, None::<()>))
+    MethodResponse::error(id, error(code, text))
+}
+
+fn error(code: i32, text: Cow<'static, str>) -> ErrorObjectOwned {
+    ErrorObjectOwned::owned(code, text, None::<()>)
 }

@@ -47,7 +47,7 @@ async fn serve<R>(
     let limits = front.context.services.limits;
     let feeding = tokio::spawn(feed(front.context.clone(), shutdown.clone()));
     let server = Server {
-        outbox: front.context.outbox.clone(),
+        budget: front.context.budget.clone(),
         front,
         connections,
         open,

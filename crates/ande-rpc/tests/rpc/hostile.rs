@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use alloy_primitives::TxKind;
-use ande_rpc::RpcLimits;
+use ande_rpc::{RpcApis, RpcLimits};
 use ande_telemetry::MethodLabels;
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
@@ -97,37 +97,66 @@ async fn with_large_answers() -> (Node, Value, Value) {
     (node, large, huge)
 }
 
-/// Waits until a call is served over HTTP, and takes the whole answer.
-async fn until_served(node: &Node, call: &Value) {
-    let ask = async {
+async fn ask(node: &Node, call: &Value) -> Value {
+    node.post(call.to_string()).await.json().await.unwrap()
+}
+
+fn is_refused(answer: &Value) -> bool {
+    answer["error"]["code"] == -32005
+}
+
+/// The first answer to a call over HTTP that is not refused.
+async fn until_served(node: &Node, call: &Value) -> Value {
+    let served = async {
         loop {
-            let answer = node.post(call.to_string()).await;
-            let is_served = answer.status() == 200;
-            answer.bytes().await.unwrap();
-            if is_served {
-                break;
+            let answer = ask(node, call).await;
+            if !is_refused(&answer) {
+                return answer;
             }
         }
     };
-    tokio::time::timeout(Duration::from_secs(30), ask).await.expect("it stays refused");
+    tokio::time::timeout(Duration::from_secs(30), served).await.expect("it stays refused")
+}
+
+/// A client that takes only the first byte of an answer.
+async fn slow_client(node: &Node, call: &Value) -> TcpStream {
+    let mut slow = TcpStream::connect(node.rpc).await.unwrap();
+    let (head, body) =
+        ("POST / HTTP/1.1\r\nhost: x\r\ncontent-type: application/json", call.to_string());
+    let request = format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+    slow.write_all(request.as_bytes()).await.unwrap();
+    slow.read_u8().await.unwrap();
+    slow
 }
 
 #[tokio::test]
 async fn an_answer_that_nobody_takes_has_large_ones_refused_until_its_client_is_gone() {
     let (node, large, huge) = with_large_answers().await;
-    let mut slow = TcpStream::connect(node.rpc).await.unwrap();
-    let (head, body) =
-        ("POST / HTTP/1.1\r\nhost: x\r\ncontent-type: application/json", huge.to_string());
-    let request = format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
-    slow.write_all(request.as_bytes()).await.unwrap();
-    slow.read_u8().await.unwrap();
-
-    let refused = node.post(large.to_string()).await;
-    assert_eq!(refused.status(), 429);
-    assert_eq!(refused.json::<Value>().await.unwrap()["error"]["code"], -32005);
-    assert_eq!(node.call("eth_chainId", json!([])).await.unwrap(), "0x181e");
+    let slow = slow_client(&node, &huge).await;
+    assert!(is_refused(&ask(&node, &large).await));
+    let both = ask(&node, &json!([large, call(2, "eth_chainId", json!([]))])).await;
+    assert!(is_refused(&both[0]) && both[0]["id"] == 1 && both[1]["result"] == "0x181e", "{both}");
     drop(slow);
     until_served(&node, &large).await;
+}
+
+#[tokio::test]
+async fn a_filter_tells_later_what_had_no_room() {
+    let limits = RpcLimits { unsent_bytes: 1, ..RpcLimits::default() };
+    let mut node = Node::start_evm_with(limits, RpcApis::default()).await;
+    let filter = node.call("eth_newFilter", json!([{}])).await.unwrap();
+    // PUSH0 PUSH0 LOG0
+    node.block(vec![invoke(11, 0, TxKind::Create, [0x5f, 0x5f, 0xa0].repeat(250).into(), 1)]).await;
+    let logs = call(1, "eth_getLogs", json!([{"fromBlock": "0x1"}]));
+    let slow = slow_client(&node, &json!(vec![&logs; 200])).await;
+    let poll = call(1, "eth_getFilterChanges", json!([filter]));
+    assert!(
+        is_refused(&ask(&node, &poll).await) && is_refused(&ask(&node, &json!([poll])).await[0])
+    );
+    drop(slow);
+    for told in [250, 0] {
+        assert_eq!(until_served(&node, &poll).await["result"].as_array().unwrap().len(), told);
+    }
 }
 
 #[tokio::test]
@@ -139,11 +168,11 @@ async fn answers_count_while_they_wait_for_the_rest_of_their_batch() {
     let refused = async {
         let calls = MethodLabels { method: "eth_getBlockByNumber" };
         until(|| node.metrics.rpc_requests.get(&calls) == 1).await;
-        node.post(large.to_string()).await.status()
+        ask(&node, &large).await
     };
     tokio::select! {
         _ = batch => panic!("the batch has ended"),
-        status = refused => assert_eq!(status, 429),
+        answer = refused => assert!(is_refused(&answer)),
     }
 }
 
@@ -157,10 +186,10 @@ async fn answers_that_a_socket_does_not_take_count_until_it_does_or_ends() {
         let (mut slow, before) = (open().await, node.metrics.rpc_requests.get(&calls));
         slow.send(Message::text(huge.to_string())).await.unwrap();
         until(|| node.metrics.rpc_requests.get(&calls) == before + 60).await;
-        for (asked, id) in [(large.clone(), json!(1)), (json!([large]), Value::Null)] {
+        for (asked, place) in [(large.clone(), ""), (json!([large]), "/0")] {
             other.send(Message::text(asked.to_string())).await.unwrap();
             let answer = next_answer(&mut other).await;
-            assert_eq!((&answer["id"], &answer["error"]["code"]), (&id, &json!(-32005)));
+            assert!(answer.pointer(place).is_some_and(|it| is_refused(it) && it["id"] == 1));
         }
         if takes_it {
             assert_eq!(next_answer(&mut slow).await[59]["result"]["number"], "0x1");

@@ -9,31 +9,23 @@ use axum::body::Bytes;
 
 /// Answers up to this size always have room, so that clients who take nothing cannot stop the others altogether.
 const SMALL: usize = 64 << 10;
-/// So many clients it takes to fill the outbox.
+/// A piece of an answer up to this size always has room: a refusal in its place would be no shorter.
+const TINY: usize = 256;
+/// So many clients it takes to fill the budget.
 const SHARES: usize = 4;
 
 /// The answers that wait for all clients of a server.
 #[derive(Clone, Debug)]
-pub struct Outbox {
+pub struct AnswerBudget {
     bytes: Arc<AtomicUsize>,
     most: usize,
 }
 
-impl Outbox {
+impl AnswerBudget {
     /// One that is full with more than so many bytes. The answer that fills it may be of any size.
     #[must_use]
     pub fn new(most: usize) -> Self {
         Self { bytes: Arc::default(), most }
-    }
-
-    /// The body of an answer, which counts until it is dropped; none when there is no room for it.
-    #[must_use]
-    pub fn hold(&self, body: Bytes) -> Option<Bytes> {
-        if body.len() <= SMALL {
-            return Some(body);
-        }
-        let room = self.room();
-        room.grow(body.len()).then(|| Bytes::from_owner(Held { body, _room: room }))
     }
 
     /// Room for an answer that is made piece by piece.
@@ -47,11 +39,11 @@ impl Outbox {
     }
 }
 
-/// A part of the outbox. It is free again when this is dropped.
+/// A part of the budget. It is free again when this is dropped.
 #[derive(Debug)]
 pub struct Room {
     bytes: AtomicUsize,
-    all: Outbox,
+    all: AnswerBudget,
 }
 
 impl Room {
@@ -60,11 +52,26 @@ impl Room {
         self.bytes.load(SeqCst)
     }
 
-    /// Takes so many bytes more, unless it would be large and the others fill the outbox.
-    pub fn grow(&self, more: usize) -> bool {
+    /// Takes so many bytes more, unless it would be large while the others fill the budget, or its client its share.
+    pub fn grow(&self, more: usize, client: Option<&Unsent>) -> bool {
         let own = self.bytes();
-        let others = self.all.bytes.load(SeqCst).saturating_sub(own);
-        self.add_if(own + more <= SMALL || others <= self.all.most, more)
+        let is_free = || {
+            let others = self.all.bytes.load(SeqCst).saturating_sub(own);
+            others <= self.all.most && client.is_none_or(Unsent::is_within_share)
+        };
+        self.add_if(more <= TINY || own + more <= SMALL || is_free(), more)
+    }
+
+    /// The body of the answer that was made here, which counts until it is dropped. None when it is much larger than
+    /// its pieces were, and there is no room for that.
+    #[must_use]
+    pub fn hold(self: Arc<Self>, body: Bytes) -> Option<Bytes> {
+        if body.len() <= SMALL {
+            return Some(body);
+        }
+        let more = body.len().saturating_sub(self.bytes());
+        let has_room = more <= SMALL || self.grow(more, None);
+        has_room.then(|| Bytes::from_owner(Held { body, _room: self }))
     }
 
     fn add_if(&self, may: bool, more: usize) -> bool {
@@ -85,7 +92,7 @@ impl Drop for Room {
 
 struct Held {
     body: Bytes,
-    _room: Room,
+    _room: Arc<Room>,
 }
 
 impl AsRef<[u8]> for Held {
@@ -103,9 +110,18 @@ impl Unsent {
     #[must_use]
     pub fn admit(&self, answer: usize) -> Option<Admitted<'_>> {
         let all = &self.0.all;
-        let is_free = self.bytes() <= all.most / SHARES && all.bytes.load(SeqCst) <= all.most;
+        let is_free = self.is_within_share() && all.bytes.load(SeqCst) <= all.most;
         let is_in = self.0.add_if(answer <= SMALL || is_free, answer);
         is_in.then(|| Admitted { unsent: self, bytes: answer })
+    }
+
+    /// Counts an answer of so many bytes that has had its [`Room`].
+    pub fn queue(&self, answer: usize) {
+        self.0.add_if(true, answer);
+    }
+
+    fn is_within_share(&self) -> bool {
+        self.bytes() <= self.0.all.most / SHARES
     }
 
     pub(crate) fn bytes(&self) -> usize {
@@ -152,7 +168,7 @@ mod tests {
 
     #[test]
     fn what_is_never_queued_counts_no_longer() {
-        let client = Outbox::new(0).client();
+        let client = AnswerBudget::new(0).client();
         let given_up = client.admit(LARGE).unwrap();
         assert!(!queue(&client, LARGE));
         drop(given_up);
@@ -161,36 +177,40 @@ mod tests {
 
     #[test]
     fn one_client_gets_a_share_and_more_as_it_takes_its_answers() {
-        let outbox = Outbox::new(SHARES * LARGE);
-        let (greedy, other) = (outbox.client(), outbox.client());
+        let budget = AnswerBudget::new(SHARES * LARGE);
+        let (greedy, other) = (budget.client(), budget.client());
         assert_eq!([LARGE; 3].map(|bytes| queue(&greedy, bytes)), [true, true, false]);
         assert!(queue(&greedy, SMALL) && queue(&other, LARGE));
+        assert_eq!([&greedy, &other].map(|it| budget.room().grow(LARGE, Some(it))), [false, true]);
         greedy.written(LARGE);
         assert!(!queue(&greedy, LARGE), "the small answer counts too");
         greedy.written(SMALL);
         assert!(queue(&greedy, LARGE));
         greedy.written(usize::MAX);
-        assert_eq!(outbox.bytes.load(SeqCst), LARGE, "what else it writes frees nothing of others");
+        assert_eq!(budget.bytes.load(SeqCst), LARGE, "what else it writes frees nothing of others");
         drop(other);
-        assert_eq!(outbox.bytes.load(SeqCst), 0);
+        assert_eq!(budget.bytes.load(SeqCst), 0);
     }
 
     #[test]
     fn small_pieces_make_a_large_answer() {
-        let outbox = Outbox::new(0);
-        let (first, second) = (outbox.room(), outbox.room());
-        assert!(first.grow(LARGE) && first.grow(LARGE), "it is not in its own way");
-        assert_eq!([SMALL, 1].map(|more| second.grow(more)), [true, false]);
+        let budget = AnswerBudget::new(0);
+        let (first, second) = (budget.room(), budget.room());
+        assert!(first.grow(LARGE, None) && first.grow(LARGE, None), "it is not in its own way");
+        assert_eq!(
+            [SMALL, TINY + 1, TINY].map(|more| second.grow(more, None)),
+            [true, false, true]
+        );
         drop(first);
-        assert!(second.grow(1));
+        assert!(second.grow(TINY + 1, None));
     }
 
     #[test]
     fn a_body_counts_until_its_last_piece_is_gone() {
-        let outbox = Outbox::new(0);
-        let hold = |bytes| outbox.hold(vec![1; bytes].into());
+        let budget = AnswerBudget::new(0);
+        let hold = |bytes| Arc::new(budget.room()).hold(vec![1; bytes].into());
         let rest = hold(LARGE).unwrap().split_off(SMALL);
-        assert!(hold(LARGE).is_none() && !queue(&outbox.client(), LARGE));
+        assert!(hold(LARGE).is_none() && !queue(&budget.client(), LARGE));
         assert!(hold(SMALL).is_some());
         drop(rest);
         assert_eq!(hold(LARGE).unwrap(), vec![1; LARGE]);
