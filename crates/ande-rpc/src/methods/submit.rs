@@ -5,7 +5,10 @@ use std::{sync::Arc, time::Duration};
 use alloy::rpc::types::TransactionReceipt;
 use alloy_primitives::{B256, Bytes};
 use ande_primitives::MAX_TRANSACTION_BYTES;
-use tokio::sync::broadcast::error::RecvError;
+use tokio::{
+    sync::broadcast::error::RecvError,
+    time::{Instant, timeout_at},
+};
 
 use super::{args::Args, receipts};
 use crate::{RpcError, context::Context};
@@ -54,33 +57,32 @@ pub(crate) async fn send_raw_transaction_sync(
     // Watched from before the submission on, so that no block is missed.
     let mut blocks = context.feed.subscribe();
     let hash = take(&context, raw).await?;
-    // Not bounded by the wait: what is in a block already is never called unprocessed, however
-    // short the wait is and however long the read takes.
-    if let Some(receipt) = receipts::receipt(&context, hash).await? {
-        return Ok(receipt);
-    }
-    let included = async {
-        loop {
-            match blocks.recv().await {
-                Ok(block) if !block.contains(&hash) => {}
-                Ok(_) | Err(RecvError::Lagged(_)) => {
-                    if let Some(receipt) = receipts::receipt(&context, hash).await? {
-                        return Ok(receipt);
+    let deadline = Instant::now() + wait;
+    loop {
+        // Not bounded by the wait: what is in a block is never called unprocessed, however short the wait is and
+        // however long the read takes.
+        if let Some(receipt) = receipts::receipt(&context, hash).await? {
+            return Ok(receipt);
+        }
+        let may_be_included = async {
+            loop {
+                match blocks.recv().await {
+                    Ok(block) if !block.contains(&hash) => {}
+                    Ok(_) | Err(RecvError::Lagged(_)) => return Ok(()),
+                    Err(RecvError::Closed) => {
+                        return Err(RpcError::Unavailable("the node is stopping".into()));
                     }
                 }
-                Err(RecvError::Closed) => {
-                    return Err(RpcError::Unavailable("the node is stopping".into()));
-                }
             }
-        }
-    };
-    tokio::time::timeout(wait, included).await.unwrap_or_else(|_| {
-        let millis = wait.as_millis();
-        Err(RpcError::NotYetIncluded {
-            message: format!(
-                "The transaction was added to the mempool but wasn't processed in {millis}ms."
-            ),
-            hash,
-        })
-    })
+        };
+        timeout_at(deadline, may_be_included).await.unwrap_or_else(|_| {
+            let millis = wait.as_millis();
+            Err(RpcError::NotYetIncluded {
+                message: format!(
+                    "The transaction was added to the mempool but wasn't processed in {millis}ms."
+                ),
+                hash,
+            })
+        })?;
+    }
 }
