@@ -1,6 +1,6 @@
 //! Duties on the contract besides batches, against real anvil.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, B256, U256};
 use ande_batcher::BatcherConfig;
@@ -13,6 +13,7 @@ use ande_l1::{
 use ande_primitives::{Checkpoint, Epoch, Era, Height, Round, Vote, VoteKind};
 use ande_store::BatchState;
 use tokio_util::sync::CancellationToken;
+use tracing_subscriber::fmt::{TestWriter, writer::MakeWriterExt as _};
 
 use crate::common::{Cluster, ROTATION, config, log, open_store};
 
@@ -257,8 +258,11 @@ async fn a_new_node_gets_the_present_sets_while_those_of_an_ended_era_cannot_be_
 /// The contract leaves freezing to its users from the 17th candidate on, while the running set still
 /// has four.
 #[tokio::test]
-async fn the_set_of_many_newcomers_is_frozen_though_the_first_keeper_is_down() {
-    log();
+async fn the_set_of_many_newcomers_is_frozen_once_though_the_first_keeper_is_down() {
+    let said = tempfile::NamedTempFile::new().unwrap();
+    let writer = Arc::new(said.reopen().unwrap()).and(TestWriter::new());
+    let log = tracing_subscriber::fmt().with_env_filter("info").with_writer(writer).finish();
+    let _log = tracing::subscriber::set_default(log);
     let config = BatcherConfig { takeover: Duration::from_millis(700), ..config() };
     let mut cluster = Cluster::start(4, config).await;
     for number in 5..=17 {
@@ -278,4 +282,12 @@ async fn the_set_of_many_newcomers_is_frozen_though_the_first_keeper_is_down() {
         (last == 2).then_some(())
     })
     .await;
+    // Until the freeze is final it looks undone to its own keeper, who has other duties meanwhile.
+    let evidence = cluster.contradiction(1);
+    for node in cluster.nodes.iter().filter(|node| node.running.is_some()) {
+        assert!(node.store().put_evidence(&evidence).await.unwrap());
+    }
+    cluster.until_status(1, ValidatorStatus::Tombstoned).await;
+    let said = std::fs::read_to_string(&said).unwrap();
+    assert_eq!(said.matches("validator set of the epoch frozen").count(), 1);
 }

@@ -197,6 +197,12 @@ async fn to_be_slower_than_another_poster_is_no_failure() {
     // One block has all four, of which three revert.
     cluster.l1.mine(1).await;
     cluster.until(1, BatchState::Included).await;
+    for node in &cluster.nodes {
+        let metrics = &node.running.as_ref().unwrap().metrics;
+        // A poster whose receipt is late does not learn that the batch was another's.
+        let ended = || metrics.contract_already_known.get() + metrics.settlement_included.get();
+        eventually("the attempt is counted", async || (ended() == 1).then_some(())).await;
+    }
     cluster.l1.automine(true).await;
     cluster.blocks(3).await;
     cluster.until(2, BatchState::Included).await;

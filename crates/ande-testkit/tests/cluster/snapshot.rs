@@ -3,10 +3,13 @@
 use std::{fs, path::Path, process::Output, time::Duration};
 
 use ande_devnet::{cli_binary, wait_until};
+use ande_execution::state::{StateError, StateOptions, StateStore};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;
 use tokio::process::Command;
+
+use crate::rebuild::wait_final;
 
 const SOURCE: usize = 0;
 const LOST: usize = 1;
@@ -64,6 +67,18 @@ async fn goes_on_from(cluster: &mut TestCluster, file: &Path, exported: &Value) 
         Ok(log.lines().any(|line| line.contains(&opened)).then_some(()))
     })
     .await
+}
+
+/// An import keeps no more states than its configuration asks for. Leaves no data behind.
+async fn prunes(cluster: &TestCluster, dir: &Path, file: &Path) -> Result<()> {
+    wait_final(cluster, 1).await?;
+    let mut command = Command::new(cli_binary()?);
+    command.args(["snapshot", "import", "--config", "node.toml"]).arg(file).current_dir(dir);
+    let output = command.env("ANDE_EVM__HISTORY_BLOCKS", "1").output().await?;
+    ensure!(output.status.success(), "{output:?}");
+    let first = StateStore::open(&dir.join("data/state"), StateOptions::default())?.at(0).err();
+    ensure!(matches!(first, Some(StateError::Pruned { .. })), "the first state: {first:?}");
+    Ok(fs::remove_dir_all(dir.join("data"))?)
 }
 
 /// Replaces the data of a node by a snapshot of another one.
@@ -153,6 +168,7 @@ async fn a_node_that_lost_its_data_has_the_chain_again_from_a_snapshot() -> Resu
             let said = refused(&lost, &changed).await?;
             ensure!(said.contains("the file ends in the middle"), "{said}");
 
+            prunes(cluster, &lost, &file).await?;
             goes_on_from(cluster, &file, &exported).await?;
             let report = load.finish().await?;
             cluster.wait_in_sync(LIMIT).await?;

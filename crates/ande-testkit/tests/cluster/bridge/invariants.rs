@@ -1,12 +1,15 @@
 //! The invariants of `docs/spec/bridge.md`, read from both chains of a cluster.
 
+use std::io::Write as _;
+
 use alloy::{primitives::U256, providers::Provider as _, rpc::types::Log};
 use ande_contracts::{AndeRewards, AndeToken};
-use ande_devnet::{Account, fund, wei};
+use ande_devnet::{Account, BANK_KEY, cli_binary, fund, wei};
 use ande_execution::{COURIER, GATE};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
+use tokio::process::Command;
 
 use super::{INSIDE, OUTSIDE, addresses, bridge, gate, mismatches};
 use crate::{
@@ -73,16 +76,22 @@ async fn check_days(cluster: &TestCluster) -> Result<()> {
     Ok(())
 }
 
-/// I7: what the limit has held back gets out, with 10 ether a day or more.
+/// I7: what the limit has held back of the last withdrawal gets out, with 10 ether a day or more.
 pub(super) async fn collect_all(cluster: &TestCluster) -> Result<()> {
-    let bridge = bridge(cluster)?;
+    let (bridge, last) = (bridge(cluster)?, gate(cluster)?.sent().call().await? - 1);
     let mut owed = bridge.owed(OUTSIDE).call().await?;
     ensure!(!owed.is_zero(), "the limit has held nothing back");
+    let mut key = tempfile::NamedTempFile::new()?;
+    key.write_all(BANK_KEY.as_bytes())?;
+    let (l1, l2) = (cluster.cluster().l1_url(), cluster.node(0)?.rpc_url());
+    let mut claim = Command::new(cli_binary()?);
+    claim.args(["bridge", "claim", &last.to_string(), "--wait", "--l1-rpc", &l1, "--node", &l2]);
+    claim.arg("--key").arg(key.path());
     while !owed.is_zero() {
         cluster.pass_on_l1(HOUR * 24).await?;
-        send(cluster, &bridge.address().to_string(), &["collect(address)", &OUTSIDE.to_string()])
-            .await?;
+        let claimed = claim.output().await?;
         let before = std::mem::replace(&mut owed, bridge.owed(OUTSIDE).call().await?);
+        ensure!(claimed.status.code() == Some(if owed.is_zero() { 0 } else { 3 }), "{claimed:?}");
         ensure!(owed <= before.saturating_sub(wei(10)), "I7");
     }
     Ok(())
