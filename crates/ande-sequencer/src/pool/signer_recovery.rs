@@ -163,21 +163,17 @@ impl SignerRecovery {
         let mut known = senders.get_all(hashes.iter());
         let new: Vec<usize> = (0..hashes.len()).filter(|index| known[*index].is_none()).collect();
         fill(&mut known, hashes, pooled);
+        senders.put_all(new.into_iter().filter_map(|index| Some((hashes[index], known[index]?))));
         let missing = hashes.iter().zip(transactions).zip(&known);
         let missing = missing.filter(|(_, known)| known.is_none());
         let missing =
             missing.map(|((hash, raw), _)| Arrived { hash: *hash, raw: raw.clone(), sender: None });
-        let mut found = find_all(missing.collect(), chain).into_iter();
+        let mut found = find_all(missing.collect(), senders, chain).into_iter();
         let looked = hashes.iter().zip(known).map(|(hash, known)| {
             let found = || found.next().map(|found| Ok(found?.summary()));
             (*hash, known.map(Ok).or_else(found).unwrap_or(Err(PoolError::InvalidSender)))
         });
-        let looked: Vec<LookedUp> = looked.collect();
-        senders.put_all(new.into_iter().filter_map(|index| {
-            let (hash, found) = &looked[index];
-            Some((*hash, *found.as_ref().ok()?))
-        }));
-        looked
+        looked.collect()
     }
 }
 
@@ -210,28 +206,37 @@ fn work(mut jobs: Vec<Job>, senders: &SenderCache, chain: SigningChain) {
             (arrived, (length, reply))
         })
         .unzip();
-    let mut arrived: Vec<Arrived> = lists.into_iter().flatten().collect();
-    // On a busy node their block may have come while they waited, or may come before anybody reads the answer.
-    name_known(&mut arrived, senders);
     // Nothing here may wait for other threads of the pool: it would take up further jobs meanwhile.
-    let recovered = find(arrived, chain);
-    senders.put_all(recovered.iter().flatten().map(|it| (it.hash(), it.summary())));
-    let mut recovered = recovered.into_iter();
+    let mut recovered =
+        find_once(lists.into_iter().flatten().collect(), senders, chain).into_iter();
     for (length, reply) in replies {
         let _ = reply.send(recovered.by_ref().take(length).collect());
     }
 }
 
 /// Decodes and checks transactions and finds out who signed them, in order, on all cores. Blocks.
-fn find_all(arrived: Vec<Arrived>, chain: SigningChain) -> Vec<Recovered> {
+fn find_all(arrived: Vec<Arrived>, senders: &SenderCache, chain: SigningChain) -> Vec<Recovered> {
     if arrived.len() <= AT_ONCE {
-        return find(arrived, chain);
+        return find_once(arrived, senders, chain);
     }
     let lists = arrived.into_par_iter().chunks(AT_ONCE);
-    lists.flat_map_iter(|list| find(list, chain)).collect()
+    lists.flat_map_iter(|list| find_once(list, senders, chain)).collect()
 }
 
-/// As [`find_all`] on this core.
+/// As [`find`], with a last look into the cache, which learns the signers at once: on a busy node transactions and their
+/// block are worked on side by side.
+fn find_once(
+    mut arrived: Vec<Arrived>,
+    senders: &SenderCache,
+    chain: SigningChain,
+) -> Vec<Recovered> {
+    name_known(&mut arrived, senders);
+    let recovered = find(arrived, chain);
+    senders.put_all(recovered.iter().flatten().map(|it| (it.hash(), it.summary())));
+    recovered
+}
+
+/// As [`find_all`] on this core, and without the cache.
 fn find(arrived: Vec<Arrived>, chain: SigningChain) -> Vec<Recovered> {
     let decode = |Arrived { hash, raw, sender }| {
         Ok((UnrecoveredTransaction::decode(raw, hash, chain)?, sender))
