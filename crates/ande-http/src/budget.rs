@@ -31,11 +31,11 @@ impl AnswerBudget {
     /// Room for an answer that is made piece by piece.
     #[must_use]
     pub fn room(&self) -> Room {
-        Room { bytes: AtomicUsize::new(0), all: self.clone() }
+        Room { bytes: AtomicUsize::new(0), all: self.clone(), client: None }
     }
 
     pub(crate) fn client(&self) -> Unsent {
-        Unsent(Arc::new(self.room()))
+        Unsent(Arc::new(Client { queued: self.room(), unfinished: AtomicUsize::new(0) }))
     }
 }
 
@@ -44,6 +44,8 @@ impl AnswerBudget {
 pub struct Room {
     bytes: AtomicUsize,
     all: AnswerBudget,
+    /// To whose share it counts.
+    client: Option<Arc<Client>>,
 }
 
 impl Room {
@@ -53,11 +55,11 @@ impl Room {
     }
 
     /// Takes so many bytes more, unless it would be large while the others fill the budget, or its client its share.
-    pub fn grow(&self, more: usize, client: Option<&Unsent>) -> bool {
+    pub fn grow(&self, more: usize) -> bool {
         let own = self.bytes();
         let is_free = || {
             let others = self.all.bytes.load(SeqCst).saturating_sub(own);
-            others <= self.all.most && client.is_none_or(Unsent::is_within_share)
+            others <= self.all.most && self.client.as_ref().is_none_or(|it| it.has_share(own))
         };
         self.add_if(more <= TINY || own + more <= SMALL || is_free(), more)
     }
@@ -70,23 +72,33 @@ impl Room {
             return Some(body);
         }
         let more = body.len().saturating_sub(self.bytes());
-        let has_room = more <= SMALL || self.grow(more, None);
+        let has_room = more <= SMALL || self.grow(more);
         has_room.then(|| Bytes::from_owner(Held { body, _room: self }))
+    }
+
+    /// Gives so many bytes back, or all that it has.
+    pub fn free(&self, bytes: usize) {
+        let freed = self.bytes.update(SeqCst, SeqCst, |own| own.saturating_sub(bytes)).min(bytes);
+        self.sums().for_each(|sum| _ = sum.fetch_sub(freed, SeqCst));
     }
 
     fn add_if(&self, may: bool, more: usize) -> bool {
         if may {
-            // In this order the sum is never below its parts.
-            self.all.bytes.fetch_add(more, SeqCst);
-            self.bytes.fetch_add(more, SeqCst);
+            // In this order a sum is never below its parts.
+            self.sums().chain([&self.bytes]).for_each(|sum| _ = sum.fetch_add(more, SeqCst));
         }
         may
+    }
+
+    /// Of which it is a part.
+    fn sums(&self) -> impl Iterator<Item = &AtomicUsize> {
+        self.client.iter().map(|client| &client.unfinished).chain([&*self.all.bytes])
     }
 }
 
 impl Drop for Room {
     fn drop(&mut self) {
-        self.all.bytes.fetch_sub(*self.bytes.get_mut(), SeqCst);
+        self.free(usize::MAX);
     }
 }
 
@@ -101,38 +113,55 @@ impl AsRef<[u8]> for Held {
     }
 }
 
+#[derive(Debug)]
+struct Client {
+    queued: Room,
+    /// Bytes of the rooms in which its answers are made.
+    unfinished: AtomicUsize,
+}
+
+impl Client {
+    /// Whether some of its share is left, so many unfinished bytes aside.
+    fn has_share(&self, aside: usize) -> bool {
+        let unfinished = self.unfinished.load(SeqCst).saturating_sub(aside);
+        self.queued.bytes() + unfinished <= self.queued.all.most / SHARES
+    }
+}
+
 /// The answers that wait for one client. They count until its connection has written as many bytes, or ends.
 #[derive(Clone, Debug)]
-pub struct Unsent(Arc<Room>);
+pub struct Unsent(Arc<Client>);
 
 impl Unsent {
     /// Counts an answer of so many bytes, if there is room for it.
     #[must_use]
     pub fn admit(&self, answer: usize) -> Option<Admitted<'_>> {
-        let all = &self.0.all;
-        let is_free = self.is_within_share() && all.bytes.load(SeqCst) <= all.most;
-        let is_in = self.0.add_if(answer <= SMALL || is_free, answer);
+        let all = &self.0.queued.all;
+        let is_free = self.0.has_share(0) && all.bytes.load(SeqCst) <= all.most;
+        let is_in = self.0.queued.add_if(answer <= SMALL || is_free, answer);
         is_in.then(|| Admitted { unsent: self, bytes: answer })
     }
 
-    /// Counts an answer of so many bytes that has had its [`Room`].
-    pub fn queue(&self, answer: usize) {
-        self.0.add_if(true, answer);
+    /// Room for an answer to this client.
+    #[must_use]
+    pub fn room(&self) -> Room {
+        let mut room = self.0.queued.all.room();
+        room.client = Some(self.0.clone());
+        room
     }
 
-    fn is_within_share(&self) -> bool {
-        self.bytes() <= self.0.all.most / SHARES
+    /// Counts an answer of so many bytes that has had its [room](Self::room).
+    pub fn queue(&self, answer: usize) {
+        self.0.queued.add_if(true, answer);
     }
 
     pub(crate) fn bytes(&self) -> usize {
-        self.0.bytes()
+        self.0.queued.bytes()
     }
 
     /// The connection has written so many bytes, of answers or of something else.
     pub(crate) fn written(&self, written: usize) {
-        let Room { bytes, all } = &*self.0;
-        let before = bytes.update(SeqCst, SeqCst, |bytes| bytes.saturating_sub(written));
-        all.bytes.fetch_sub(before.min(written), SeqCst);
+        self.0.queued.free(written);
     }
 }
 
@@ -181,7 +210,7 @@ mod tests {
         let (greedy, other) = (budget.client(), budget.client());
         assert_eq!([LARGE; 3].map(|bytes| queue(&greedy, bytes)), [true, true, false]);
         assert!(queue(&greedy, SMALL) && queue(&other, LARGE));
-        assert_eq!([&greedy, &other].map(|it| budget.room().grow(LARGE, Some(it))), [false, true]);
+        assert_eq!([&greedy, &other].map(|it| it.room().grow(LARGE)), [false, true]);
         greedy.written(LARGE);
         assert!(!queue(&greedy, LARGE), "the small answer counts too");
         greedy.written(SMALL);
@@ -193,16 +222,24 @@ mod tests {
     }
 
     #[test]
+    fn unfinished_answers_count_to_the_share_of_their_client() {
+        let budget = AnswerBudget::new(SHARES * LARGE);
+        let (greedy, other) = (budget.client(), budget.client());
+        let first = greedy.room();
+        assert!(first.grow(2 * LARGE) && first.grow(LARGE), "it is not in its own way");
+        assert_eq!([&greedy, &other].map(|it| it.room().grow(LARGE)), [false, true]);
+        first.free(2 * LARGE);
+        assert!(greedy.room().grow(LARGE));
+    }
+
+    #[test]
     fn small_pieces_make_a_large_answer() {
         let budget = AnswerBudget::new(0);
         let (first, second) = (budget.room(), budget.room());
-        assert!(first.grow(LARGE, None) && first.grow(LARGE, None), "it is not in its own way");
-        assert_eq!(
-            [SMALL, TINY + 1, TINY].map(|more| second.grow(more, None)),
-            [true, false, true]
-        );
+        assert!(first.grow(LARGE) && first.grow(LARGE), "it is not in its own way");
+        assert_eq!([SMALL, TINY + 1, TINY].map(|more| second.grow(more)), [true, false, true]);
         drop(first);
-        assert!(second.grow(TINY + 1, None));
+        assert!(second.grow(TINY + 1));
     }
 
     #[test]

@@ -34,7 +34,8 @@ pub struct RawRpc {
     /// Largest answer of a call or a batch, bytes.
     pub answer_bytes: u32,
     /// Bytes of answers and notifications that wait in memory until their clients take them. With more, or a
-    /// quarter of that for one WebSocket, one above 64 KiB is refused with code -32005 or ends its subscription.
+    /// quarter of that for one WebSocket, one above 64 KiB, alone or with its batch, is refused with code -32005
+    /// or ends its subscription.
     pub unsent_bytes: usize,
     /// Most calls in one batch.
     pub batch_calls: u32,

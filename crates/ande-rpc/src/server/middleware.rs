@@ -94,7 +94,7 @@ where
         let this = self.clone();
         async move {
             let forbidden = this.forbids(&request.method);
-            let room = this.all.context.budget.room();
+            let room = this.room();
             let mut answer = this.queued(this.observed(request, &room).await, room);
             if forbidden {
                 answer.extensions_mut().insert(Forbidden);
@@ -106,7 +106,7 @@ where
     fn batch<'a>(&self, batch: Batch<'a>) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
         async move {
-            let room = this.all.context.budget.room();
+            let room = this.room();
             this.queued(this.entries(batch, &room).await, room)
         }
     }
@@ -118,9 +118,7 @@ where
         let this = self.clone();
         async move {
             let answer = this.without_id(notification).await;
-            answer.map_or_else(MethodResponse::notification, |it| {
-                this.queued(it, this.all.context.budget.room())
-            })
+            answer.map_or_else(MethodResponse::notification, |it| this.queued(it, this.room()))
         }
     }
 }
@@ -129,6 +127,10 @@ impl<S> CallMiddleware<S>
 where
     S: RpcServiceT<MethodResponse = MethodResponse>,
 {
+    fn room(&self) -> Room {
+        self.socket.as_ref().map_or_else(|| self.all.context.budget.room(), Unsent::room)
+    }
+
     /// Has a whole answer count until its client takes it.
     fn queued(&self, mut answer: MethodResponse, room: Room) -> MethodResponse {
         match &self.socket {
@@ -147,7 +149,7 @@ where
         answer: MethodResponse,
         room: &Room,
     ) -> Result<MethodResponse, MethodResponse> {
-        let has_room = |answer: &MethodResponse| room.grow(size(answer), self.socket.as_ref());
+        let has_room = |answer: &MethodResponse| room.grow(size(answer));
         if answer.is_subscription() || has_room(&answer) {
             return Ok(answer);
         }
@@ -166,12 +168,7 @@ where
             while calls.len() < limits.batch_concurrency.max(1) {
                 let Some(entry) = entries.next() else { break };
                 calls.push_back(async {
-                    let answer = self.entry(entry, room).await;
-                    // Too much does not wait for the answers before it.
-                    let too_big =
-                        || MethodResponse::error(Id::Null, reject_too_big_batch_response(most));
-                    answer
-                        .map(|answer| (room.bytes() <= most).then_some(answer).ok_or_else(too_big))
+                    self.entry(entry, room).await.map(|answer| within(most, answer, room))
                 });
             }
             match calls.next().await {
@@ -218,7 +215,7 @@ where
             return Some(failure(Id::Null, INVALID_REQUEST_CODE, UNREADABLE_ID.into()));
         }
         let request = Request { jsonrpc, id: Id::Null, method, params, extensions };
-        self.observed(request, &self.all.context.budget.room()).await;
+        self.observed(request, &self.room()).await;
         None
     }
 
@@ -281,6 +278,20 @@ where
             Err(_) => failure(id, error_codes::UNAVAILABLE, "request timed out".into()),
         }
     }
+}
+
+/// An answer of a batch that has at most so many bytes with it. Else the answer to the whole batch, and this one does
+/// not wait for those before it.
+fn within(
+    most: usize,
+    answer: MethodResponse,
+    room: &Room,
+) -> Result<MethodResponse, MethodResponse> {
+    if room.bytes() <= most {
+        return Ok(answer);
+    }
+    room.free(size(&answer));
+    Err(MethodResponse::error(Id::Null, reject_too_big_batch_response(most)))
 }
 
 fn size(answer: &MethodResponse) -> usize {
