@@ -57,12 +57,19 @@ pub(crate) async fn send_raw_transaction_sync(
     // Watched from before the submission on, so that no block is missed.
     let mut blocks = context.feed.subscribe();
     let hash = take(&context, raw).await?;
-    let deadline = Instant::now() + wait;
+    let (deadline, mut is_late) = (Instant::now() + wait, false);
     loop {
         // Not bounded by the wait: what is in a block is never called unprocessed, however short the wait is and
         // however long the read takes.
         if let Some(receipt) = receipts::receipt(&context, hash).await? {
             return Ok(receipt);
+        }
+        if is_late {
+            let millis = wait.as_millis();
+            let message = format!(
+                "The transaction was added to the mempool but wasn't processed in {millis}ms."
+            );
+            return Err(RpcError::NotYetIncluded { message, hash });
         }
         let may_be_included = async {
             loop {
@@ -75,14 +82,6 @@ pub(crate) async fn send_raw_transaction_sync(
                 }
             }
         };
-        timeout_at(deadline, may_be_included).await.unwrap_or_else(|_| {
-            let millis = wait.as_millis();
-            Err(RpcError::NotYetIncluded {
-                message: format!(
-                    "The transaction was added to the mempool but wasn't processed in {millis}ms."
-                ),
-                hash,
-            })
-        })?;
+        is_late = timeout_at(deadline, may_be_included).await.ok().transpose()?.is_none();
     }
 }
