@@ -18,7 +18,20 @@ pub(crate) struct Located {
     pub(crate) transactions: Transactions,
 }
 
-/// Finds a transaction by its hash.
+/// Where a transaction is.
+pub(crate) enum Found {
+    Included(Located),
+    Pooled(Bytes),
+}
+
+/// Finds a transaction in a block or in the pool.
+pub(crate) async fn find(context: &Context, hash: B256) -> Result<Option<Found>, RpcError> {
+    // First: it may leave the pool for a block while the blocks are searched.
+    let pooled = context.services.ingress.pending(hash).map(|raw| Found::Pooled(raw.into()));
+    Ok(locate(context, hash).await?.map(Found::Included).or(pooled))
+}
+
+/// Finds a transaction in a block.
 pub(crate) async fn locate(context: &Context, hash: B256) -> Result<Option<Located>, RpcError> {
     let Some((height, index)) = context.services.store.locate_transaction(hash).await? else {
         return Ok(None);

@@ -12,7 +12,7 @@ use ande_primitives::Height;
 use super::args::Args;
 use crate::{
     RpcError,
-    chain::{Reference, eth_transaction, locate},
+    chain::{Found, Reference, eth_transaction, find},
     context::Context,
 };
 
@@ -173,12 +173,12 @@ pub(crate) async fn get_transaction_by_hash(
     args: Args,
 ) -> Result<Option<Transaction>, RpcError> {
     let hash: B256 = args.required(0)?;
-    if let Some(located) = locate(&context, hash).await? {
-        let position = (located.sealed.as_ref(), u64::from(located.index));
-        return eth_transaction(&located.raw, Some(position), None).map(Some);
-    }
-    match context.services.ingress.pending(hash) {
-        Some(raw) => eth_transaction(&raw, None, None).map(Some),
+    match find(&context, hash).await? {
+        Some(Found::Included(located)) => {
+            let position = (located.sealed.as_ref(), u64::from(located.index));
+            eth_transaction(&located.raw, Some(position), None).map(Some)
+        }
+        Some(Found::Pooled(raw)) => eth_transaction(&raw, None, None).map(Some),
         None => Ok(None),
     }
 }
@@ -189,8 +189,9 @@ pub(crate) async fn get_raw_transaction(
     args: Args,
 ) -> Result<Bytes, RpcError> {
     let hash: B256 = args.required(0)?;
-    if let Some(located) = locate(&context, hash).await? {
-        return Ok(located.raw);
-    }
-    Ok(context.services.ingress.pending(hash).map(Bytes::from).unwrap_or_default())
+    Ok(match find(&context, hash).await? {
+        Some(Found::Included(located)) => located.raw,
+        Some(Found::Pooled(raw)) => raw,
+        None => Bytes::new(),
+    })
 }

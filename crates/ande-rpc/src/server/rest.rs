@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use crate::{
     RpcError,
-    chain::{eth_transaction, locate},
+    chain::{Found, eth_transaction, find},
     context::Context,
     views::BatchView,
 };
@@ -43,35 +43,38 @@ async fn find_tx(context: &Context, hash: &str) -> Result<Option<Value>, RpcErro
             "payload_size": raw.len(),
         }))
     };
-    if let Some(located) = locate(context, hash).await? {
-        let mut view = describe(&located.raw)?;
-        let batch = store.batch_of_height(located.height).await?.map(BatchView::from);
-        let heads = context.heads();
-        let finality = if located.height <= heads.finalized {
-            "finalized"
-        } else if located.height <= heads.safe {
-            "safe"
-        } else {
-            "certified"
-        };
-        merge(
-            &mut view,
-            json!({
-                "status": "included",
-                "finality": finality,
-                "block_number": located.height,
-                "block_hash": located.sealed.hash,
-                "index": located.index,
-                "batch_number": batch.as_ref().map(|batch| batch.index),
-                "batch_hash": batch.as_ref().map(|batch| batch.batch_hash),
-                "batch_state": batch.as_ref().map(|batch| batch.state),
-            }),
-        );
-        return Ok(Some(view));
-    }
-    let Some(raw) = context.services.ingress.pending(hash) else { return Ok(None) };
-    let mut view = describe(&raw)?;
-    merge(&mut view, json!({ "status": "pending" }));
+    let located = match find(context, hash).await? {
+        Some(Found::Included(located)) => located,
+        Some(Found::Pooled(raw)) => {
+            let mut view = describe(&raw)?;
+            merge(&mut view, json!({ "status": "pending" }));
+            return Ok(Some(view));
+        }
+        None => return Ok(None),
+    };
+    let mut view = describe(&located.raw)?;
+    let batch = store.batch_of_height(located.height).await?.map(BatchView::from);
+    let heads = context.heads();
+    let finality = if located.height <= heads.finalized {
+        "finalized"
+    } else if located.height <= heads.safe {
+        "safe"
+    } else {
+        "certified"
+    };
+    merge(
+        &mut view,
+        json!({
+            "status": "included",
+            "finality": finality,
+            "block_number": located.height,
+            "block_hash": located.sealed.hash,
+            "index": located.index,
+            "batch_number": batch.as_ref().map(|batch| batch.index),
+            "batch_hash": batch.as_ref().map(|batch| batch.batch_hash),
+            "batch_state": batch.as_ref().map(|batch| batch.state),
+        }),
+    );
     Ok(Some(view))
 }
 
