@@ -60,8 +60,10 @@ impl Pool {
     /// not judged: the state may be behind the chain still, so the caller
     /// [refreshes](Self::refresh) everything once it is not, and then [trims](Self::trim).
     ///
+    /// Of two with one nonce the later stays, even if it pays little more: the earlier one may have been evicted.
+    ///
     /// # Errors
-    /// A transaction of the same nonce was taken that this one does not replace.
+    /// One was taken that replaced this one.
     pub fn restore(
         &mut self,
         tx: PooledTransaction,
@@ -72,6 +74,7 @@ impl Pool {
         }
         let queue = self.by_sender.get(&tx.sender());
         let replaced = match queue.and_then(|queue| queue.get(tx.nonce())) {
+            Some(old) if self.check_bump(&tx, &old.tx).is_err() => Some(old.tx.hash()),
             Some(old) => Some(self.check_bump(&old.tx, &tx)?),
             None => None,
         };

@@ -25,7 +25,7 @@ pub struct RawPool {
     pub max_per_sender: usize,
     /// Most transactions of one sender that wait for an earlier nonce; 0 takes none.
     pub max_queued_per_sender: usize,
-    /// Transactions of each sender that nobody's higher tip drives out of a full pool; at most
+    /// Transactions of each sender that leave a full pool after everybody's further ones, whatever these pay; at most
     /// `max_per_sender`.
     pub guaranteed_per_sender: usize,
     /// Lowest tip per gas, wei.

@@ -282,6 +282,17 @@ fn a_state_that_cannot_be_read_refuses_and_loses_nothing() {
 }
 
 #[test]
+fn of_two_in_the_journal_the_later_stays_unless_the_other_replaced_it() {
+    for (fees, kept) in [([100, 101], 1), ([101, 100], 1), ([100, 110], 1), ([110, 100], 0)] {
+        let (mut pool, _) = pool(PoolLimits::default());
+        let txs = fees.map(|fee| Spec { fee, ..Spec::new(0, 0, fee) }.signed());
+        let taken = txs.clone().map(|tx| pool.restore(tx, Duration::ZERO).is_ok());
+        assert_eq!(taken, [true, kept == 1], "{fees:?}");
+        assert!(pool.len() == 1 && pool.get(&txs[kept].hash()).is_some(), "{fees:?}");
+    }
+}
+
+#[test]
 fn what_comes_from_the_journal_is_judged_when_the_state_is_there() {
     let (mut pool, state) = pool(PoolLimits { min_tip: 5, ..PoolLimits::default() });
     state.set_broken(true);

@@ -132,16 +132,8 @@ impl TransactionPool {
     /// Takes back what was acknowledged before the start.
     async fn refill(&self) -> Result<(), SequencerError> {
         let journal = self.store.journal_load().await?;
-        let hashes: Vec<B256> = journal.iter().map(keccak256).collect();
-        let included = self.store.included(&hashes).await?;
-        let (mut gone, mut pending) = (Vec::new(), Vec::new());
-        for ((raw, hash), included) in journal.into_iter().zip(hashes).zip(included) {
-            if included {
-                gone.push(hash);
-            } else {
-                pending.push((hash, raw));
-            }
-        }
+        let pending: Vec<_> = journal.into_iter().map(|raw| (keccak256(&raw), raw)).collect();
+        let mut gone = Vec::new();
         for chunk in pending.chunks(REFILL) {
             let recovered = self
                 .recovery

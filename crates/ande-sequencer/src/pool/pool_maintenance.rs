@@ -69,6 +69,12 @@ impl TransactionPool {
         }
         self.count_dropped("impossible", impossible.len());
         let evicted = self.held.lock().pool.trim();
+        if !evicted.is_empty() {
+            warn!(
+                transactions = evicted.len(),
+                "the journal had more than the pool holds; the rest was dropped"
+            );
+        }
         self.count_dropped("evicted", evicted.len());
         self.pruner.forget(impossible.into_iter().chain(evicted));
         self.pruner.flush();

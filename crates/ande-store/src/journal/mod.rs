@@ -70,18 +70,27 @@ impl Store {
         done.await.map_err(|_| StoreError::Closed)?
     }
 
-    /// The stored transactions that are in no block, in the order in which they were stored.
+    /// The stored transactions that are in no block, in the order in which they were stored. Forgets the others: after
+    /// a start all that a row has counts as pending again.
     ///
     /// # Errors
-    /// The database cannot be read or a row is damaged.
+    /// The database fails or a row is damaged.
     pub async fn journal_load(&self) -> Result<Vec<Bytes>, StoreError> {
         let (ack, done) = oneshot::channel();
         self.inner.journal.send(Request::Load(ack)).await?;
         let stored = done.await.map_err(|_| StoreError::Closed)??;
         let hashes: Vec<B256> = stored.iter().map(|(hash, _)| *hash).collect();
         let included = self.included(&hashes).await?;
-        let pending = stored.into_iter().zip(included).filter(|(_, included)| !included);
-        Ok(pending.map(|((_, raw), _)| raw).collect())
+        let (mut gone, mut pending) = (Vec::new(), Vec::new());
+        for ((hash, raw), included) in stored.into_iter().zip(included) {
+            if included {
+                gone.push(hash);
+            } else {
+                pending.push(raw);
+            }
+        }
+        self.journal_prune(|| gone).await?;
+        Ok(pending)
     }
 
     /// Forgets transactions. They may come back from [`journal_load`](Self::journal_load) after a

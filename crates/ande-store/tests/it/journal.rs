@@ -73,7 +73,9 @@ async fn included_transactions_do_not_come_back() {
     store.close().await;
     let store = memory(dir.path()).await;
     assert_eq!(store.journal_load().await.unwrap(), vec![txs[0].1.clone(), txs[2].1.clone()]);
+    store.journal_prune(gone(&[txs[0].clone(), txs[2].clone()])).await.unwrap();
     store.close().await;
+    assert_eq!(rows(dir.path()).await, 0, "the included one keeps its row for ever");
 }
 
 #[tokio::test]
