@@ -164,6 +164,7 @@ async fn follow(
             keep_house(&transactions, pays, &seen, &metrics).await?;
             let kept = u64::try_from(SIGNATURES_KEPT.as_millis()).unwrap_or(u64::MAX);
             ledger.store().forget_checkpoints(now_ms().saturating_sub(kept)).await?;
+            ledger.store().forget_ended_l1_txs().await?;
         }
         if let Some(pending) = show(&ledger, &seen, &metrics).await? {
             let head = heads.borrow().latest;

@@ -177,7 +177,7 @@ pub trait Application: Send + Sync + 'static {
     /// Stored candidates of a height, own ones included.
     async fn candidates(&self, height: Height) -> Result<Vec<Candidate>, AppError>;
 
-    /// Makes a block part of the chain: block, certificate and outbox row in one database
+    /// Makes a block part of the chain: block and certificate in one database
     /// transaction. Committing the tip again is a no-op; anything else out of order is fatal.
     async fn commit(&self, commit: Commit) -> Result<(), AppError>;
 

@@ -1,7 +1,7 @@
 //! The seam: what an ordering engine asks of the chain, and what it promises in return.
 //!
 //! Rules of the seam:
-//! 1. Persist, then send, then commit, then execute effects, then outbox, then post.
+//! 1. Persist, then send, then commit, then execute effects, then post.
 //! 2. [`Application::commit`] comes in height order, once, without gaps, with its certificate.
 //! 3. A block id does not depend on round or certificate.
 //! 4. The committee and the proposer of a height are pure functions of decided data that was

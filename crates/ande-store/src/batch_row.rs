@@ -123,7 +123,7 @@ impl BatchRow {
     }
 }
 
-/// Writes a batch over the one with its number. A final batch leaves the outbox.
+/// Writes a batch over the one with its number.
 pub(crate) async fn write(
     tx: &mut SqliteConnection,
     index: i64,
@@ -157,16 +157,9 @@ pub(crate) async fn write(
     .bind(columns.state)
     .bind(key.at(TABLE).seal(Record::of(row).bytes()))
     .bind(key.at(TABLE).seal(row.data.to_vec()))
-    .execute(&mut *tx)
+    .execute(tx)
     .await
     .map_err(StoreError::sql("write a batch"))?;
-    if row.state == BatchState::Finalized {
-        sqlx::query("DELETE FROM outbox WHERE height <= ?")
-            .bind(columns.end)
-            .execute(tx)
-            .await
-            .map_err(StoreError::sql("empty the outbox"))?;
-    }
     Ok(())
 }
 

@@ -59,7 +59,7 @@ impl Store {
         tx.commit().await.map_err(failed())
     }
 
-    /// Writes the new state of a stored batch; durable on return. A final batch leaves the outbox.
+    /// Writes the new state of a stored batch; durable on return.
     ///
     /// # Errors
     /// [`StoreError::BatchRefused`] when no batch with this number and content is stored,
@@ -160,8 +160,9 @@ impl Store {
     /// # Errors
     /// The database cannot be read.
     pub async fn batch_counts(&self, from: u64) -> Result<[u64; 5], StoreError> {
+        // Without the plus SQLite goes through the index of the states, and so through all batches.
         let rows = sqlx::query(
-            "SELECT state, COUNT(*) AS count FROM batches WHERE batch_index >= ? GROUP BY state",
+            "SELECT state, COUNT(*) AS count FROM batches WHERE batch_index >= ? GROUP BY +state",
         )
         .bind(to_sql("batch index", from)?)
         .fetch_all(&self.inner.readers)

@@ -136,12 +136,12 @@ pub(crate) async fn prune(tx: &mut SqliteConnection, height: i64) -> Result<(), 
     drop_unused_bodies(tx, &rows).await
 }
 
-/// Drops the bodies of dropped candidates, unless the chain or another candidate has them.
-async fn drop_unused_bodies(
+/// Drops the bodies of dropped blocks or candidates, unless the chain or another candidate has them.
+pub(crate) async fn drop_unused_bodies(
     tx: &mut SqliteConnection,
     dropped: &[SqliteRow],
 ) -> Result<(), StoreError> {
-    let failed = || StoreError::sql("drop the bodies of candidates");
+    let failed = || StoreError::sql("drop the bodies of blocks");
     let mut ids: Vec<i64> =
         dropped.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>().map_err(failed())?;
     ids.sort_unstable();

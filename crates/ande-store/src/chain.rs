@@ -69,7 +69,7 @@ impl Store {
         Ok(self.inner.recent.read().tip().cloned())
     }
 
-    /// Makes a block part of the chain: block, certificate and outbox row in one transaction, durable
+    /// Makes a block part of the chain: block and certificate in one transaction, durable
     /// on return. Candidates of this and lower heights are dropped. Committing the tip again does
     /// nothing. The certificate is **not** verified here: the caller did, against the epoch's set.
     ///
@@ -131,20 +131,19 @@ impl Store {
         check_commit(&commit, hash, &inner.identity)?;
         inner.index.check()?;
         tip.doubtful = true;
-        let bytes = self.write_commit(&commit, hash).await?;
+        self.write_commit(&commit, hash).await?;
         *tip = Tip { height, hash, doubtful: false };
         inner.index.add(IndexedBlock::of(&commit.block, hash)).await?;
+        let bytes = commit.block.canonical_length();
         inner.recent.write().push(commit, bytes);
         let settled = *inner.settled.lock().await;
         self.publish_heads(height, settled);
         Ok(())
     }
 
-    /// Returns the canonical size of the block in bytes.
-    async fn write_commit(&self, commit: &Commit, hash: B256) -> Result<usize, StoreError> {
+    async fn write_commit(&self, commit: &Commit, hash: B256) -> Result<(), StoreError> {
         let failed = || StoreError::sql("commit a block");
         let height = sql::height_to_sql(&commit.block)?;
-        let bytes = commit.block.canonical_length();
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
         if self.inner.written.lock().take().is_none_or(|written| written != commit.block) {
             put_body(&mut tx, &commit.block, hash, height).await?;
@@ -166,13 +165,6 @@ impl Store {
         .execute(&mut *tx)
         .await
         .map_err(failed())?;
-        sqlx::query("INSERT INTO outbox (height, bytes, committed_at_ms) VALUES (?, ?, ?)")
-            .bind(height)
-            .bind(sql::size_to_sql(bytes))
-            .bind(sql::now())
-            .execute(&mut *tx)
-            .await
-            .map_err(failed())?;
         if !commit.certificate.has_votes() {
             store_votes_after(&mut tx, commit.block.height()).await?;
         }
@@ -180,7 +172,7 @@ impl Store {
         failpoint("store-before-commit").await;
         tx.commit().await.map_err(failed())?;
         failpoint("store-after-commit").await;
-        Ok(bytes)
+        Ok(())
     }
 }
 

@@ -126,7 +126,6 @@ async fn bind(
     }
     meta::store_eras(&mut *tx, &eras).await?;
     meta::store_settled(&mut *tx, Settled { safe: last, finalized: last }).await?;
-    sqlx::query("DELETE FROM outbox").execute(&mut *tx).await.map_err(failed())?;
     tx.commit().await.map_err(failed())
 }
 

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use ande_primitives::{EpochSet, Era, Height};
 
-use crate::{BatchState, Store, StoreError, contract_start::extend, meta, sql::to_sql};
+use crate::{
+    BatchState, Store, StoreError, candidates::drop_unused_bodies, contract_start::extend, meta,
+    sql::to_sql,
+};
 
 /// Bytes of blocks read at once.
 const PAGE_BYTES: usize = 8 << 20;
@@ -147,12 +150,11 @@ impl Store {
         self.journal_above(to).await?;
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
         for statement in [
-            "DELETE FROM candidates WHERE height > ?",
-            "DELETE FROM outbox WHERE height > ?",
-            "DELETE FROM blocks WHERE height > ?",
-            "DELETE FROM bodies WHERE height > ?",
+            "DELETE FROM candidates WHERE height > ? RETURNING body_id",
+            "DELETE FROM blocks WHERE height > ? RETURNING body_id",
         ] {
-            sqlx::query(statement).bind(height).execute(&mut *tx).await.map_err(failed())?;
+            let dropped = sqlx::query(statement).bind(height).fetch_all(&mut *tx).await;
+            drop_unused_bodies(&mut tx, &dropped.map_err(failed())?).await?;
         }
         sqlx::query("DELETE FROM batches WHERE start_height > ? AND state <> ?")
             .bind(height)

@@ -17,6 +17,10 @@ const MAX_PURPOSE_BYTES: usize = 256;
 /// Largest settlement transaction: blobs with their proofs.
 const MAX_RAW_BYTES: usize = 2 << 20;
 const NOT_MINED: i64 = -1;
+/// Newest transactions that stay when they have ended: after a crash they say what was done.
+const KEPT: i64 = 100;
+/// Most that are forgotten at once, so that no commit waits for long.
+const FORGOTTEN_AT_ONCE: i64 = 64;
 
 /// How far a settlement transaction is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -174,6 +178,24 @@ impl Store {
         let purpose = purpose.to_owned();
         self.l1_txs("WHERE purpose = ? ORDER BY id DESC LIMIT 1024", |query| query.bind(purpose))
             .await
+    }
+
+    /// Forgets some of the oldest transactions that have ended. They hold the data of their batches.
+    ///
+    /// # Errors
+    /// The database cannot be written.
+    pub async fn forget_ended_l1_txs(&self) -> Result<(), StoreError> {
+        // States above 2 are ends.
+        sqlx::query(
+            "DELETE FROM l1_transactions WHERE id IN (SELECT id FROM l1_transactions
+             WHERE state > 2 AND id <= (SELECT max(id) FROM l1_transactions) - ? ORDER BY id LIMIT ?)",
+        )
+        .bind(KEPT)
+        .bind(FORGOTTEN_AT_ONCE)
+        .execute(&self.inner.writer)
+        .await
+        .map_err(StoreError::sql("forget settlement transactions"))?;
+        Ok(())
     }
 
     async fn l1_txs(

@@ -3,19 +3,17 @@
 use std::sync::Arc;
 
 use ande_primitives::Height;
-use sqlx::Row as _;
 
-use crate::{BatchState, Store, StoreError, index::IndexedBlock, sql::to_sql};
+use crate::{
+    BatchState, Store, StoreError, candidates::drop_unused_bodies, index::IndexedBlock, sql::to_sql,
+};
 
 /// Bytes of blocks that are removed in one transaction, so that no commit waits for long.
 const STEP_BYTES: usize = 1 << 20;
-/// Newest settlement transactions that stay when they have ended: after a crash they say what was done.
-const KEPT_L1_TRANSACTIONS: i64 = 100;
 
 impl Store {
     /// Removes some of the oldest blocks below a height, with what names them: their transactions and the
-    /// final batches that end before it; and old settlement transactions, which hold the batches' data. Blocks that are not final stay. Returns whether there is more to
-    /// remove.
+    /// final batches that end before it. Blocks that are not final stay. Returns whether there is more to remove.
     ///
     /// # Errors
     /// The database cannot be read or written.
@@ -43,40 +41,19 @@ impl Store {
             .map_err(|_| StoreError::Closed)??;
         let height = to_sql("block height", until.0)?;
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
-        sqlx::query("DELETE FROM outbox WHERE height <= ?")
-            .bind(height)
-            .execute(&mut *tx)
-            .await
-            .map_err(failed())?;
         let removed = sqlx::query("DELETE FROM blocks WHERE height <= ? RETURNING body_id")
             .bind(height)
             .fetch_all(&mut *tx)
             .await
             .map_err(failed())?;
-        for row in removed {
-            let body: i64 = row.try_get(0).map_err(failed())?;
-            sqlx::query("DELETE FROM bodies WHERE id = ?")
-                .bind(body)
-                .execute(&mut *tx)
-                .await
-                .map_err(failed())?;
-        }
-        // The last one says where the next begins.
+        drop_unused_bodies(&mut tx, &removed).await?;
+        // The last one says where the next begins. The pluses leave SQLite only the index of the first heights.
         sqlx::query(
-            "DELETE FROM batches WHERE end_height <= ?1 AND state = ?2 AND batch_index <
+            "DELETE FROM batches WHERE start_height <= ?1 + 1 AND end_height <= ?1 AND +state = ?2 AND +batch_index <
              (SELECT max(batch_index) FROM batches WHERE state = ?2 AND start_height <= end_height)",
         )
         .bind(height)
         .bind(i64::from(BatchState::Finalized as u8))
-        .execute(&mut *tx)
-        .await
-        .map_err(failed())?;
-        // States above 2 are ends.
-        sqlx::query(
-            "DELETE FROM l1_transactions WHERE state > 2 AND id <=
-             (SELECT max(id) FROM l1_transactions) - ?",
-        )
-        .bind(KEPT_L1_TRANSACTIONS)
         .execute(&mut *tx)
         .await
         .map_err(failed())?;

@@ -98,7 +98,6 @@ impl Promises {
             }
         }
         assert_eq!(store.latest().0, stored.len() as u64);
-        assert_eq!(store.outbox().await.unwrap().blocks, stored.len() as u64);
         for (height, hash) in &self.committed {
             assert_eq!(stored[*height as usize - 1].block.hash(), *hash);
         }

@@ -55,8 +55,6 @@ async fn a_chain_is_read_back_after_a_restart() {
         assert_eq!(store.commit_at(Height(u64::MAX)).await.unwrap(), None);
         assert_eq!(store.height_of_block(B256::ZERO).await.unwrap(), None);
         assert_eq!(store.locate_transaction(B256::ZERO).await.unwrap(), None);
-        let outbox = store.outbox().await.unwrap();
-        assert_eq!((outbox.blocks, outbox.first), (20, Some(Height(1))));
         if restart {
             store.close().await;
         }

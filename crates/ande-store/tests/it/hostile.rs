@@ -91,7 +91,6 @@ async fn read_all(dir: &Path) -> Vec<StoreError> {
         store.peers(),
         store.meta("key"),
         store.l1_cursor(),
-        store.outbox(),
     );
     store.close().await;
     errors
@@ -185,8 +184,6 @@ async fn changed_numbers_never_panic() {
         ("blocks", "body_id"),
         ("bodies", "height"),
         ("bodies", "id"),
-        ("outbox", "bytes"),
-        ("outbox", "height"),
         ("candidates", "round"),
         ("candidates", "valid_round"),
         ("candidates", "built_here"),

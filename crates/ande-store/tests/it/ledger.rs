@@ -82,7 +82,6 @@ async fn final_batches_stay() {
         store.update_batch(&step(state)).await.unwrap();
         assert_eq!(store.batch(1).await.unwrap(), Some(step(state)));
         assert_eq!(store.last_batch_in_state(state).await.unwrap(), Some(summary(&step(state))));
-        assert_eq!(store.outbox().await.unwrap().blocks, 15);
     }
     let end = BatchRow {
         l1_tx: Some(B256::repeat_byte(1)),
@@ -94,8 +93,6 @@ async fn final_batches_stay() {
     store.close().await;
     let store = open(dir.path()).await;
     assert_eq!(store.batch(1).await.unwrap(), Some(end.clone()));
-    let outbox = store.outbox().await.unwrap();
-    assert_eq!((outbox.blocks, outbox.first), (5, Some(Height(11))));
     for state in [Created, Submitted, Included, Failed] {
         let error = store.update_batch(&step(state)).await.unwrap_err();
         assert!(matches!(error, StoreError::BatchTransition { from: Finalized, .. }), "{error}");
@@ -288,19 +285,15 @@ async fn blocks_of_an_ended_era_are_dropped_and_their_transactions_wait_again() 
 }
 
 #[tokio::test]
-async fn with_old_blocks_go_settlement_transactions_that_ended_long_ago() {
+async fn settlement_transactions_that_ended_long_ago_are_forgotten() {
     let dir = tempfile::tempdir().unwrap();
     let store = open(dir.path()).await;
-    for commit in &chain(10, 1) {
-        store.commit(commit).await.unwrap();
-    }
-    store.set_settled(Height(10), Height(9)).await.unwrap();
     let open = store.put_l1_tx(&l1_tx(0, 0)).await.unwrap();
     for nonce in 1..=120 {
         let id = store.put_l1_tx(&l1_tx(nonce, nonce as u8)).await.unwrap();
         store.set_l1_tx_state(id, L1TxState::Final).await.unwrap();
     }
-    while store.prune(Height(5)).await.unwrap() {}
+    store.forget_ended_l1_txs().await.unwrap();
     let ids = async |nonce: u64| {
         let rows = store.l1_txs_for(&format!("batch:{nonce}")).await.unwrap();
         rows.iter().map(|row| row.id).collect::<Vec<_>>()

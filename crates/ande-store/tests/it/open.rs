@@ -1,6 +1,6 @@
 //! Opening: locks, identity, versions.
 
-use ande_primitives::with_causes;
+use ande_primitives::{Height, with_causes};
 use ande_store::{STORAGE_VERSION, Store, StoreError};
 use sqlx::Connection as _;
 
@@ -179,4 +179,20 @@ async fn values_of_other_services_cannot_touch_the_stores_own() {
     let store = open(dir.path()).await;
     assert_eq!(store.l1_cursor().await.unwrap(), Some(cursor));
     store.close().await;
+}
+
+#[tokio::test]
+async fn blocks_in_the_outbox_of_an_earlier_release_can_be_dropped_and_leave_no_bodies() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = open(dir.path()).await;
+    for commit in &chain(3, 1) {
+        store.commit(commit).await.unwrap();
+    }
+    store.close().await;
+    let mut connection = raw(dir.path()).await;
+    let fill = sqlx::query("INSERT INTO outbox SELECT height, 0, 0 FROM blocks");
+    fill.execute(&mut connection).await.unwrap();
+    open(dir.path()).await.rewind(Height(1)).await.unwrap();
+    let heights = sqlx::query_scalar::<_, i64>("SELECT height FROM bodies");
+    assert_eq!(heights.fetch_all(&mut connection).await.unwrap(), [1]);
 }
