@@ -265,13 +265,14 @@ impl Owner {
         let mut row = RowState::default();
         for (hash, bytes) in transactions {
             row.bytes += bytes;
-            // A crash between write and removal of a rewritten row is impossible, both are one
-            // transaction; a second copy here is damage that costs nothing.
-            if let std::collections::hash_map::Entry::Vacant(entry) = self.pending.entry(hash) {
-                entry.insert((id, bytes));
-                row.live += 1;
-                row.live_bytes += bytes;
+            // One that was dropped and sent again is twice in the database, and stands at its later place.
+            match self.pending.insert(hash, (id, bytes)) {
+                Some((earlier, _)) if earlier == id => continue,
+                Some(earlier) => self.finish(earlier),
+                None => {}
             }
+            row.live += 1;
+            row.live_bytes += bytes;
         }
         if row.live == 0 {
             self.dead.push(id);
@@ -281,17 +282,23 @@ impl Owner {
         }
     }
 
+    /// A transaction of so many bytes is not pending in a row any more.
+    fn finish(&mut self, (id, bytes): (i64, usize)) {
+        let Some(row) = self.rows.get_mut(&id) else { return };
+        row.live -= 1;
+        row.live_bytes -= bytes;
+        self.waste += bytes;
+        if row.live == 0 {
+            self.waste -= row.bytes;
+            self.rows.remove(&id);
+            self.dead.push(id);
+        }
+    }
+
     async fn prune(&mut self, gone: &[B256]) -> Result<(), StoreError> {
         for hash in gone {
-            let Some((id, bytes)) = self.pending.remove(hash) else { continue };
-            let Some(row) = self.rows.get_mut(&id) else { continue };
-            row.live -= 1;
-            row.live_bytes -= bytes;
-            self.waste += bytes;
-            if row.live == 0 {
-                self.waste -= row.bytes;
-                self.rows.remove(&id);
-                self.dead.push(id);
+            if let Some(place) = self.pending.remove(hash) {
+                self.finish(place);
             }
         }
         let live: usize = self.rows.values().map(|row| row.live_bytes).sum();

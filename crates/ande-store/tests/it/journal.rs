@@ -63,6 +63,23 @@ async fn transactions_survive_until_they_are_gone() {
 }
 
 #[tokio::test]
+async fn what_is_stored_again_stands_at_its_later_place_after_a_start() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = memory(dir.path()).await;
+    let mut txs = some(3, 100);
+    store.journal_append(&txs).await.unwrap();
+    store.journal_prune(gone(&txs[..1])).await.unwrap();
+    store.journal_append(&txs[..1]).await.unwrap();
+    store.close().await;
+    let store = memory(dir.path()).await;
+    txs.rotate_left(1);
+    assert_eq!(store.journal_load().await.unwrap(), raws(&txs));
+    store.journal_prune(gone(&txs)).await.unwrap();
+    store.close().await;
+    assert_eq!(rows(dir.path()).await, 0);
+}
+
+#[tokio::test]
 async fn included_transactions_do_not_come_back() {
     let dir = tempfile::tempdir().unwrap();
     let store = memory(dir.path()).await;
