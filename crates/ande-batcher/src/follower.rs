@@ -29,14 +29,24 @@ pub(crate) struct Follower {
     equivocations: EquivocationDetector,
     /// Acceptances after the cursor, by batch number.
     known: BTreeMap<u64, Acceptance>,
+    /// Final block of the time when they were read.
+    known_final: u64,
     /// Block up to which they are read; final ones are in the store.
     read_up_to: Option<u64>,
     /// Highest batch whose row is final.
     finalized: u64,
     /// Lowest final batch whose last block was not compared with this node's chain.
     compare_next: u64,
-    /// Accepted batches after it whose row and last block agree with the settlement chain.
-    agreed: BTreeMap<u64, (B256, Option<Acceptance>)>,
+    /// Accepted batches after it whose row agrees with the settlement chain.
+    followed: BTreeMap<u64, Followed>,
+}
+
+#[derive(Debug)]
+struct Followed {
+    /// Content and acceptance.
+    seen: (B256, Option<Acceptance>),
+    /// Height of this node's chain from which on its last block can be compared; none when that is done.
+    compare_from: Option<Height>,
 }
 
 impl Follower {
@@ -62,10 +72,11 @@ impl Follower {
             accepted,
             equivocations,
             known: BTreeMap::new(),
+            known_final: 0,
             read_up_to: None,
             finalized,
             compare_next,
-            agreed: BTreeMap::new(),
+            followed: BTreeMap::new(),
         })
     }
 
@@ -75,15 +86,22 @@ impl Follower {
         let Some(tip) = view.tip else { return Ok(false) };
         self.accepted.coordinators = view.coordinators.clone();
         self.take_back(&tip, view.latest).await?;
-        if tip.index > self.finalized {
+        self.followed.retain(|index, _| *index <= tip.index);
+        // Far behind, one reading lasts for many calls.
+        let is_read = |index| self.known.get(&index).is_some_and(|it| it.block <= self.known_final);
+        if tip.index > self.finalized
+            && !(self.finalized + 1..=self.finalized + MAX_STEPS).all(is_read)
+        {
             self.read_acceptances(view).await?;
         }
         let final_index = view.final_tip.map_or(0, |tip| tip.index);
-        let mut steps = 0;
+        let (latest, mut steps) = (self.ledger.store().latest(), 0);
         for index in self.finalized + 1..=tip.index {
             let hash = self.hash_of(index, &tip).await?;
             let seen = (hash, self.known.get(&index).copied());
-            if index > final_index && self.agreed.get(&index) == Some(&seen) {
+            let is_unchanged =
+                |it: &Followed| it.seen == seen && it.compare_from.is_none_or(|from| from > latest);
+            if index > final_index && self.followed.get(&index).is_some_and(is_unchanged) {
                 continue;
             }
             if steps == MAX_STEPS {
@@ -91,9 +109,9 @@ impl Follower {
             }
             steps += 1;
             let row = self.include(index, hash).await?;
-            if self.agrees_with_chain(&row.header).await? {
-                self.agreed.insert(index, seen);
-            }
+            let agrees = self.agrees_with_chain(&row.header).await?;
+            let compare_from = (!agrees).then(|| row.header.end_height.max(latest.next()));
+            self.followed.insert(index, Followed { seen, compare_from });
             if index <= final_index && index == self.finalized + 1 {
                 self.finalize(&row, view).await?;
             }
@@ -145,6 +163,7 @@ impl Follower {
         };
         // Everything after the last final block is read again: it may have been reorganised.
         self.known = self.accepted.in_range(cursor + 1, view.latest).await?;
+        self.known_final = view.final_block;
         // Only what is final and in the rows may be skipped from now on.
         let open = self.known.iter().filter(|(index, _)| **index > self.finalized);
         let first_open = open.map(|(_, acceptance)| acceptance.block).min();
@@ -286,7 +305,7 @@ impl Follower {
         let content = row.header.content_hash();
         self.ledger.update(index, content, |row| row.state = BatchState::Finalized).await?;
         self.finalized = index;
-        self.agreed = self.agreed.split_off(&(index + 1));
+        self.followed = self.followed.split_off(&(index + 1));
         info!(batch = index, end = %row.header.end_height, "batch is final on the settlement chain");
         Ok(())
     }

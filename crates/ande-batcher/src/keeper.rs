@@ -254,6 +254,7 @@ impl Keeper {
             // Somebody was faster, or no batch of the epoch is accepted yet.
             Sent::Refused(reverted) => {
                 debug!(epoch = next, %reverted, "epoch needs no freezing");
+                self.turns.freezing.again();
                 Ok(false)
             }
         }

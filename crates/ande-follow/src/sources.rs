@@ -235,7 +235,16 @@ impl Sources {
         while self.proved.is_empty() {
             if self.ahead.is_empty() {
                 let last = self.lineage.last().map(|commit| commit.block.height().next());
-                self.fetch(source, last.unwrap_or(start.height), wait).await?;
+                match self.fetch(source, last.unwrap_or(start.height), wait).await {
+                    // Begun anew, a long run would meet the limit of a load balancer each time.
+                    Err(SourceError::Status(StatusCode::TOO_MANY_REQUESTS))
+                        if self.run_since.is_some_and(|since| since.elapsed() < RUN) =>
+                    {
+                        tokio::time::sleep(REST[0]).await;
+                        continue;
+                    }
+                    fetched => fetched?,
+                }
             }
             let Some(commit) = self.ahead.pop_front() else { return Ok(None) };
             let proved = self.lineage.add(commit, &self.domain, &start.set);

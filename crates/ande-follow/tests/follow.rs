@@ -3,7 +3,10 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 use std::{
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::SeqCst},
+    },
     time::{Duration, Instant},
 };
 
@@ -16,7 +19,14 @@ use ande_primitives::{
     Canonical as _, Certificate, Commit, CommitSignature, Committee, Domain, Epoch, EpochSet, Era,
     Height, Member, QuorumFraction, Round, ScheduleMode, ScheduleRules, ValidatorKey,
 };
-use axum::{Router, body::Body, extract::Path, http::StatusCode, routing::get};
+use axum::{
+    Router,
+    body::Body,
+    extract::{Path, Request},
+    http::StatusCode,
+    middleware::{Next, from_fn},
+    routing::get,
+};
 use bytes::Bytes;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -105,7 +115,16 @@ async fn blocks_without_votes_are_taken_when_a_later_one_has_some() {
         }
         restored.commit(commit).await.unwrap();
     }
-    let source = serve(router(restored.clone(), heads(&restored).subscribe(), None)).await;
+    // Its load balancer refuses once, within the first run.
+    let has_refused = Arc::new(AtomicBool::new(false));
+    let limit = from_fn(move |request: Request, next: Next| {
+        let refuses = request.uri().path() == "/blocks/19" && !has_refused.swap(true, SeqCst);
+        async move {
+            if refuses { Err(StatusCode::TOO_MANY_REQUESTS) } else { Ok(next.run(request).await) }
+        }
+    });
+    let source =
+        serve(router(restored.clone(), heads(&restored).subscribe(), None).layer(limit)).await;
     let copy = Arc::new(chain_of(1));
     // A validator takes them before its own engine starts.
     let catching_up = follower(vec![source]).catch_up(&*copy).await;

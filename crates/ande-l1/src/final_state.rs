@@ -12,7 +12,7 @@ use tracing::{debug, info, warn};
 use crate::{
     Coordinators, L1Block, L1Client, L1Error, L1View,
     beginning::read_beginning,
-    eras::read_eras,
+    eras::EraSearch,
     forced::{forced_tail, read_forced},
     read_set, read_tip,
     view::ForcedView,
@@ -54,6 +54,8 @@ pub(crate) struct FinalState {
     first: Height,
     /// Whether the contract was asked where it begins.
     is_beginning_known: bool,
+    /// The last one, which an error may have interrupted.
+    era_search: Option<EraSearch>,
     /// First epoch whose set is not stored; none before the stored sets were checked.
     next_epoch: Option<Epoch>,
     /// Whether the endpoints did not tell the sets of an ended era.
@@ -78,6 +80,7 @@ impl FinalState {
             store,
             first,
             is_beginning_known: false,
+            era_search: None,
             next_epoch: None,
             lacks_ended_sets: false,
             forced_checked: false,
@@ -224,8 +227,9 @@ impl FinalState {
         if now <= known {
             return Ok(());
         }
-        let contracts = (self.consensus, &self.coordinators);
-        let starts = read_eras(&self.client, contracts, known, now, block).await?;
+        self.era_search.take_if(|search| search.wanted != (known, now) || search.is_exhausted());
+        let search = self.era_search.get_or_insert_with(|| EraSearch::new((known, now), block));
+        let starts = search.run(&self.client, (self.consensus, &self.coordinators)).await?;
         self.store.put_eras(&starts).await?;
         for start in starts {
             warn!(

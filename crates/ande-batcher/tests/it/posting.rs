@@ -5,7 +5,7 @@ use std::time::Duration;
 use alloy::{primitives::U256, providers::Provider as _};
 use ande_batcher::BatcherConfig;
 use ande_contracts::AndeSequencerCoordinator as Coordinator;
-use ande_l1::test_support::eventually;
+use ande_l1::{Finality, test_support::eventually};
 use ande_primitives::Height;
 use ande_store::{BatchState, L1TxState};
 
@@ -177,6 +177,31 @@ async fn the_next_in_schedule_order_takes_over_and_a_late_node_adopts() {
     // It goes on where the others are.
     cluster.blocks(3).await;
     cluster.until(3, BatchState::Included).await;
+}
+
+#[tokio::test]
+async fn a_node_without_their_blocks_follows_more_batches_than_it_takes_at_once() {
+    const BATCHES: u64 = 70;
+    const DEPTH: u64 = 100;
+    log();
+    let config = BatcherConfig { interval: Duration::from_secs(1), ..config() };
+    let mut cluster = Cluster::start_with(1, 1, 100, config).await;
+    cluster.l1.mine(DEPTH).await;
+    cluster.blocks(BATCHES as usize + 1).await;
+    cluster.until(BATCHES, BatchState::Included).await;
+    let first = cluster.nodes[0].store().commit_at(Height(1)).await.unwrap().unwrap();
+    for are_final in [false, true] {
+        cluster.nodes[0].lose_data().await;
+        cluster.nodes[0].finality = Finality::Depth(DEPTH);
+        cluster.restart(0).await;
+        let store = cluster.nodes[0].store();
+        store.commit(&first).await.unwrap();
+        let heads = async || Some(*store.heads().borrow()).filter(|heads| heads.safe == Height(1));
+        let heads = eventually("its block is safe", heads).await;
+        assert_eq!(heads.finalized == Height(1), are_final);
+        cluster.l1.mine(DEPTH).await;
+        cluster.until(BATCHES, BatchState::Finalized).await;
+    }
 }
 
 #[tokio::test]

@@ -40,7 +40,7 @@ pub struct RawBatcher {
     /// Longest time between batches while there are blocks, milliseconds.
     pub interval_ms: u64,
     /// The same while blocks are empty, at most six hours; `interval_ms` when absent. The first batch of
-    /// an epoch does not wait for it. Must be equal on all validators.
+    /// an epoch after the first does not wait for it. Must be equal on all validators.
     pub idle_interval_ms: Option<u64>,
     /// Largest batch in bytes, and with it the largest block; all that the blobs hold, or 100000
     /// bytes of calldata without blobs, when absent. At least 80000. Must be equal on all validators.

@@ -173,6 +173,10 @@ impl BridgeWatch {
         let Some(commit) = self.store.commit_at(Height(height)).await? else { return Ok(None) };
         let arrived = self.ask(height, AndeGate::arrivedHashCall {}).await?;
         let consumed = commit.block.header.forced_up_to;
+        // Else all that is here would be read in vain, again and again while the reader catches up.
+        if queue.entries < consumed && self.store.forced(consumed - 1, 1).await?.is_empty() {
+            return Ok(None);
+        }
         while queue.entries < consumed {
             let count = PAGE.min(consumed - queue.entries) as usize;
             let page = self.store.forced(queue.entries, count).await?;

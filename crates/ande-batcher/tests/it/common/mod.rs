@@ -358,6 +358,11 @@ impl Node {
         running.store.close().await;
     }
 
+    pub async fn lose_data(&mut self) {
+        self.crash().await;
+        self.dir = tempfile::tempdir().unwrap();
+    }
+
     pub async fn stop(&mut self) {
         let Some(running) = self.running.take() else { return };
         running.shutdown.cancel();
