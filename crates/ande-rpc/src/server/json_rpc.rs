@@ -59,9 +59,6 @@ pub(super) fn json_rpc(
     let methods = Methods::from(table.module);
     let all = Arc::new(Calls {
         methods: table.names,
-        read_only: context.services.apis.read_only,
-        metrics: context.services.metrics.clone(),
-        limits,
         admitted: Semaphore::new(limits.calls_waiting),
         working: Semaphore::new(limits.calls_at_once),
         context: context.clone(),
@@ -124,7 +121,7 @@ where
     if all.admitted.available_permits() == 0 {
         return refuse(all, TOO_MANY);
     }
-    let most = all.limits.body_bytes;
+    let most = all.limits().body_bytes;
     let (mut parts, body) = request.into_parts();
     let body = match request_body::read(&parts.headers, body, most as usize).await {
         Ok(body) => body,

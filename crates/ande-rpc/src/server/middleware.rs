@@ -44,10 +44,6 @@ pub(crate) struct Forbidden;
 /// What the calls of all clients share.
 pub(crate) struct Calls {
     pub(crate) methods: HashSet<&'static str>,
-    /// Whether transactions of clients are refused.
-    pub(crate) read_only: bool,
-    pub(crate) metrics: Metrics,
-    pub(crate) limits: RpcLimits,
     /// A WebSocket client may send calls without waiting for answers: these bound all clients.
     pub(crate) admitted: Semaphore,
     pub(crate) working: Semaphore,
@@ -55,11 +51,19 @@ pub(crate) struct Calls {
 }
 
 impl Calls {
+    pub(crate) fn limits(&self) -> &RpcLimits {
+        &self.context.services.limits
+    }
+
+    fn metrics(&self) -> &Metrics {
+        &self.context.services.metrics
+    }
+
     /// Counts a refusal that is not that of one method.
     pub(crate) fn count_refusal(&self) {
         let labels = MethodLabels { method: "other" };
-        self.metrics.rpc_requests.inc(&labels);
-        self.metrics.rpc_errors.inc(&labels);
+        self.metrics().rpc_requests.inc(&labels);
+        self.metrics().rpc_errors.inc(&labels);
     }
 }
 
@@ -158,7 +162,7 @@ where
     }
 
     async fn entries(&self, batch: Batch<'_>, room: &Room) -> MethodResponse {
-        let (limits, mut notified) = (&self.all.limits, false);
+        let (limits, mut notified) = (self.all.limits(), false);
         let most = limits.answer_bytes as usize;
         let mut answers = BatchResponseBuilder::new_with_limit(most);
         // Started in order and answered in order; those in between overlap.
@@ -220,7 +224,7 @@ where
     }
 
     fn forbids(&self, method: &str) -> bool {
-        self.all.read_only && WRITES.contains(&method)
+        self.all.context.services.apis.read_only && WRITES.contains(&method)
     }
 
     async fn observed(&self, request: Request<'_>, room: &Room) -> MethodResponse {
@@ -249,11 +253,11 @@ where
             }
             refusal
         });
-        self.all.metrics.rpc_requests.inc(&labels);
+        self.all.metrics().rpc_requests.inc(&labels);
         if answer.is_error() {
-            self.all.metrics.rpc_errors.inc(&labels);
+            self.all.metrics().rpc_errors.inc(&labels);
         }
-        self.all.metrics.rpc_duration.observe(started.elapsed());
+        self.all.metrics().rpc_duration.observe(started.elapsed());
         answer
     }
 
@@ -273,7 +277,7 @@ where
             }
             answer
         };
-        match tokio::time::timeout(self.all.limits.call_timeout, work).await {
+        match tokio::time::timeout(self.all.limits().call_timeout, work).await {
             Ok(answer) => answer,
             Err(_) => failure(id, error_codes::UNAVAILABLE, "request timed out".into()),
         }
