@@ -18,7 +18,7 @@ const PENDING: [&str; 7] = [
 const TOO_LARGE: [&str; 4] =
     ["too large", "exceeds max", "blob size over maximum", "exceeded maximum"];
 /// Texts about data or a block that is not there, or not there yet.
-const ABSENT: [&str; 3] = ["not found", "from the future", "not available"];
+const ABSENT: [&str; 4] = ["not found", "from the future", "not available", "syncing in progress"];
 
 /// Why a submission of so many bytes has no answer.
 pub(crate) fn of_submission(error: &Error, bytes: usize) -> DataLayerError {
@@ -79,7 +79,11 @@ mod tests {
             let error = of_submission(&call(text), 7);
             assert!(matches!(error, DataLayerError::Refused(_)), "{text}: {error}");
         }
-        for text in ["blob: not found", "header: given height is from the future"] {
+        for text in [
+            "blob: not found",
+            "header: given height is from the future",
+            "header: syncing in progress: localHeadHeight: 5",
+        ] {
             assert_eq!(of_reading(&call(text), 3), DataLayerError::Absent(3), "{text}");
         }
         let gone = of_reading(&Error::RequestTimeout, 3);

@@ -127,7 +127,8 @@ fn event_of(
     logs: &[Log],
 ) -> Result<Coordinator::ForcedEnqueued, L1Error> {
     let log = log_of(index, logs)
-        .ok_or_else(|| wrong(coordinator, format!("there is no event of entry {index}")))?;
+        .ok_or_else(|| wrong(coordinator, format!("there is no event of entry {index}; most of l1.rpc_urls must keep the logs of the contracts"
+)))?;
     Coordinator::ForcedEnqueued::decode_log(&log.inner)
         .map(|log| log.data)
         .map_err(|error| wrong(coordinator, format!("event of entry {index}: {error}")))

@@ -89,35 +89,35 @@ impl BlobSource {
         timestamp: u64,
         hashes: &[B256],
     ) -> Result<Vec<Bytes>, L1Error> {
-        let genesis: Data<Genesis> = self
-            .get(beacon, "eth/v1/beacon/genesis", &[])
-            .await?
-            .ok_or_else(|| L1Error::Blobs("the beacon node knows no genesis".to_owned()))?;
-        let spec: Option<Data<Spec>> = self.get(beacon, "eth/v1/config/spec", &[]).await?;
+        let genesis: Data<Genesis> = self.get(beacon, "eth/v1/beacon/genesis", &[]).await??;
+        let spec: Answer<Data<Spec>> = self.get(beacon, "eth/v1/config/spec", &[]).await?;
         let slot_ms = spec.map_or(SLOT_MS, |spec| spec.data.slot_ms()).max(1);
         let since = timestamp.saturating_sub(genesis.data.genesis_time);
         let slot = since.saturating_mul(1_000) / slot_ms;
         let query: Vec<_> =
             hashes.iter().map(|hash| ("versioned_hashes", hash.to_string())).collect();
         let path = format!("eth/v1/beacon/blobs/{slot}");
-        if let Some(blobs) = self.get::<Data<Vec<Bytes>>>(beacon, &path, &query).await? {
-            return Ok(blobs.data);
-        }
+        let answer: Answer<Data<Vec<Bytes>>> = match self.get(beacon, &path, &query).await {
+            Ok(answer) => answer,
+            // Some releases of Prysm fail when a blob that is asked for is in the block twice.
+            Err(_) => self.get(beacon, &path, &[]).await?,
+        };
+        let absent = match answer {
+            Ok(blobs) => return Ok(blobs.data),
+            Err(absent) => absent,
+        };
         let path = format!("eth/v1/beacon/blob_sidecars/{slot}");
-        let sidecars: Data<Vec<Sidecar>> =
-            self.get(beacon, &path, &[]).await?.ok_or_else(|| {
-                L1Error::Blobs(format!("the beacon node has no blobs of slot {slot}"))
-            })?;
+        // Its first answer says why it has none.
+        let sidecars: Data<Vec<Sidecar>> = self.get(beacon, &path, &[]).await?.or(Err(absent))?;
         Ok(sidecars.data.into_iter().map(|sidecar| sidecar.blob).collect())
     }
 
-    /// The answer to a question; none when the node does not know what is asked for.
     async fn get<T: serde::de::DeserializeOwned>(
         &self,
         beacon: &Url,
         path: &str,
         query: &[(&str, String)],
-    ) -> Result<Option<T>, L1Error> {
+    ) -> Result<Answer<T>, L1Error> {
         let mut url = beacon.clone();
         {
             let Ok(mut segments) = url.path_segments_mut() else {
@@ -129,23 +129,24 @@ impl BlobSource {
             url.query_pairs_mut().extend_pairs(query);
         }
         let answer = self.http.get(url).send().await.map_err(failed)?;
-        match answer.status() {
-            StatusCode::OK => {}
-            StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED | StatusCode::GONE => {
-                return Ok(None);
-            }
-            other => {
-                let body = read_body(answer, MAX_REFUSAL_BYTES).await.unwrap_or_default();
-                let reason = serde_json::from_slice::<Refusal>(&body)
-                    .map_or_else(|_| String::new(), |said| format!(": {}", bounded(&said.message)));
-                return Err(L1Error::Blobs(format!("the beacon node answers {other}{reason}")));
-            }
+        let status = answer.status();
+        if status != StatusCode::OK {
+            let body = read_body(answer, MAX_REFUSAL_BYTES).await.unwrap_or_default();
+            let reason = serde_json::from_slice::<Refusal>(&body)
+                .map_or_else(|_| String::new(), |said| format!(": {}", bounded(&said.message)));
+            let error =
+                L1Error::Blobs(format!("the beacon node answers {status} to {path}{reason}"));
+            let unknown = [StatusCode::NOT_FOUND, StatusCode::METHOD_NOT_ALLOWED, StatusCode::GONE];
+            return if unknown.contains(&status) { Ok(Err(error)) } else { Err(error) };
         }
         let body = read_body(answer, MAX_ANSWER_BYTES).await?;
         let parsed = serde_json::from_slice(&body);
-        parsed.map(Some).map_err(|error| L1Error::Blobs(format!("unreadable answer: {error}")))
+        parsed.map(Ok).map_err(|error| L1Error::Blobs(format!("unreadable answer: {error}")))
     }
 }
+
+/// What a beacon node says: an error when it does not know what is asked for.
+type Answer<T> = Result<T, L1Error>;
 
 fn failed(error: reqwest::Error) -> L1Error {
     L1Error::Blobs(format!("the beacon node does not answer: {}", error.without_url()))

@@ -44,6 +44,7 @@ pub fn classify(message: &str) -> Broadcast {
         "underpriced",
         "gas price too low",
         "gas price below",
+        "priority fee below",
         "feetoolow",
         "fee too low",
         "less than block base fee",
@@ -62,12 +63,17 @@ pub fn classify(message: &str) -> Broadcast {
     } else if text.contains("exceeds the configured cap") {
         let remedy = "raise what the settlement node allows (geth, reth: --rpc.txfeecap)";
         Broadcast::Refused(format!("{message}; {remedy}"))
-    } else if text.contains("sidecar") && has(&["version", "osaka"]) {
+    } else if has(&["sidecar", "network wrapper"]) && has(&["version", "osaka"]) {
         Broadcast::Refused(format!("{message}; set batcher.blob_form to its other value"))
     } else if has(&[
         "block gas limit",
         "gas limit too high",
         "gaslimitexceeded",
+        "max transaction gas limit",
+        "gas limit reached",
+        "transaction too large",
+        "unsupported transaction type",
+        "blob limit exceeded",
         "intrinsic gas",
         "floor data gas",
         "oversized data",
@@ -128,10 +134,13 @@ mod tests {
         ("oversized data: transaction size 200000, limit 131072", Class::Refused),
         ("transaction type not supported", Class::Refused),
         ("unexpected sidecar version, want: 1, got: 0", Class::Refused),
+        ("transaction blob limit exceeded", Class::Refused),
         ("txpool is full", Class::Unclear),
         ("address already reserved", Class::Unclear),
         // reth: crates/transaction-pool/src/error.rs
         ("unexpected eip-4844 sidecar after osaka", Class::Refused),
+        ("transaction priority fee below minimum required priority fee 7", Class::Underpriced),
+        ("exceeds max transaction gas limit", Class::Refused),
         // Erigon: txnprovider/txpool/txpoolcfg
         ("could not replace existing tx", Class::Underpriced),
         ("ALREADY_EXISTS: already known", Class::Accepted),
@@ -140,6 +149,10 @@ mod tests {
         ("AlreadyKnown", Class::Accepted),
         ("OldNonce", Class::NonceTooLow),
         ("FeeTooLow, FeePerGas needs to be higher", Class::Underpriced),
+        ("gas limit reached", Class::Refused),
+        ("transaction too large", Class::Refused),
+        ("unsupported transaction type", Class::Refused),
+        ("InvalidTxProofVersion: Version of network wrapper is not supported.", Class::Refused),
         ("pending transaction type conflict", Class::Unclear),
         ("node is syncing", Class::Unclear),
         // Besu: RpcErrorType.java

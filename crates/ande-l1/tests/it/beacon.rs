@@ -116,7 +116,15 @@ async fn blobs_come_from_the_beacon_node_that_has_them_and_are_checked() {
     let wrong = list(&[blob(4), blob(5)]);
     let liar = Beacon::start(move |path| about(path).unwrap_or_else(|| (200, wrong.clone())));
     let broken = Beacon::start(|_| (200, "{\"data\":".to_owned()));
-    let gone = Beacon::start(move |path| about(path).unwrap_or((404, String::new())));
+    let reason = "{\"message\":\"re-run with --semi-supernode\"}";
+    let gone = Beacon::start(move |path| about(path).unwrap_or((404, reason.to_owned())));
+    let twice = list(&[blobs[0], blobs[1], blobs[0]]);
+    let without_filter = Beacon::start(move |path| {
+        about(path).unwrap_or_else(|| match path.contains('?') {
+            true => (500, String::new()),
+            false => (200, twice.clone()),
+        })
+    });
 
     let read = async |beacons: &[&Beacon]| {
         let urls = beacons.iter().map(|beacon| beacon.url.clone()).collect();
@@ -126,6 +134,8 @@ async fn blobs_come_from_the_beacon_node_that_has_them_and_are_checked() {
     assert_eq!(read(&[&current]).await.unwrap(), blobs);
     assert_eq!(read(&[&older]).await.unwrap(), blobs);
     assert_eq!(read(&[&new]).await.unwrap(), blobs);
+    assert_eq!(read(&[&without_filter]).await.unwrap(), blobs);
+    assert!(read(&[&gone]).await.unwrap_err().to_string().contains("--semi-supernode"));
     let refused = read(&[&ordinary]).await.unwrap_err().to_string();
     assert!(refused.contains("500") && refused.contains("too few columns"), "{refused}");
     assert_eq!(read(&[&liar, &broken, &gone, &current]).await.unwrap(), blobs);
