@@ -3,8 +3,12 @@
 
 use alloy::{eips::BlockId, primitives::Address, rpc::types::Filter, sol_types::SolEvent as _};
 use ande_contracts::AndeConsensus::{CoordinatorSet, coordinatorCall};
+use ande_store::{Store, StoreError};
 
 use crate::{L1Block, L1Client, L1Error, LogSpan};
+
+/// Key in the store of those in a final block. To find them again takes the logs of the chain's whole life.
+const KEY: &str = "coordinators";
 
 /// The configured coordinator, and those that replaced it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,6 +19,18 @@ impl Coordinators {
     #[must_use]
     pub fn first(address: Address) -> Self {
         Self(vec![address])
+    }
+
+    /// Those that a node has seen in a final block, of a chain that began with `first`.
+    pub(crate) async fn stored(store: &Store, first: Address) -> Result<Self, StoreError> {
+        let stored = store.meta(KEY).await?.unwrap_or_default();
+        let all: Vec<Address> = stored.as_chunks().0.iter().map(Address::from).collect();
+        Ok(if all.first() == Some(&first) { Self(all) } else { Self::first(first) })
+    }
+
+    pub(crate) async fn store(&self, store: &Store) -> Result<(), StoreError> {
+        let bytes: Vec<u8> = self.0.iter().flat_map(|address| address.into_array()).collect();
+        store.put_meta(KEY, &bytes).await
     }
 
     /// The one that takes batches.

@@ -63,14 +63,10 @@ pub struct ContractConfig {
     pub auto_launch: bool,
 }
 
-/// Asks the contracts who they are and compares with what the node expects. Nothing may be signed
-/// before this succeeded once: a wrong contract address means a wrong signing domain.
-///
-/// # Errors
-/// The first thing that differs; [`DeploymentError::L1`] when the chain cannot be asked.
-pub async fn check_deployment(
+pub(crate) async fn check_deployment(
     client: &L1Client,
     config: &L1Config,
+    known: &Coordinators,
     l2_chain_id: u64,
     l2_genesis_hash: B256,
 ) -> Result<ContractConfig, DeploymentError> {
@@ -84,7 +80,7 @@ pub async fn check_deployment(
     let consensus = Asked { client, address: config.consensus, what: CONSENSUS };
     let got = consensus.call(&AndeConsensus::coordinatorCall {}).await?;
     if got != config.coordinator
-        && got != successor(client, config).await.map_err(DeploymentError::L1)?
+        && got != successor(client, config, known).await.map_err(DeploymentError::L1)?
     {
         return Err(DeploymentError::CoordinatorMismatch { expected: config.coordinator, got });
     }
@@ -97,9 +93,13 @@ pub async fn check_deployment(
 }
 
 /// The last coordinator that took over from the configured one; that one itself without any.
-async fn successor(client: &L1Client, config: &L1Config) -> Result<Address, L1Error> {
-    let (first, latest) = (Coordinators::first(config.coordinator), client.latest_block().await?);
-    Ok(first.at(client, config.consensus, &latest).await?.present())
+async fn successor(
+    client: &L1Client,
+    config: &L1Config,
+    known: &Coordinators,
+) -> Result<Address, L1Error> {
+    let latest = client.latest_block().await?;
+    Ok(known.at(client, config.consensus, &latest).await?.present())
 }
 
 /// The contract's parameters at the latest block.

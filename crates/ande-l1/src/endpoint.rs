@@ -19,6 +19,8 @@ use crate::L1Error;
 
 /// Longest text taken over from an endpoint.
 const MAX_MESSAGE: usize = 300;
+/// How the reason of a timeout begins.
+pub(crate) const NO_ANSWER: &str = "no answer in";
 
 /// Parameters of a request.
 pub trait Params: Serialize + Clone + core::fmt::Debug + Send + Sync + Unpin {}
@@ -163,7 +165,7 @@ impl Endpoint {
         let request = self.client.request::<P, R>(method, params);
         let answer = tokio::time::timeout(self.timeout, request)
             .await
-            .map_err(|_| unreachable(format!("no answer in {:?}", self.timeout)))?;
+            .map_err(|_| unreachable(format!("{NO_ANSWER} {:?}", self.timeout)))?;
         answer.map_err(|error| match error {
             RpcError::ErrorResp(payload) => match payload.as_revert_data() {
                 Some(data) => L1Error::Reverted(Reverted::decode(data)),

@@ -69,14 +69,14 @@ pub(crate) struct FinalState {
 impl FinalState {
     pub(crate) fn new(
         client: L1Client,
-        (consensus, coordinator): (Address, Address),
+        (consensus, coordinators): (Address, Coordinators),
         store: Store,
         first: Height,
     ) -> Self {
         Self {
             client,
             consensus,
-            coordinators: Coordinators::first(coordinator),
+            coordinators,
             store,
             first,
             is_beginning_known: false,
@@ -133,7 +133,11 @@ impl FinalState {
             debug!(block = block.number, "contracts are not in a final block yet");
             return Ok(());
         }
-        self.coordinators = self.coordinators.at(&client, consensus, block).await?;
+        let coordinators = self.coordinators.at(&client, consensus, block).await?;
+        if coordinators != self.coordinators {
+            coordinators.store(&self.store).await?;
+            self.coordinators = coordinators;
+        }
         self.store_beginning(at).await?;
         next.launched = client.call(consensus, &AndeConsensus::launchedCall {}, at).await?;
         next.era = Era(client.call(consensus, &AndeConsensus::eraCall {}, at).await?);

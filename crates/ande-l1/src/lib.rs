@@ -2,7 +2,7 @@
 //! manager that never loses or repeats a transaction.
 //!
 //! * [`L1Client`] asks the chain over several endpoints: one of them, or a majority.
-//! * [`check_deployment`] refuses contracts that are not this node's; [`check_timing`] refuses
+//! * [`L1Reader::check_deployment`] refuses contracts that are not this node's; [`check_timing`] refuses
 //!   times with which the chain would stop at every epoch.
 //! * [`L1Reader`] follows the chain, stores frozen sets by epoch and the forced queue, and publishes
 //!   an [`L1View`].
@@ -53,7 +53,7 @@ pub use bridge::BridgeView;
 pub use client::L1Client;
 pub use config::{Finality, L1Config};
 pub use coordinators::Coordinators;
-pub use deployment::{ContractConfig, ContractRelease, check_deployment, read_config};
+pub use deployment::{ContractConfig, ContractRelease, read_config};
 pub use endpoint::{Answer, EndpointStatus, Params, Standing};
 pub use error::{DeploymentError, L1Error};
 pub use forks::{AnnouncedFork, ContractForks, ForkContract};

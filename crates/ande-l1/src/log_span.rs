@@ -7,10 +7,12 @@ use tracing::debug;
 
 use alloy::rpc::types::{Filter, Log};
 
-use crate::{L1Client, L1Error};
+use crate::{L1Client, L1Error, endpoint::NO_ANSWER};
 
 /// Blocks of the first question, and of any other at most.
 const WIDEST: u64 = 10_000;
+/// A question over so few blocks that gets no answer in time is not too wide.
+const QUICK: u64 = 200;
 /// First pause after a refusal for too many questions; each further one is twice as long.
 const PAUSE: Duration = Duration::from_millis(500);
 const LONGEST_PAUSE: Duration = Duration::from_secs(8);
@@ -21,7 +23,7 @@ const PATIENCE: u32 = 11;
 #[derive(Clone, Copy, Debug)]
 pub struct LogSpan {
     blocks: u64,
-    /// What a provider said that it allows.
+    /// What a provider said that it allows, or is expected to answer in time.
     allowed: u64,
     /// Refusals in a row for too many questions.
     throttled: u32,
@@ -35,7 +37,10 @@ impl Default for LogSpan {
 
 impl LogSpan {
     /// The logs of the blocks up to `end` that one question gets; `end` moves below them. None after block 0.
-    pub(crate) async fn back(
+    ///
+    /// # Errors
+    /// See [`refused`](Self::refused).
+    pub async fn back(
         &mut self,
         client: &L1Client,
         filter: &Filter,
@@ -81,17 +86,18 @@ impl LogSpan {
             debug!(%error, ?pause, "the settlement chain wants fewer questions");
             return Ok(pause);
         }
-        let L1Error::Rpc { message, .. } = &error else { return Err(error) };
-        if self.blocks == 1 {
-            return Err(error);
-        }
-        self.blocks = match stated(message, self.blocks) {
-            Some(allowed) => {
-                self.allowed = allowed;
-                allowed
+        let narrower = (self.blocks / 4).max(1);
+        let allowed = match &error {
+            L1Error::Rpc { message, .. } if self.blocks > 1 => stated(message, self.blocks),
+            L1Error::Unreachable { reason, .. }
+                if self.blocks > QUICK && reason.starts_with(NO_ANSWER) =>
+            {
+                Some(narrower)
             }
-            None => (self.blocks / 4).max(1),
+            _ => return Err(error),
         };
+        self.allowed = allowed.unwrap_or(self.allowed);
+        self.blocks = allowed.unwrap_or(narrower);
         debug!(%error, blocks = self.blocks, "logs are asked for in narrower ranges");
         Ok(Duration::ZERO)
     }
@@ -150,6 +156,21 @@ mod tests {
             questions += 1;
         }
         assert_eq!((span.blocks(), questions), (1, 8), "the refusal of one block is final");
+    }
+
+    #[test]
+    fn a_question_that_takes_too_long_gets_narrower_and_stays_so() {
+        let late = || L1Error::Unreachable {
+            tried: 1,
+            url: String::new(),
+            reason: format!("{NO_ANSWER} 10s"),
+        };
+        let mut span = LogSpan::default();
+        span.refused(late()).unwrap();
+        span.answered();
+        assert_eq!(span.blocks(), WIDEST / 4);
+        let further = std::iter::from_fn(|| span.refused(late()).ok()).count();
+        assert_eq!(further, 2, "an endpoint that hangs is given up");
     }
 
     #[test]

@@ -69,15 +69,15 @@ impl Poller {
         client: L1Client,
         config: L1Config,
         pace: Pace,
-        bridge: Option<Address>,
+        (coordinators, bridge): (Coordinators, Option<Address>),
         (store, first): (Store, Height),
         view: watch::Sender<L1View>,
     ) -> Self {
-        let contracts = (config.consensus, config.coordinator);
+        let contracts = (config.consensus, coordinators.clone());
         Self {
             final_state: FinalState::new(client.clone(), contracts, store, first),
             bridge,
-            coordinators: Coordinators::first(config.coordinator),
+            coordinators,
             client,
             config,
             pace,

@@ -7,8 +7,8 @@ use tokio::{sync::watch, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    ContractConfig, DeploymentError, L1Block, L1Client, L1Config, L1Error, L1View, Pace,
-    bridge::check_bridge, check_deployment, poller::Poller,
+    ContractConfig, Coordinators, DeploymentError, L1Block, L1Client, L1Config, L1Error, L1View,
+    Pace, bridge::check_bridge, deployment::check_deployment, poller::Poller,
 };
 
 /// Why the reader stopped. The node must exit: its validator sets are in doubt.
@@ -27,6 +27,7 @@ pub struct L1Reader {
     config: L1Config,
     pace: Pace,
     first: Height,
+    coordinators: Coordinators,
     bridge: Option<Address>,
 }
 
@@ -37,7 +38,17 @@ impl L1Reader {
     /// [`L1Error::NoEndpoint`].
     pub fn connect(config: L1Config) -> Result<Self, L1Error> {
         let client = L1Client::new(&config.rpc_urls, config.chain_id, config.timeout)?;
-        Ok(Self { client, config, pace: Pace::new(), first: Height(0), bridge: None })
+        let coordinators = Coordinators::first(config.coordinator);
+        Ok(Self { client, config, pace: Pace::new(), first: Height(0), coordinators, bridge: None })
+    }
+
+    /// Begins with the coordinators that an earlier reader has left in the store.
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    pub async fn remembering(mut self, store: &Store) -> Result<Self, StoreError> {
+        self.coordinators = Coordinators::stored(store, self.config.coordinator).await?;
+        Ok(self)
     }
 
     /// Leaves out the sets of epochs that end before the first block that the store will have.
@@ -72,18 +83,25 @@ impl L1Reader {
         self.pace.clone()
     }
 
-    /// See [`check_deployment`].
+    /// Asks the contracts who they are and compares with what the node expects. Nothing may be signed
+    /// before this succeeded once: a wrong contract address means a wrong signing domain.
     ///
     /// # Errors
-    /// See there.
+    /// The first thing that differs; [`DeploymentError::L1`] when the chain cannot be asked.
     pub async fn check_deployment(
         &self,
         l2_chain_id: u64,
         l2_genesis_hash: B256,
     ) -> Result<ContractConfig, DeploymentError> {
         let client = self.client.by_majority();
-        let contract =
-            check_deployment(&client, &self.config, l2_chain_id, l2_genesis_hash).await?;
+        let contract = check_deployment(
+            &client,
+            &self.config,
+            &self.coordinators,
+            l2_chain_id,
+            l2_genesis_hash,
+        )
+        .await?;
         if let Some(bridge) = self.bridge {
             check_bridge(&client, bridge, self.config.consensus).await?;
         }
@@ -111,8 +129,9 @@ impl L1Reader {
     ) -> (watch::Receiver<L1View>, JoinHandle<Result<(), ReaderError>>) {
         let (sender, receiver) = watch::channel(L1View::default());
         let client = self.client.by_majority();
+        let contracts = (self.coordinators, self.bridge);
         let poller =
-            Poller::new(client, self.config, self.pace, self.bridge, (store, self.first), sender);
+            Poller::new(client, self.config, self.pace, contracts, (store, self.first), sender);
         (receiver, tokio::spawn(async move { Ok(poller.run(shutdown).await?) }))
     }
 }

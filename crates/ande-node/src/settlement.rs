@@ -46,6 +46,7 @@ impl Settlement {
         stop: &CancellationToken,
     ) -> Result<Self, NodeError> {
         let reader = L1Reader::connect(config.l1.clone())?.with_bridge(genesis.bridge());
+        let reader = reader.remembering(store).await?;
         let genesis_hash = genesis.payload().hash();
         if let Genesis::Evm(genesis, _) = genesis
             && genesis.bridge().is_some()

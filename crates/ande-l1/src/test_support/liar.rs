@@ -43,6 +43,8 @@ pub enum Lie {
     BlobFee(u64),
     /// Logs of so many blocks at once, as in the plans of providers.
     FewLogs(u64),
+    /// No logs of blocks below this one, as nodes whose history has expired.
+    LogsFrom(u64),
     /// No state of blocks that are so far behind, as nodes that are no archive.
     Forgetful(u64),
     /// Every request is one too many.
@@ -204,6 +206,9 @@ async fn refusal(shared: &Shared, lie: Lie, request: &Value) -> Option<(i64, Str
                 (-32_600, format!("{text} {most} block range"))
             })
         }
+        Lie::LogsFrom(first) if method == "eth_getLogs" => (number_in(&params[0]["fromBlock"])?
+            < first)
+            .then(|| (4_444, "pruned history unavailable".to_owned())),
         Lie::Forgetful(depth) if method == "eth_call" || method == "eth_getCode" => {
             let hash = params[1].as_str().filter(|at| at.len() == 66)?;
             let block = shared.number("eth_getBlockByHash", json!([hash, false])).await?;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use alloy::{eips::BlockNumberOrTag, primitives::B256};
 use ande_l1::{
-    Finality, L1Client, L1Config, L1Error, L1Reader, L1View, Standing, check_deployment,
+    Finality, L1Client, L1Config, L1Error, L1Reader, L1View, Standing,
     test_support::{GENESIS, L2_CHAIN_ID, Liar, Lie, Plan, TestL1, eventually},
 };
 use tokio::sync::watch;
@@ -146,14 +146,14 @@ async fn without_a_majority_nothing_is_believed() {
 #[tokio::test]
 async fn the_deployment_is_checked_by_majority() {
     let setup = Setup::new(3).await;
-    let client = setup.client().by_majority();
+    let reader = L1Reader::connect(setup.config.clone()).unwrap();
     for lie in [Lie::State, Lie::Fork, Lie::Errors] {
         setup.liars[0].tell(lie);
-        check_deployment(&client, &setup.config, L2_CHAIN_ID, GENESIS).await.unwrap();
+        reader.check_deployment(L2_CHAIN_ID, GENESIS).await.unwrap();
     }
     setup.liars[0].tell(Lie::State);
     setup.liars[1].tell(Lie::Older(1));
-    let refused = check_deployment(&client, &setup.config, L2_CHAIN_ID, GENESIS).await;
+    let refused = reader.check_deployment(L2_CHAIN_ID, GENESIS).await;
     assert!(refused.is_err(), "three that say three things");
 }
 

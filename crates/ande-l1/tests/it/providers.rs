@@ -1,9 +1,9 @@
 //! The reader behind endpoints that answer as providers and ordinary nodes do.
 
-use ande_contracts::AndeSequencerCoordinator;
+use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
 use ande_l1::{
-    Finality, L1View,
-    test_support::{Liar, Lie},
+    Finality, L1Reader, L1View,
+    test_support::{GENESIS, L2_CHAIN_ID, Liar, Lie},
 };
 
 use crate::reader::{Reader, launched};
@@ -125,6 +125,30 @@ async fn the_latest_block_is_never_below_the_final_one() {
     let view = reader.until("launched", |view| view.launched).await;
     assert_eq!((view.latest, view.latest_hash), (view.final_block, view.final_hash));
     reader.stop().await;
+}
+
+#[tokio::test]
+async fn a_replaced_coordinator_is_searched_for_only_once() {
+    let (l1, store, _dir) = launched().await;
+    let next = *AndeSequencerCoordinator::deploy(l1.bank(), l1.consensus).await.unwrap().address();
+    let consensus = AndeConsensus::new(l1.consensus, l1.bank());
+    consensus.proposeCoordinator(next).send().await.unwrap().get_receipt().await.unwrap();
+    l1.rpc("evm_increaseTime", [36 * 24 * 3_600]).await;
+    l1.mine(1).await;
+    consensus.acceptCoordinator().send().await.unwrap().get_receipt().await.unwrap();
+    l1.mine(DEPTH).await;
+    let provider = Liar::start(l1.anvil.url()).await;
+    let mut config = l1.config(Finality::Depth(2));
+    config.rpc_urls = vec![provider.url()];
+    for _start in 0..2 {
+        let reader = L1Reader::connect(config.clone()).unwrap().remembering(&store).await.unwrap();
+        reader.check_deployment(L2_CHAIN_ID, GENESIS).await.unwrap();
+        let reader = Reader::of(reader, &store);
+        let view = reader.until("the final state is read", |view| view.launched).await;
+        assert_eq!(view.coordinators.all(), [l1.coordinator, next]);
+        reader.stop().await;
+        provider.tell(Lie::LogsFrom(view.latest - DEPTH / 2));
+    }
 }
 
 #[tokio::test]

@@ -30,7 +30,7 @@ impl Reader {
         Self::of(L1Reader::connect(config).unwrap(), store)
     }
 
-    fn of(reader: L1Reader, store: &Store) -> Self {
+    pub(crate) fn of(reader: L1Reader, store: &Store) -> Self {
         let client = reader.client().clone();
         let pace = reader.pace();
         let shutdown = CancellationToken::new();
