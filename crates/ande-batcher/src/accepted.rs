@@ -33,6 +33,13 @@ pub(crate) struct Acceptance {
     pub(crate) transaction: B256,
 }
 
+/// The number of the batch that an event is of, and its acceptance.
+fn acceptance(log: &Log) -> Option<(u64, Acceptance)> {
+    let (block, transaction) = (log.block_number?, log.transaction_hash?);
+    let (index, content, is_escape) = accepted_in(log)?;
+    Some((index, Acceptance { is_escape, content, block, transaction }))
+}
+
 /// Reads the coordinator's history.
 #[derive(Clone, Debug)]
 pub(crate) struct Accepted {
@@ -70,14 +77,7 @@ impl Accepted {
         let (mut start, mut span) = (from, LogSpan::default());
         while start <= to {
             let end = to.min(start.saturating_add(span.blocks() - 1));
-            let filter = Filter::new()
-                .address(self.coordinators.all())
-                .event_signature(vec![
-                    Coordinator::BatchAccepted::SIGNATURE_HASH,
-                    Coordinator::EscapeBatch::SIGNATURE_HASH,
-                ])
-                .from_block(start)
-                .to_block(end);
+            let filter = self.filter().from_block(start).to_block(end);
             let logs = match self.client.logs(&filter).await {
                 Ok(logs) => logs,
                 Err(error) => {
@@ -86,17 +86,34 @@ impl Accepted {
                 }
             };
             span.answered();
-            for log in logs {
-                let (Some(block), Some(transaction)) = (log.block_number, log.transaction_hash)
-                else {
-                    continue;
-                };
-                let Some((index, content, is_escape)) = accepted_in(&log) else { continue };
-                found.insert(index, Acceptance { is_escape, content, block, transaction });
-            }
+            found.extend(logs.iter().filter_map(acceptance));
             start = end + 1;
         }
         Ok(found)
+    }
+
+    /// Acceptances up to a block, from that of batch `first` on. It searches backwards: the settlement chain may be much
+    /// older than the contracts, and endpoints drop old logs.
+    pub(crate) async fn since(
+        &self,
+        first: u64,
+        to: u64,
+    ) -> Result<BTreeMap<u64, Acceptance>, BatcherError> {
+        let (mut found, filter) = (BTreeMap::new(), self.filter());
+        let (mut end, mut span) = (Some(to), LogSpan::default());
+        while !found.contains_key(&first)
+            && let Some(logs) = span.back(&self.client, &filter, &mut end).await?
+        {
+            found.extend(logs.iter().filter_map(acceptance));
+        }
+        Ok(found)
+    }
+
+    fn filter(&self) -> Filter {
+        Filter::new().address(self.coordinators.all()).event_signature(vec![
+            Coordinator::BatchAccepted::SIGNATURE_HASH,
+            Coordinator::EscapeBatch::SIGNATURE_HASH,
+        ])
     }
 
     /// Content hash of an accepted batch; zero when there is none.

@@ -31,8 +31,6 @@ pub(crate) struct Follower {
     known: BTreeMap<u64, Acceptance>,
     /// Final block of the time when they were read.
     known_final: u64,
-    /// Block up to which they are read; final ones are in the store.
-    read_up_to: Option<u64>,
     /// Highest batch whose row is final.
     finalized: u64,
     /// Lowest final batch whose last block was not compared with this node's chain.
@@ -73,7 +71,6 @@ impl Follower {
             equivocations,
             known: BTreeMap::new(),
             known_final: 0,
-            read_up_to: None,
             finalized,
             compare_next,
             followed: BTreeMap::new(),
@@ -157,29 +154,22 @@ impl Follower {
     }
 
     async fn read_acceptances(&mut self, view: &L1View) -> Result<(), BatcherError> {
-        let cursor = match self.read_up_to {
-            Some(block) => block,
-            None => self.stored_cursor().await?,
-        };
+        let stored = self.ledger.store().meta(CURSOR).await?;
+        let cursor = stored.and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes);
         // Everything after the last final block is read again: it may have been reorganised.
-        self.known = self.accepted.in_range(cursor + 1, view.latest).await?;
+        self.known = match cursor {
+            Some(cursor) => self.accepted.in_range(cursor + 1, view.latest).await?,
+            None => self.accepted.since(self.finalized + 1, view.latest).await?,
+        };
         self.known_final = view.final_block;
         // Only what is final and in the rows may be skipped from now on.
         let open = self.known.iter().filter(|(index, _)| **index > self.finalized);
         let first_open = open.map(|(_, acceptance)| acceptance.block).min();
         let next = first_open.map_or(view.final_block, |block| view.final_block.min(block - 1));
-        if next > cursor {
+        if Some(next) > cursor {
             store_cursor(self.ledger.store(), next).await?;
-            self.read_up_to = Some(next);
         }
         Ok(())
-    }
-
-    async fn stored_cursor(&mut self) -> Result<u64, BatcherError> {
-        let stored = self.ledger.store().meta(CURSOR).await?;
-        let block = stored.and_then(|bytes| bytes.try_into().ok()).map_or(0, u64::from_be_bytes);
-        self.read_up_to = Some(block);
-        Ok(block)
     }
 
     async fn hash_of(&self, index: u64, tip: &AcceptedTip) -> Result<B256, BatcherError> {

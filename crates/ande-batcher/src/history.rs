@@ -74,7 +74,7 @@ pub struct History {
 
 impl History {
     /// The history after the last batch in `store`, up to a final block; `from` is a block before the
-    /// first batch.
+    /// first batch, or 0 when none is known.
     ///
     /// # Errors
     /// When the store or the settlement chain cannot be asked.
@@ -90,9 +90,13 @@ impl History {
         let at = BlockId::hash(until.hash);
         let era = Era(client.call(source.consensus, &AndeConsensus::eraCall {}, at).await?);
         let read_before = store.last_batch().await?.and_then(|row| row.l1_block);
-        let known = accepted.in_range(read_before.unwrap_or(from), until.number).await?;
         let genesis = before_first(&store, source.domain.l2_chain_id(), source.genesis_hash);
         let previous = last_tip(&store, &genesis).await?;
+        let known = match read_before.unwrap_or(from) {
+            _ if previous.index >= last.index => BTreeMap::new(),
+            0 => accepted.since(previous.index + 1, until.number).await?,
+            from => accepted.in_range(from, until.number).await?,
+        };
         Ok(Self { source, store, accepted, until, last, known, previous, era, set: None })
     }
 

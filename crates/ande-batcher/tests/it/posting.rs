@@ -205,6 +205,23 @@ async fn a_node_without_their_blocks_follows_more_batches_than_it_takes_at_once(
 }
 
 #[tokio::test]
+async fn a_new_node_needs_no_logs_from_before_the_first_batch() {
+    use ande_l1::test_support::{Liar, Lie};
+
+    log();
+    let mut cluster = Cluster::start_some(1, 0, config()).await;
+    let endpoint = Liar::start(cluster.l1.anvil.url()).await;
+    endpoint.tell(Lie::LogsFrom(cluster.l1.client().latest_number().await.unwrap()));
+    cluster.l1.mine(10).await;
+    cluster.nodes[0].endpoint = Some(endpoint);
+    cluster.restart(0).await;
+    cluster.blocks(4).await;
+    cluster.until(1, BatchState::Included).await;
+    cluster.l1.mine(10).await;
+    cluster.until(1, BatchState::Finalized).await;
+}
+
+#[tokio::test]
 async fn to_be_slower_than_another_poster_is_no_failure() {
     log();
     let config = BatcherConfig { takeover: Duration::from_millis(300), ..config() };

@@ -14,7 +14,9 @@ use ande_celestia::{BlobNamespace, CelestiaLayer, CelestiaOptions, test_support:
 use ande_consensus::{BatchRoom, ConsensusSigner, DataLayer};
 use ande_l1::{
     BlobForm, BlobSource, FeePolicy, Finality, L1Reader, L1View, TxConfig, TxManager,
-    test_support::{GENESIS, L1_CHAIN_ID, L2_CHAIN_ID, Plan, TestL1, TestValidator, eventually},
+    test_support::{
+        GENESIS, L1_CHAIN_ID, L2_CHAIN_ID, Liar, Plan, TestL1, TestValidator, eventually,
+    },
 };
 use ande_peer::{
     CheckpointRequest, Hello, PeerAuth, PeerClient, PeerHandler, PeerRefusal, PeerTimeouts, router,
@@ -230,6 +232,8 @@ pub struct Node {
     pub resubmit_after: Duration,
     /// The data layer that it knows.
     pub layer: Option<Arc<dyn DataLayer>>,
+    /// What it asks in place of the settlement chain itself.
+    pub endpoint: Option<Liar>,
     dir: tempfile::TempDir,
     pub running: Option<Running>,
 }
@@ -247,6 +251,9 @@ impl Node {
             Arc::new(GuardedSigner::open(self.validator.key.clone(), l1.domain(), &guard).unwrap());
         let shutdown = CancellationToken::new();
         let mut config = l1.config(self.finality);
+        if let Some(endpoint) = &self.endpoint {
+            config.rpc_urls = vec![endpoint.url()];
+        }
         if everyone.len() > 8 {
             config.poll_interval = Duration::from_millis(500);
         }
@@ -452,6 +459,7 @@ impl Cluster {
                 finality: Finality::Finalized,
                 resubmit_after: Duration::from_secs(20),
                 layer: None,
+                endpoint: None,
                 dir: tempfile::tempdir().unwrap(),
                 running: None,
             };
