@@ -57,7 +57,11 @@ impl Namespace {
 
     /// Namespace of a method; none for `rpc_modules`, which every listener serves.
     pub(crate) fn of(method: &str) -> Option<Self> {
-        method.split_once('_').and_then(|(name, _)| name.parse().ok())
+        match method.split_once('_')?.0 {
+            // Otterscan was made for Erigon, and asks one method by that name.
+            "erigon" => Some(Self::Ots),
+            name => name.parse().ok(),
+        }
     }
 }
 

@@ -8,13 +8,14 @@ use alloy_evm::{
     overrides::{apply_block_overrides, apply_state_overrides},
     rpc::TryIntoTxEnv as _,
 };
-use alloy_primitives::{B256, Bytes};
+use alloy_primitives::{B256, Bytes, U256};
 use alloy_rpc_types_eth::state::StateOverride;
 use ande_clock::now_ms;
 use revm::{
     context::TxEnv,
     context_interface::result::{EVMError, ExecutionResult},
     database::CacheDB,
+    primitives::BLOCK_HASH_HISTORY,
 };
 
 use super::{
@@ -81,6 +82,14 @@ impl Message {
         let mut env = chain.spec(time.unwrap_or(header.timestamp)).env(&header);
         let mut database = Overlay::new(database);
         if let Some(overrides) = request.block_overrides {
+            // Blocks between the state's and the overridden number do not exist: as in geth their hashes are zero.
+            let missing = header.number + u64::from(!request.pending);
+            let number: u64 = overrides.number.unwrap_or_default().saturating_to();
+            let reach = number.saturating_sub(BLOCK_HASH_HISTORY).max(missing)..number;
+            database
+                .cache
+                .block_hashes
+                .extend(reach.map(|number| (U256::from(number), B256::ZERO)));
             apply_block_overrides(overrides, &mut database, &mut env.block_env);
         }
         if let Some(overrides) = request.state_overrides {

@@ -117,10 +117,13 @@ pub(crate) async fn max_priority_fee(context: Arc<Context>, _: Args) -> Result<U
     suggested_tip(&context).await.map(U256::from)
 }
 
+/// Enough for the next block, and for a call with this price: that runs in the latest one.
 pub(crate) async fn gas_price(context: Arc<Context>, _: Args) -> Result<U256, RpcError> {
     let tip = suggested_tip(&context).await?;
-    let base_fee = context.read(|evm| Ok(evm.next_base_fee())).await?;
-    Ok(U256::from(tip.saturating_add(u128::from(base_fee))))
+    let next = context.read(|evm| Ok(evm.next_base_fee())).await?;
+    let head = context.sealed(context.heads().latest).await?;
+    let latest = head.and_then(|sealed| sealed.header.base_fee_per_gas).unwrap_or_default();
+    Ok(U256::from(tip.saturating_add(u128::from(next.max(latest)))))
 }
 
 pub(crate) async fn blob_base_fee(context: Arc<Context>, _: Args) -> Result<U64, RpcError> {

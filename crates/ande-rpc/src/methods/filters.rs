@@ -6,7 +6,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use alloy::rpc::types::{FilterBlockOption, FilterChanges, Log, Transaction};
+use alloy::{
+    eips::BlockNumberOrTag::Number,
+    rpc::types::{FilterBlockOption, FilterChanges, Log, Transaction},
+};
 use alloy_primitives::B256;
 use jsonrpsee::types::Params;
 use parking_lot::Mutex;
@@ -141,13 +144,18 @@ impl FilterId {
 
 pub(crate) async fn new_filter(context: Arc<Context>, args: Args) -> Result<String, RpcError> {
     let filter = logs::filter(&args, 0)?;
-    if let FilterBlockOption::Range { from_block, to_block } = filter.block_option
-        && from_block.is_some()
-        && to_block.is_some()
-    {
+    let FilterBlockOption::Range { from_block, to_block } = filter.block_option else {
+        return context.filters.insert(Kind::Logs(Box::new(filter)), 0);
+    };
+    logs::refuse_pending(from_block, to_block)?;
+    // A tag moves on, so it may be below the other bound for now.
+    if let (Some(Number(_)), Some(Number(_))) = (from_block, to_block) {
         logs::range_of(&context, from_block, to_block)?;
     }
-    let next = context.heads().latest.next().0;
+    // What is not safe or final yet is news when it becomes so.
+    let reached = to_block.filter(|tag| tag.is_safe() || tag.is_finalized());
+    let oldest = context.services.store.oldest().await?;
+    let next = oldest.0.max(logs::number_of(&context, reached) + 1);
     context.filters.insert(Kind::Logs(Box::new(filter)), next)
 }
 

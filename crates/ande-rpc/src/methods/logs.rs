@@ -55,15 +55,23 @@ pub(crate) fn parse(value: &Value, index: usize) -> Result<LogFilter, RpcError> 
     Ok(LogFilter { filter, positions })
 }
 
+pub(crate) fn refuse_pending(
+    from: Option<BlockNumberOrTag>,
+    to: Option<BlockNumberOrTag>,
+) -> Result<(), RpcError> {
+    if [from, to].contains(&Some(BlockNumberOrTag::Pending)) {
+        return Err(RpcError::InvalidParams("pending logs are not supported".into()));
+    }
+    Ok(())
+}
+
 /// The blocks that a filter names. Some of them may not be there yet.
 pub(crate) fn range_of(
     context: &Context,
     from: Option<BlockNumberOrTag>,
     to: Option<BlockNumberOrTag>,
 ) -> Result<RangeInclusive<u64>, RpcError> {
-    if [from, to].contains(&Some(BlockNumberOrTag::Pending)) {
-        return Err(RpcError::InvalidParams("pending logs are not supported".into()));
-    }
+    refuse_pending(from, to)?;
     let (from, to) = (number_of(context, from), number_of(context, to));
     if from > to {
         return Err(RpcError::InvalidParams("invalid block range params".into()));
@@ -109,8 +117,9 @@ pub(crate) async fn search(context: &Context, filter: &LogFilter) -> Result<Vec<
     let found = scan(context, filter, range.clone()).await?;
     match found.stopped_before {
         None => Ok(found.logs),
+        // By the first words graph-node knows that a narrower range helps.
         Some(stop) => Err(RpcError::TooLarge(format!(
-            "query exceeds max results {}, retry with the range {}-{}",
+            "block range too large: query exceeds max results {}, retry with the range {}-{}",
             context.services.limits.logs,
             range.start(),
             stop.saturating_sub(1).max(*range.start())

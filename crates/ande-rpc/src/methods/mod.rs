@@ -180,6 +180,7 @@ impl Table {
         self.add("ots_getApiLevel", 0, ots::get_api_level)?;
         self.add("ots_hasCode", 2, ots::has_code)?;
         self.add("ots_getHeaderByNumber", 1, ots::get_header_by_number)?;
+        self.add("erigon_getHeaderByNumber", 1, ots::get_header_by_number)?;
         self.add("ots_getInternalOperations", 1, ots::get_internal_operations)?;
         self.add("ots_getTransactionError", 1, ots::get_transaction_error)?;
         self.add("ots_traceTransaction", 1, ots::trace_transaction)?;

@@ -18,7 +18,7 @@ use alloy_rpc_types_trace::{
 };
 use ande_primitives::Height;
 
-use super::{args::Args, receipts, state, trace};
+use super::{args::Args, receipts, trace};
 use crate::{
     RpcError,
     chain::{blocking, eth_block},
@@ -33,7 +33,11 @@ pub(crate) async fn get_api_level(_: Arc<Context>, _: Args) -> Result<u64, RpcEr
 }
 
 pub(crate) async fn has_code(context: Arc<Context>, args: Args) -> Result<bool, RpcError> {
-    Ok(!state::get_code(context, args).await?.is_empty())
+    let address: Address = args.required(0)?;
+    // Otterscan names blocks by JSON numbers.
+    let block = args.block(1).or_else(|_| args.required_reference(1))?;
+    let at = context.state_at(block).await?;
+    context.read(move |evm| Ok(!evm.code(at.number, address)?.is_empty())).await
 }
 
 pub(crate) async fn get_header_by_number(
@@ -106,13 +110,42 @@ pub(crate) async fn get_transaction_error(
     }))
 }
 
+/// A frame of the tree that Otterscan draws. A creation that failed has no address.
+fn entry(trace: &TransactionTrace) -> Option<TraceEntry> {
+    let (r#type, from, to, value, input) = match &trace.action {
+        Action::Create(create) => {
+            let salted = create.creation_method == CreationMethod::Create2;
+            let to = trace
+                .result
+                .as_ref()
+                .and_then(TraceOutput::as_create)
+                .map(|created| created.address);
+            let r#type = if salted { "CREATE2" } else { "CREATE" };
+            (r#type, create.from, to.unwrap_or_default(), create.value, create.init.clone())
+        }
+        Action::Selfdestruct(end) => {
+            ("SELFDESTRUCT", end.address, end.refund_address, end.balance, Bytes::new())
+        }
+        Action::Call(_) | Action::Reward(_) => return TraceEntry::from_transaction_trace(trace),
+    };
+    Some(TraceEntry {
+        r#type: r#type.to_owned(),
+        depth: u32::try_from(trace.trace_address.len()).ok()?,
+        from,
+        to,
+        value: Some(value),
+        input,
+        output: trace.result.as_ref().map(|result| result.output().clone()).unwrap_or_default(),
+    })
+}
+
 pub(crate) async fn trace_transaction(
     context: Arc<Context>,
     args: Args,
 ) -> Result<Option<Vec<TraceEntry>>, RpcError> {
     let traces = trace::of_transaction(&context, args.required(0)?).await?;
     let entries = |traces: Vec<LocalizedTransactionTrace>| {
-        traces.iter().filter_map(|one| TraceEntry::from_transaction_trace(&one.trace)).collect()
+        traces.iter().filter_map(|one| entry(&one.trace)).collect()
     };
     Ok(traces.map(entries))
 }

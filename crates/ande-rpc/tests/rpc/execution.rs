@@ -151,6 +151,15 @@ async fn calls_run_on_any_block_with_overrides() {
     assert_eq!(at(json!("pending"), json!({})).await.unwrap(), json!(B256::with_last_byte(4)));
     let overridden = at(json!("latest"), json!({ "number": "0x63" })).await.unwrap();
     assert_eq!(overridden, json!(B256::with_last_byte(99)));
+    // BLOCKHASH of the block before, which is none yet.
+    let code = json!({ LOGGER.to_string(): { "code": "0x60014303405f5260205ff3" } });
+    let head = json!(node.commits[2].block.header.execution_hash);
+    for (number, hash) in
+        [("0x4", head), ("0x5", json!(B256::ZERO)), ("0xffffff", json!(B256::ZERO))]
+    {
+        let params = json!([{ "to": LOGGER }, "latest", code, { "number": number }]);
+        assert_eq!(node.call("eth_call", params).await.unwrap(), hash, "{number}");
+    }
     // The block parameter may be left out.
     assert_eq!(node.call("eth_call", json!([{ "to": LOGGER }])).await.unwrap(), "0x");
 }
@@ -278,7 +287,7 @@ async fn log_searches_are_bounded() {
     assert_eq!(logs("0x1", "0x1").await.unwrap().as_array().unwrap().len(), 2);
     for (last, text) in [
         ("0x4", "query exceeds max block range 2, retry with the range 1-3"),
-        ("0x3", "query exceeds max results 2, retry with the range 1-1"),
+        ("0x3", "block range too large: query exceeds max results 2, retry with the range 1-1"),
     ] {
         let error = logs("0x1", last).await.unwrap_err();
         assert_eq!((&error["code"], &error["message"]), (&json!(-32005), &json!(text)));
@@ -289,18 +298,13 @@ async fn log_searches_are_bounded() {
 async fn fees_follow_the_blocks() {
     let node = grown().await;
     let client = provider(&node);
-    let next = {
-        let head = client.get_block(BlockId::latest()).await.unwrap().unwrap();
-        u128::from(
-            head.header
-                .next_block_base_fee(alloy::eips::eip1559::BaseFeeParams::ethereum())
-                .unwrap(),
-        )
-    };
+    let head = client.get_block(BlockId::latest()).await.unwrap().unwrap().header;
+    let next = head.next_block_base_fee(alloy::eips::eip1559::BaseFeeParams::ethereum());
+    let (latest, next) = (u128::from(head.base_fee_per_gas.unwrap()), u128::from(next.unwrap()));
     // Tips of 1, 1, 1, 2 and 3 gwei.
     let tip = client.get_max_priority_fee_per_gas().await.unwrap();
     assert_eq!(tip, 1_000_000_000);
-    assert_eq!(client.get_gas_price().await.unwrap(), next + tip);
+    assert_eq!(client.get_gas_price().await.unwrap(), latest.max(next) + tip);
     assert_eq!(client.get_blob_base_fee().await.unwrap(), 1);
 
     let history: FeeHistory =
@@ -336,7 +340,11 @@ async fn fees_follow_the_blocks() {
 async fn the_first_suggestion_is_the_default() {
     let node = Node::start_evm().await;
     assert_eq!(node.call("eth_maxPriorityFeePerGas", json!([])).await.unwrap(), "0xf4240");
-    assert_eq!(node.call("eth_gasPrice", json!([])).await.unwrap(), "0x3436b300");
+    let price = node.call("eth_gasPrice", json!([])).await.unwrap();
+    assert_eq!(price, "0x3baa0c40");
+    // The base fee is falling.
+    let priced = json!([{ "from": wallet(11).address(), "to": Address::ZERO, "gasPrice": price }]);
+    assert_eq!(node.call("eth_estimateGas", priced).await.unwrap(), "0x5208");
 }
 
 #[tokio::test]

@@ -55,14 +55,20 @@ async fn filters_tell_of_everything_once() {
 #[tokio::test]
 async fn a_filter_up_to_finalized_tells_of_logs_when_they_are() {
     let mut node = Node::start_evm().await;
-    let logs = node.call("eth_newFilter", json!([{ "toBlock": "finalized" }])).await.unwrap();
+    let new =
+        async |node: &Node, filter| node.call("eth_newFilter", json!([filter])).await.unwrap();
+    let early = new(&node, json!({ "toBlock": "finalized" })).await;
+    let ahead = new(&node, json!({ "fromBlock": "0x2", "toBlock": "latest" })).await;
     for nonce in 0..3 {
         node.block(vec![log(11, nonce, 1)]).await;
     }
-    assert_eq!(changes(&node, &logs).await.len(), 0);
-    for (finalized, new) in [(2, 2), (3, 1)] {
+    assert_eq!(changes(&node, &ahead).await.len(), 2, "it may begin with a block that is to come");
+    let late = new(&node, json!({ "fromBlock": "0x1", "toBlock": "finalized" })).await;
+    for (finalized, new) in [(0, 0), (2, 2), (3, 1)] {
         node.store.set_settled(Height(3), Height(finalized)).await.unwrap();
-        assert_eq!(changes(&node, &logs).await.len(), new);
+        for logs in [&early, &late] {
+            assert_eq!(changes(&node, logs).await.len(), new);
+        }
     }
 }
 

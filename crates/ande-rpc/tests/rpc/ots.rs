@@ -22,6 +22,9 @@ async fn blocks_transactions_and_contracts_are_explored() {
 
     assert_eq!(ask("ots_getApiLevel", json!([])).await, 8);
     let header = ask("ots_getHeaderByNumber", json!([2])).await;
+    assert_eq!(ask("erigon_getHeaderByNumber", json!([2])).await, header, "its first question");
+    let refused = node.call("erigon_getHeaderByNumber", json!(["latest"])).await.unwrap_err();
+    assert_eq!(refused["code"], -32601, "not on a public port");
     let details = ask("ots_getBlockDetails", json!([2])).await;
     assert_eq!(header["hash"], details["block"]["hash"]);
     assert_eq!(details["block"]["transactionCount"], 3);
@@ -53,8 +56,13 @@ async fn blocks_transactions_and_contracts_are_explored() {
     let inner = outer.create(1);
     let operations = ask("ots_getInternalOperations", json!([hashes[1]])).await;
     assert_eq!(operations, json!([{ "type": 2, "from": outer, "to": inner, "value": "0x0" }]));
-    for (contract, creator) in [(outer, sender), (inner, outer)] {
-        assert_eq!(ask("ots_hasCode", json!([contract, "latest"])).await, true);
+    let frames = ask("ots_traceTransaction", json!([hashes[1]])).await;
+    for (depth, (contract, creator)) in [(outer, sender), (inner, outer)].into_iter().enumerate() {
+        let frame = ["type", "depth", "from", "to"].map(|name| &frames[depth][name]);
+        assert_eq!(json!(frame), json!(["CREATE", depth, creator, contract]));
+        for (block, has) in [(json!("latest"), true), (json!(2), true), (json!(1), false)] {
+            assert_eq!(ask("ots_hasCode", json!([contract, block])).await, has, "{block}");
+        }
         let found = ask("ots_getContractCreator", json!([contract])).await;
         assert_eq!(found, json!({ "hash": hashes[1], "creator": creator }));
     }
