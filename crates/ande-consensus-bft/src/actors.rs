@@ -13,6 +13,7 @@ use malachitebft_engine::{
     host::{HostMsg, HostRef},
     network::{Network, NetworkEvent, NetworkIdentity, NetworkMsg, NetworkRef},
     node::NodeRef,
+    sync::SyncMsg,
     util::{
         events::TxEvent,
         output_port::{OutputPort, OutputPortSubscriberTrait as _},
@@ -30,7 +31,7 @@ use crate::{
     config::BftConfig,
     context::{Address, Ctx, Height, Proposal, Vote},
     key_proofs::PeerEvent,
-    signing::{EngineSigner, EngineVerifier},
+    signing::{EngineSigner, EngineVerifier, LoggedSigner},
     wire::ProposalPart,
 };
 
@@ -135,8 +136,15 @@ pub(crate) struct Actors {
     cells: Vec<ActorCell>,
     log_path: PathBuf,
     pub metrics: Metrics,
+    pub mailboxes: Mailboxes,
+}
+
+/// Where the service tells the engine something.
+#[derive(Clone)]
+pub(crate) struct Mailboxes {
     pub consensus: ConsensusRef<Ctx>,
     pub network: NetworkRef<Ctx>,
+    pub sync: Arc<OutputPort<SyncMsg<Ctx>>>,
 }
 
 /// What to start the actors with.
@@ -158,10 +166,10 @@ impl Actors {
         let log_path = parts.config.log_path();
         let mut cells = Vec::new();
         match spawn(parts, &node, &metrics, &registry, &mut cells).await {
-            Ok((consensus, network, inboxes)) => {
+            Ok((mailboxes, inboxes)) => {
                 // Stop consumers before what they use: nothing is sent to a stopped actor.
                 cells.reverse();
-                let actors = Self { node, node_task, cells, log_path, metrics, consensus, network };
+                let actors = Self { node, node_task, cells, log_path, metrics, mailboxes };
                 Ok((actors, inboxes))
             }
             Err(error) => {
@@ -214,7 +222,7 @@ async fn spawn(
     metrics: &Metrics,
     registry: &SharedRegistry,
     cells: &mut Vec<ActorCell>,
-) -> Result<(ConsensusRef<Ctx>, NetworkRef<Ctx>, Inboxes), EngineError> {
+) -> Result<(Mailboxes, Inboxes), EngineError> {
     let Parts { config, peers, identity, address, verifier, signer } = parts;
     let network_config = crate::network::config(&config, peers)?;
     let consensus_config = ConsensusConfig {
@@ -267,7 +275,7 @@ async fn spawn(
         params,
         consensus_config,
         Box::new(verifier),
-        Some(Box::new(signer)),
+        Some(Box::new(LoggedSigner { signer, log: wal.clone() })),
         network.clone(),
         host.clone(),
         wal,
@@ -296,7 +304,8 @@ async fn spawn(
         keep(sync.get_cell());
         sync.subscribe_to_port(&sync_port);
     }
-    Ok((consensus, network, Inboxes { host: host_messages, network: observed }))
+    let mailboxes = Mailboxes { consensus, network, sync: sync_port };
+    Ok((mailboxes, Inboxes { host: host_messages, network: observed }))
 }
 
 fn release(node: &NodeRef, cells: &[ActorCell]) {

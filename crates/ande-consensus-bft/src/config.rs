@@ -1,18 +1,12 @@
 //! Settings of the engine.
 
-use std::{
-    net::SocketAddr,
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
 use ande_consensus::{EngineError, Transfer};
 use ande_primitives::NodeKey;
 use malachitebft_config::ValueSyncConfig;
 use malachitebft_core_types::LinearTimeouts;
 
-/// Name of the engine's log in the data directory.
-const LOG_FILE: &str = "engine.wal";
 /// Upper bound of all round timeouts, or four times the first one if that is longer.
 const MAX_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a node waits for the blocks it asked a peer for.
@@ -91,14 +85,8 @@ impl BftConfig {
         Ok(())
     }
 
-    /// Whether an engine has its log in this directory: what it voted for and is bound to.
-    #[must_use]
-    pub fn has_log(data_dir: &Path) -> bool {
-        data_dir.join(LOG_FILE).exists()
-    }
-
     pub(crate) fn log_path(&self) -> PathBuf {
-        self.data_dir.join(LOG_FILE)
+        crate::log_file::log_path(&self.data_dir)
     }
 
     pub(crate) fn timeouts(&self) -> LinearTimeouts {

@@ -23,8 +23,9 @@ mod signer;
 pub use chain::{Judge, MemoryChain};
 pub use cluster::{Cluster, EngineFactory, Member, Options};
 pub use faults::{
-    abstains_when_the_signer_refuses, catches_up_past_forged_blocks,
-    catches_up_what_it_could_not_judge, goes_on_with_a_majority, passes_over_a_silent_proposer,
+    abstains_when_the_signer_refuses, catches_up_among_many_who_are_behind,
+    catches_up_past_forged_blocks, catches_up_what_it_could_not_judge,
+    catches_up_with_a_paused_node, goes_on_with_a_majority, passes_over_a_silent_proposer,
     reports_a_double_signer, stands_while_a_majority_is_paused, stops_when_a_commit_fails,
     stops_when_the_guard_fails, votes_for_a_late_block_that_is_proposed_again,
     waits_for_nobody_who_is_gone,

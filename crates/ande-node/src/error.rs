@@ -143,6 +143,9 @@ pub enum NodeError {
         #[source]
         source: Option<std::io::Error>,
     },
+    /// The log of the consensus engine cannot be looked at.
+    #[error("the log of the consensus engine cannot be read or repaired")]
+    EngineLog(#[source] std::io::Error),
     /// What a new era made void cannot be removed.
     #[error("what is void in the new era cannot be removed")]
     Rewind {

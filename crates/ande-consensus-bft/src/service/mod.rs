@@ -30,7 +30,11 @@ use malachitebft_engine::{
     consensus::{ConsensusMsg, ConsensusRef},
     host::{HostMsg, ProposedValue},
     network::{NetworkMsg, NetworkRef},
-    util::streaming::{StreamContent, StreamId, StreamMessage},
+    sync::SyncMsg,
+    util::{
+        output_port::OutputPort,
+        streaming::{StreamContent, StreamId, StreamMessage},
+    },
 };
 use tokio::{
     sync::{mpsc, watch},
@@ -42,7 +46,7 @@ use tracing::{debug, error};
 
 use crate::{
     BftConfig,
-    actors::{Actors, Inboxes, Observed},
+    actors::{Actors, Inboxes, Mailboxes, Observed},
     context::Ctx,
     height_sets::HeightSets,
     key_proofs::PeerEvent,
@@ -73,6 +77,7 @@ pub(crate) struct Shared {
     pub verifier: EngineVerifier,
     pub consensus: ConsensusRef<Ctx>,
     pub network: NetworkRef<Ctx>,
+    pub sync: Arc<OutputPort<SyncMsg<Ctx>>>,
     pub links: Option<Arc<dyn ShareLinks>>,
     pub view: watch::Sender<View>,
 }
@@ -109,8 +114,7 @@ pub(crate) struct Setup {
     pub height_sets: HeightSets,
     pub signer: EngineSigner,
     pub verifier: EngineVerifier,
-    pub consensus: ConsensusRef<Ctx>,
-    pub network: NetworkRef<Ctx>,
+    pub mailboxes: Mailboxes,
     pub links: Option<Arc<dyn ShareLinks>>,
     pub handed: mpsc::Receiver<(NodeId, Bytes)>,
     pub inboxes: Inboxes,
@@ -147,10 +151,11 @@ impl Service {
     pub(crate) fn new(setup: Setup) -> Self {
         let (report, reports) = mpsc::unbounded_channel();
         let (peer_events, events) = mpsc::unbounded_channel();
+        let Mailboxes { consensus, network, sync } = setup.mailboxes;
         let mut tasks = JoinSet::new();
         tasks.spawn(peers::follow(
             setup.config.node_key.id(),
-            setup.network.clone(),
+            network.clone(),
             setup.peers.clone(),
             events,
             setup.dial,
@@ -164,8 +169,9 @@ impl Service {
             height_sets: setup.height_sets,
             signer: setup.signer,
             verifier: setup.verifier,
-            consensus: setup.consensus,
-            network: setup.network,
+            consensus,
+            network,
+            sync,
             links: setup.links,
             view: setup.view,
         });

@@ -2,7 +2,7 @@
 //!
 //! The next height starts when the application has work, or when another validator is at work at
 //! it: a vote or proposal with a good signature, the start of a block stream, or a wake call; or
-//! when more than a third of the connected peers say that they are past it. A validator that has
+//! when enough of the connected peers say that they are past it. A validator that has
 //! work of its own and hears nothing of the height sends a wake call, so a transaction that reached
 //! one node only still moves the proposer. A proposer sends the same call when it starts, which
 //! tells the others that it is there.
@@ -17,6 +17,7 @@ use std::{
 use ande_consensus::{AppError, EngineError, EnginePhase, StartHeight};
 use ande_primitives::{Height, QuorumFraction, Round};
 use malachitebft_core_types::HeightParams;
+use malachitebft_engine::sync::SyncMsg;
 use ractor::RpcReplyPort;
 use tokio::sync::{mpsc, watch};
 use tracing::{info, warn};
@@ -58,6 +59,10 @@ impl Service {
         self.note_leader(&start);
         self.shared.height_sets.insert(height, start.set.clone());
         let is_first = matches!(self.state.port, Some(StartPort::First(_)));
+        if is_first {
+            // The engine offers no blocks before it has started a height, which a paused node does not.
+            self.shared.sync.send(SyncMsg::Decided(start.parent.height.into()));
+        }
         self.shared.view.send_modify(|view| {
             view.phase = if is_first { EnginePhase::Starting } else { EnginePhase::Deciding };
             view.height = height;
@@ -128,6 +133,7 @@ impl Service {
             return;
         };
         running.round = round;
+        running.blocks.retain(|_, block| !block.is_outdated(&running.start, round));
         let skip = running.start.skip_of(round);
         let seen = running.proposed.iter().any(|(of, _)| *of == round);
         let wait = running.timeouts.proposer_wait(round);

@@ -1,6 +1,6 @@
 //! Signs that other validators are at work, between heights and at the start of one.
 
-use std::sync::Arc;
+use std::{collections::HashSet, sync::Arc};
 
 use alloy_primitives::Address;
 use ande_primitives::{EpochSet, Height, NodeId};
@@ -71,10 +71,23 @@ impl Service {
         }
     }
 
-    /// More than a third of the connected peers have decided this height: not all of them lie.
+    /// So many say that they have decided this height that not all of them lie: more than a third of the connected
+    /// peers or of the stake.
     pub(super) fn is_decided_by_others(&self, height: Height) -> bool {
         let tips = &self.state.tips;
-        tips.values().filter(|tip| **tip >= height).count() > tips.len() / 3
+        let ahead = || tips.iter().filter(move |(_, tip)| **tip >= height);
+        if ahead().count() > tips.len() / 3 {
+            return true;
+        }
+        let Some((_, set)) = self.open_set() else { return false };
+        let peers = self.peers.borrow();
+        let signers: HashSet<Address> = ahead()
+            .filter_map(|(peer, _)| node_id(peer))
+            .filter_map(|node| Some(peers.iter().find(|peer| peer.node_id == node)?.signer))
+            .collect();
+        let members = signers.into_iter().filter_map(|signer| set.committee.get(signer));
+        let weight: u64 = members.map(|member| member.weight).sum();
+        weight > set.committee.total_weight() / 3
     }
 
     fn note_active(&self, height: Height) {

@@ -31,7 +31,7 @@ const BLOCKS_PER_ROUND: usize = 2;
 /// Messages that wait for one verdict.
 const MAX_WAITING: usize = 64;
 /// Rounds ahead of the current one whose blocks are kept; the engine looks as far ahead.
-const ROUND_WINDOW: u32 = 10;
+pub(super) const ROUND_WINDOW: u32 = 10;
 /// Blocks of one streamer that wait for their round, and as many that wait for their proposal.
 const WAITING_PER_STREAMER: usize = 2;
 /// Proposals of heights to come that are kept.

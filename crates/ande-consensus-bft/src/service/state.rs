@@ -17,7 +17,8 @@ use ractor::RpcReplyPort;
 use tokio::sync::watch;
 
 use super::{
-    leaders::Leaders, proposer_wait::Proposers, shares::EarlyShares, streamed::StreamedBlock,
+    leaders::Leaders, proposals::ROUND_WINDOW, proposer_wait::Proposers, shares::EarlyShares,
+    streamed::StreamedBlock,
 };
 use crate::{
     actors::Observed,
@@ -92,6 +93,19 @@ pub(super) enum BlockStatus {
     Invalid,
     /// Could not be judged; tried again when a round starts.
     Undecided(Arc<Block>, Vec<Init>),
+}
+
+impl BlockStatus {
+    /// Whether it is of a round long past. While too few can vote each round brings another block. A valid one stays
+    /// with the application, and whoever proposes a block again sends it again.
+    pub(super) fn is_outdated(&self, start: &StartHeight, now: Round) -> bool {
+        let is_past = |round: Round| round.0.saturating_add(ROUND_WINDOW) < now.0;
+        match self {
+            Self::Valid(block) => is_past(start.round_of(block.header.skip)),
+            Self::Undecided(_, waiting) => waiting.iter().all(|init| is_past(init.round)),
+            Self::Validating(_) | Self::Invalid => false,
+        }
+    }
 }
 
 /// The height that the engine runs.

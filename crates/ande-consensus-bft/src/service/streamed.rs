@@ -103,6 +103,23 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_block_of_a_round_long_past_is_outdated_unless_it_is_proposed_again() {
+        use crate::service::state::BlockStatus::{Undecided, Valid};
+
+        let (start, init, block) = proposed().await;
+        let block = std::sync::Arc::new(block);
+        let again = Init { round: Round(5), ..init.clone() };
+        for (status, last) in [
+            (Valid(block.clone()), 11),
+            (Undecided(block.clone(), vec![init.clone()]), 11),
+            (Undecided(block, vec![again, init]), 15),
+        ] {
+            assert!(!status.is_outdated(&start, Round(last)));
+            assert!(status.is_outdated(&start, Round(last + 1)));
+        }
+    }
+
+    #[tokio::test]
     async fn a_wrong_round_is_the_fault_of_the_streamer_and_a_wrong_header_that_of_the_block() {
         let (start, init, block) = proposed().await;
         let is_dropped = |round, pol_round: Option<u32>, chain| {

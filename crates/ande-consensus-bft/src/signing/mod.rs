@@ -1,6 +1,7 @@
 //! The engine's signer and verifier on top of the guarded signer of the node, and which bytes a
 //! signature is over.
 
+mod logged;
 mod signer;
 mod verifier;
 
@@ -8,6 +9,7 @@ use alloy_rlp::Encodable as _;
 use ande_primitives::{Round as ChainRound, Vote as ChainVote, VoteKind};
 use malachitebft_core_types::{Round, VoteType};
 
+pub(crate) use logged::LoggedSigner;
 pub(crate) use signer::EngineSigner;
 pub(crate) use verifier::EngineVerifier;
 
@@ -56,7 +58,9 @@ mod tests {
     use ande_consensus::conformance::MemorySigner;
     use ande_primitives::{Epoch, EpochSet, Era, Height, ValidatorKey};
     use malachitebft_core_types::{NilOrVal, SignedMessage, ValidatorProof};
+    use malachitebft_engine::wal::Msg as WalMsg;
     use malachitebft_signing::Signer as _;
+    use ractor::{Actor, ActorProcessingErr, ActorRef};
     use tokio::sync::mpsc;
 
     use super::*;
@@ -213,6 +217,48 @@ mod tests {
         // An unknown height is not signed at all.
         let unknown = Vote { height: EngineHeight(9), ..vote(VoteType::Prevote, 1) };
         assert!(signer.sign_vote(unknown).await.unwrap().signature.is_withheld());
+    }
+
+    /// An engine log that says whether it could be written.
+    struct Log(bool);
+
+    #[async_trait::async_trait]
+    impl Actor for Log {
+        type Msg = WalMsg<Ctx>;
+        type State = ();
+        type Arguments = ();
+
+        async fn pre_start(
+            &self,
+            _: ActorRef<Self::Msg>,
+            (): (),
+        ) -> Result<(), ActorProcessingErr> {
+            Ok(())
+        }
+
+        async fn handle(
+            &self,
+            _: ActorRef<Self::Msg>,
+            message: Self::Msg,
+            (): &mut (),
+        ) -> Result<(), ActorProcessingErr> {
+            let WalMsg::Flush(reply) = message else { return Err("not expected".into()) };
+            let written = self.0.then_some(()).ok_or_else(|| std::io::Error::other("full").into());
+            Ok(reply.send(written).map_err(|_| "nobody waits")?)
+        }
+    }
+
+    #[tokio::test]
+    async fn the_guard_gets_a_vote_only_after_the_log_is_on_disk() {
+        let (signer, mut reports) = signer(key(0));
+        // The guard would refuse the second block if it had seen the first.
+        for (is_written, hash) in [(false, 1), (true, 2)] {
+            let (log, _) = Actor::spawn(None, Log(is_written), ()).await.unwrap();
+            let logged = LoggedSigner { signer: signer.clone(), log };
+            let signed = logged.sign_vote(vote(VoteType::Prevote, hash)).await.unwrap();
+            assert_eq!(signed.signature.is_withheld(), !is_written);
+            assert_eq!(reports.try_recv().is_ok(), !is_written);
+        }
     }
 
     #[tokio::test]

@@ -44,12 +44,15 @@ impl EngineSigner {
             SignError::Refused { .. } => {
                 warn!(%error, "the sign guard refused a signature, abstaining");
             }
-            SignError::Guard(_) | SignError::Key(_) => {
-                error!(%error, "cannot sign");
-                // A closed receiver means that the engine is stopping already.
-                let _ = self.faults.send(error.to_string());
-            }
+            SignError::Guard(_) | SignError::Key(_) => self.fail(error.to_string()),
         }
+    }
+
+    /// Stops the engine.
+    pub(super) fn fail(&self, error: String) {
+        error!(%error, "cannot sign");
+        // A closed receiver means that the engine is stopping already.
+        let _ = self.faults.send(error);
     }
 
     /// Signature over a vote or the EIP-712 part of a proposal, none when withheld.

@@ -11,7 +11,8 @@ use ande_consensus::{
     OrderingEngine,
     conformance::{self, Cluster, EngineFactory, Member, Options},
 };
-use ande_consensus_bft::{BftConfig, BftEngine};
+use ande_consensus_bft::{BftConfig, BftEngine, recover_log};
+use ande_primitives::VoteKind;
 
 struct Bft;
 
@@ -74,6 +75,8 @@ scenarios!(
     keeps_what_was_committed,
     catches_up_what_it_could_not_judge,
     catches_up_past_forged_blocks,
+    catches_up_among_many_who_are_behind,
+    catches_up_with_a_paused_node,
     votes_for_a_late_block_that_is_proposed_again,
     adds_peers_at_runtime,
     wakes_without_its_proposer,
@@ -82,6 +85,33 @@ scenarios!(
     reports_a_double_signer,
     carries_large_blocks,
 );
+
+/// An engine on a machine that has lost its power whenever it starts.
+struct AfterPowerCut;
+
+impl EngineFactory for AfterPowerCut {
+    fn engine(&self, member: &Member) -> Box<dyn OrderingEngine> {
+        let path = member.dir.join("engine.wal");
+        if let Ok(log) = std::fs::read(&path) {
+            std::fs::write(&path, [log, vec![0; 600]].concat()).unwrap();
+            assert!(recover_log(&member.dir).unwrap(), "the votes are kept");
+        }
+        Bft.engine(member)
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_height_goes_on_from_a_log_that_ends_with_zeros() {
+    let mut cluster = Cluster::new(Arc::new(AfterPowerCut), Options::four());
+    let proposer = cluster.scheduled(1);
+    cluster.start(proposer);
+    cluster.wait_for("its own vote", |it| it.signer(proposer).has_signed(VoteKind::Prevote)).await;
+    cluster.stop_all().await;
+    (0..4).for_each(|index| cluster.start(index));
+    cluster.wait_height(&[0, 1, 2, 3], 2).await;
+    cluster.stop_all().await;
+    cluster.check();
+}
 
 /// Nobody could catch up with a block that was certified before the round in which it says that it was built.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]

@@ -127,6 +127,43 @@ pub async fn stands_while_a_majority_is_paused(factory: Arc<dyn EngineFactory>) 
     assert!(commits.iter().filter(meanwhile).all(|commit| led(commit) != 0), "it made a block");
 }
 
+/// Nodes that were away together catch up with a quiet chain, although they outnumber those who have its blocks.
+pub async fn catches_up_among_many_who_are_behind(factory: Arc<dyn EngineFactory>) {
+    let mut cluster = left_behind(factory, 4).await;
+    let has_links = |it: &Cluster| (1..4).all(|index| it.view(index).peers.len() == 2);
+    cluster.wait_for("links among those who are behind", has_links).await;
+    catch_up(&mut cluster, &ALL).await;
+}
+
+/// A node that starts paused has blocks for others.
+pub async fn catches_up_with_a_paused_node(factory: Arc<dyn EngineFactory>) {
+    let mut cluster = left_behind(factory, 2).await;
+    cluster.chain(0).set_paused(true);
+    catch_up(&mut cluster, &[0, 1]).await;
+}
+
+/// The only validator is stopped. All others run, and lack most of its blocks.
+async fn left_behind(factory: Arc<dyn EngineFactory>, nodes: usize) -> Cluster {
+    let options = Options { nodes, committees: vec![vec![0]], ..Options::four() };
+    let mut cluster = Cluster::started(factory, options);
+    cluster.wait_height(&ALL[..nodes], 2).await;
+    cluster.stop_all().await;
+    cluster.start(0);
+    cluster.wait_height(&[0], cluster.chain(0).tip().0 + 10).await;
+    cluster.stop_all().await;
+    (0..nodes).for_each(|index| cluster.chain(index).set_busy(false));
+    (1..nodes).for_each(|index| cluster.start(index));
+    cluster
+}
+
+async fn catch_up(cluster: &mut Cluster, nodes: &[usize]) {
+    let tip = cluster.chain(0).tip().0;
+    cluster.start(0);
+    cluster.wait_height(nodes, tip).await;
+    cluster.stop_all().await;
+    cluster.check();
+}
+
 /// A commit that fails stops the engine with an error; what was committed is not lost or repeated.
 pub async fn stops_when_a_commit_fails(factory: Arc<dyn EngineFactory>) {
     let mut cluster = Cluster::started(factory, Options::four());

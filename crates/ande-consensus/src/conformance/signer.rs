@@ -43,6 +43,12 @@ impl MemorySigner {
         Self { key, domain, signed: Mutex::new(BTreeMap::new()), mode }
     }
 
+    /// Whether it has signed any vote of this kind.
+    #[must_use]
+    pub fn has_signed(&self, kind: VoteKind) -> bool {
+        self.signed.lock().unwrap().keys().any(|slot| slot.4 == kind)
+    }
+
     /// Changes what it does.
     pub fn set_mode(&self, mode: SignerMode) {
         *self.mode.lock().unwrap() = mode;

@@ -3,7 +3,7 @@
 use std::{path::Path, sync::Arc};
 
 use alloy_primitives::B256;
-use ande_consensus_bft::BftConfig;
+use ande_consensus_bft::recover_log;
 use ande_primitives::{Domain, EpochSet, Era, Height, ValidatorKey};
 use ande_store::{GuardedSigner, HighWater, Store};
 use tracing::warn;
@@ -37,7 +37,7 @@ impl Storage {
         let signed = signer.as_ref().and_then(GuardedSigner::high_water);
         let engine_dir = config.data_dir.join(eras::ENGINE_DIR);
         fit_log(&engine_dir, signed, &store).await?;
-        let has_forgotten = !BftConfig::has_log(&engine_dir);
+        let has_forgotten = !recover_log(&engine_dir).map_err(NodeError::EngineLog)?;
         Ok(Self { era: store.era(), store, signer: signer.map(Arc::new), has_forgotten })
     }
 }

@@ -1,0 +1,59 @@
+//! Votes are signed only when what led to them is on disk.
+//!
+//! The engine writes its log through when it publishes, and the sign guard has the vote before that. After a loss of
+//! power in between the engine would come to another vote, which the guard refuses. A round in which too many abstain so
+//! never ends.
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use malachitebft_core_types::{SignedMessage, ValidatorProof, VoteExtensionScope};
+use malachitebft_engine::wal::{Msg as WalMsg, WalRef};
+use malachitebft_signing::{Error, Signer};
+
+use super::EngineSigner;
+use crate::{
+    context::{Ctx, Proposal, Vote},
+    scheme::EngineSignature,
+};
+
+/// See the module.
+pub(crate) struct LoggedSigner {
+    pub signer: EngineSigner,
+    pub log: WalRef<Ctx>,
+}
+
+#[async_trait]
+impl Signer<Ctx> for LoggedSigner {
+    async fn sign_vote(&self, vote: Vote) -> Result<SignedMessage<Ctx, Vote>, Error> {
+        let cause = match ractor::call!(self.log, WalMsg::Flush) {
+            Ok(Ok(())) => return self.signer.sign_vote(vote).await,
+            Ok(Err(error)) => error.to_string(),
+            Err(error) => error.to_string(),
+        };
+        self.signer.fail(format!("the engine log cannot be written: {cause}"));
+        Ok(SignedMessage::new(vote, EngineSignature::withheld()))
+    }
+
+    async fn sign_proposal(
+        &self,
+        proposal: Proposal,
+    ) -> Result<SignedMessage<Ctx, Proposal>, Error> {
+        self.signer.sign_proposal(proposal).await
+    }
+
+    async fn sign_vote_extension(
+        &self,
+        scope: VoteExtensionScope<Ctx>,
+        extension: Bytes,
+    ) -> Result<SignedMessage<Ctx, Bytes>, Error> {
+        self.signer.sign_vote_extension(scope, extension).await
+    }
+
+    async fn sign_validator_proof(
+        &self,
+        public_key: Vec<u8>,
+        peer_id: Vec<u8>,
+    ) -> Result<ValidatorProof<Ctx>, Error> {
+        self.signer.sign_validator_proof(public_key, peer_id).await
+    }
+}
