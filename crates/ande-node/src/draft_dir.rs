@@ -1,10 +1,11 @@
 //! A data directory that is made beside its place, which it gets when it is complete.
 
 use std::{
-    fs::File,
     io,
     path::{Path, PathBuf},
 };
+
+use ande_store::sync_parent;
 
 use crate::file_error::FileError;
 
@@ -63,12 +64,7 @@ fn place(dir: &Path) -> PathBuf {
 pub(crate) fn publish(draft: &Path, dir: &Path) -> Result<(), DataDirError> {
     let (draft, dir) = (&place(draft), &place(dir));
     std::fs::rename(draft, dir).map_err(FileError::when("put the new data directory at", dir))?;
-    let parent = match dir.parent() {
-        Some(parent) if !parent.as_os_str().is_empty() => parent,
-        _ => Path::new("."),
-    };
-    let synced = File::open(parent).and_then(|dir| dir.sync_all());
-    Ok(synced.map_err(FileError::when("write", parent))?)
+    Ok(sync_parent(dir).map_err(FileError::when("write the name of", dir))?)
 }
 
 #[cfg(test)]

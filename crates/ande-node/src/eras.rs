@@ -16,7 +16,7 @@ use crate::{
     error::NodeError,
     execution::STATE_DIR,
     node::Sockets,
-    resync::remove,
+    resync::{remove, remove_whole},
 };
 
 /// Directory of the ordering engine's log.
@@ -71,7 +71,7 @@ async fn rewind_state(config: &NodeConfig, store: &Store, to: Height) -> Result<
         return Err(NodeError::CannotRewind { to, source });
     }
     warn!(error = with_causes(&source), "making the state again from all blocks");
-    remove(&dir).map_err(|source| NodeError::Rewind { source })
+    remove_whole(&dir).map_err(|source| NodeError::Rewind { source })
 }
 
 /// Ends the node when an era after `known` is final on the settlement chain.

@@ -238,6 +238,12 @@ fn random() -> Zeroizing<[u8; 32]> {
     bytes
 }
 
+/// Where the sign guard of a key file is, unless the configuration names another place.
+#[must_use]
+pub fn guard_beside(key_file: &Path) -> PathBuf {
+    key_file.with_added_extension("guard")
+}
+
 /// Writes a new file with mode 0600.
 ///
 /// # Errors
@@ -246,7 +252,8 @@ pub fn write_secret(path: &Path, text: &str) -> Result<(), KeyFileError> {
     let write = || {
         let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
         file.write_all(text.as_bytes())?;
-        file.sync_all()
+        file.sync_all()?;
+        ande_store::sync_parent(path)
     };
     write().map_err(|source| KeyFileError::Write { path: path.into(), source })
 }

@@ -32,9 +32,9 @@ pub use error::{EXIT_CODES, NodeError};
 pub use fallback::{Agreement, agreement, last_named_height, propose_fallback, sign_fallback};
 pub use file_error::FileError;
 pub use keyfile::{
-    KeyFileError, create_node_key, create_password, create_validator_key, parse_node_key,
-    parse_validator_key, random_validator_key, read_node_key, read_password, read_secret,
-    read_validator_key, write_node_key, write_secret, write_validator_key,
+    KeyFileError, create_node_key, create_password, create_validator_key, guard_beside,
+    parse_node_key, parse_validator_key, random_validator_key, read_node_key, read_password,
+    read_secret, read_validator_key, write_node_key, write_secret, write_validator_key,
 };
 pub use keystore::{is_keystore, read_configured_key, read_keystore, write_keystore};
 pub use phases::present;

@@ -5,6 +5,7 @@ use std::{io, path::Path, sync::Arc};
 use ande_primitives::Height;
 use ande_sequencer::SenderCache;
 use ande_store::Store;
+use ande_store::sync_parent;
 use ande_telemetry::init_tracing;
 
 use crate::{
@@ -48,15 +49,10 @@ pub(crate) async fn resync(config: &NodeConfig) -> Result<Height, NodeError> {
     let height = ande_sequencer::recover(&store, &*execution.executor).await?;
     execution.close().await;
     store.close().await;
-    // Half of it must not pass for the old state.
-    let removed = state.with_added_extension("removed");
-    remove(&removed)
-        .and_then(|()| set_aside(&replaced, &removed))
-        .and_then(|()| remove(&removed))
-        .map_err(|source| NodeError::Resync {
-            reason: "the new state is complete, but the old one cannot be removed",
-            source: Some(source),
-        })?;
+    remove_whole(&replaced).map_err(|source| NodeError::Resync {
+        reason: "the new state is complete, but the old one cannot be removed",
+        source: Some(source),
+    })?;
     Ok(height)
 }
 
@@ -66,16 +62,24 @@ fn set_aside(state: &Path, replaced: &Path) -> io::Result<()> {
         return remove(state);
     }
     match std::fs::rename(state, replaced) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => Ok(()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        renamed => renamed.and_then(|()| sync_parent(replaced)),
     }
 }
 
-/// Removes a directory that may not be there.
+/// Removes a directory so that no half of it stays under its name.
+pub(crate) fn remove_whole(dir: &Path) -> io::Result<()> {
+    let removed = dir.with_extension("removed");
+    remove(&removed)?;
+    set_aside(dir, &removed)?;
+    remove(&removed)
+}
+
+/// Removes a directory that may not be there, durably.
 pub(crate) fn remove(dir: &Path) -> io::Result<()> {
     match std::fs::remove_dir_all(dir) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => Ok(()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed.and_then(|()| sync_parent(dir)),
     }
 }
 

@@ -38,7 +38,7 @@ pub fn replace_text<E: From<Error>>(
     draft.as_file().set_permissions(old.permissions())?;
     draft.as_file().sync_all()?;
     draft.persist(&path).map_err(Error::from)?;
-    Ok(())
+    Ok(ande_store::sync_parent(&path)?)
 }
 
 /// The text of these bytes, without a byte-order mark.

@@ -133,14 +133,14 @@ impl TransactionIndex {
         drop(self.kv.write().take());
     }
 
-    /// Forgets the transactions of old blocks. Blocks on the hot store.
+    /// Forgets the transactions of old blocks, durably: the blocks go next. Blocks on the hot store.
     pub(crate) fn forget(&self, blocks: &[IndexedBlock]) -> Result<(), StoreError> {
         let kv = self.kv.read().clone().ok_or(StoreError::Closed)?;
         let mut batch = KvBatch::default();
         for (hash, _) in blocks.iter().flat_map(IndexedBlock::entries) {
             batch.remove(Space::Transactions, hash.to_vec());
         }
-        kv.write(batch).map_err(hot)
+        kv.write(batch).and_then(|()| kv.sync()).map_err(hot)
     }
 }
 

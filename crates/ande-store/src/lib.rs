@@ -18,6 +18,7 @@ mod chain;
 mod checkpoints;
 mod checksum;
 mod contract_start;
+mod durable;
 mod eras;
 mod error;
 mod evidence;
@@ -41,6 +42,7 @@ mod store;
 
 pub use batch_row::{BatchRow, BatchState, BatchSummary, DataSize};
 pub use contract_start::{ContractStart, begin_contract, end_contract};
+pub use durable::sync_parent;
 pub use eras::EraStart;
 pub use error::StoreError;
 pub use fjall_store::FjallStore;

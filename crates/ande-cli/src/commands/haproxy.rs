@@ -211,6 +211,7 @@ fn replace(file: &Path, text: &str) -> Result<()> {
     new.push(".new");
     let write = || {
         std::fs::write(&new, text)?;
+        std::fs::File::open(&new)?.sync_all()?;
         std::fs::rename(&new, file)
     };
     write().wrap_err_with(|| format!("cannot write {}", file.display()))

@@ -64,7 +64,7 @@ impl Checker {
         let validator = raw.validator.map(|file| KeyConfig { file: self.path(file), password });
         let guard = match (raw.guard, &validator) {
             (Some(guard), _) => self.path(guard),
-            (None, Some(validator)) => validator.file.with_added_extension("guard"),
+            (None, Some(validator)) => crate::guard_beside(&validator.file),
             (None, None) => PathBuf::new(),
         };
         let node = match &validator {

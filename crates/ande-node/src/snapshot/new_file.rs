@@ -41,7 +41,9 @@ impl<'a> NewFile<'a> {
         let written = out.get_ref();
         written.sync_all().map_err(failed())?;
         let bytes = written.metadata().map_err(failed())?.len();
-        fs::rename(&self.part, self.file).map_err(FileError::when("name", self.file))?;
+        let named =
+            fs::rename(&self.part, self.file).and_then(|()| ande_store::sync_parent(self.file));
+        named.map_err(FileError::when("name", self.file))?;
         Ok(bytes)
     }
 }

@@ -19,6 +19,7 @@ use alloy_primitives::{Address, B256, keccak256};
 use alloy_rlp::Decodable as _;
 
 use super::{GuardError, rules::Record};
+use crate::sync_parent;
 
 /// Version of the file.
 pub(crate) const VERSION: u16 = 1;
@@ -121,6 +122,8 @@ impl GuardFile {
             sum = sum_of(block);
             parsed.push(record);
         }
+        // An earlier process may have ended between a write and its sync, or just have given the file its name.
+        file.sync_data().and_then(|()| sync_parent(path)).map_err(io_error("write", path))?;
         let next = 1 + parsed.len();
         let path = path.to_owned();
         Ok((Self { path, owner, file, next, sum, failed: false }, parsed, false))
@@ -332,13 +335,6 @@ fn is_at(file: &File, path: &Path) -> io::Result<bool> {
         Ok(named) => Ok((named.dev(), named.ino()) == (own.dev(), own.ino())),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
         Err(error) => Err(error),
-    }
-}
-
-fn sync_parent(path: &Path) -> io::Result<()> {
-    match path.parent() {
-        Some(parent) if !parent.as_os_str().is_empty() => File::open(parent)?.sync_all(),
-        _ => File::open(".")?.sync_all(),
     }
 }
 
