@@ -26,8 +26,8 @@ pub use error::{ExecutionError, PayloadError};
 pub use evm::{
     BlockReceipts, BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS, CallError, CallRequest,
     EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, ExecutedReceipt, GATE, GenesisError,
-    MAX_GENESIS_BYTES, NoSenders, ReadError, SenderSource, SimulatedBlock, SimulationError,
-    finish_import, simulation_code, system_contracts,
+    ImportError, MAX_GENESIS_BYTES, NoSenders, ReadError, SenderSource, SimulatedBlock,
+    SimulationError, finish_import, simulation_code, system_contracts,
 };
 pub use executor::{
     Attributes, ExecHead, Executor, ForcedInput, InclusionIndex, PayloadStatus, Recovery,

@@ -33,10 +33,11 @@ const OFFERED: Duration = Duration::from_secs(600);
 const OFFERED_BLOCKS: u64 = 128;
 /// A state that nobody asks for is held for so long.
 const UNUSED: Duration = Duration::from_secs(600);
-/// And never longer than this: what is written meanwhile takes memory until the state is let go.
+/// And never longer than this, or than until so much memory is taken by what was written meanwhile.
 const LONGEST: Duration = Duration::from_secs(3600);
+const MOST_BYTES: u64 = 1 << 30;
 /// Time between looks for states that nobody needs.
-const LOOK: Duration = Duration::from_secs(60);
+const LOOK: Duration = Duration::from_secs(5);
 /// Pieces that are read at the same time, so that clients are served meanwhile.
 const READS: usize = 2;
 
@@ -117,7 +118,11 @@ async fn let_go(held: Arc<Mutex<Vec<Held>>>) {
     loop {
         tokio::time::sleep(LOOK).await;
         let mut held = held.lock();
-        held.retain(|held| held.used.elapsed() < UNUSED && held.since.elapsed() < LONGEST);
+        held.retain(|held| {
+            held.used.elapsed() < UNUSED
+                && held.since.elapsed() < LONGEST
+                && held.export.held_bytes() < MOST_BYTES
+        });
         if held.is_empty() {
             return;
         }

@@ -38,6 +38,9 @@ pub enum OpenError {
     /// The library gave up on a journal that it cannot have written.
     #[error("the journal has impossible contents")]
     Journal,
+    /// A table that the database was made with is gone.
+    #[error("the files of table {0} are missing")]
+    Lost(String),
     /// The files cannot be read or written, or are damaged.
     #[error(transparent)]
     Database(#[from] fjall::Error),
@@ -50,7 +53,8 @@ impl From<io::Error> for OpenError {
 }
 
 /// Opens the database in `dir` with its tables in the order of `tables`, and makes it when the
-/// directory does not exist or is empty. Blocks while another process makes one beside it.
+/// directory does not exist or is empty. Blocks while another process makes one beside it. Of the tables only `added` may
+/// be missing in a database that exists: earlier releases made it without them.
 ///
 /// # Errors
 /// See [`OpenError`].
@@ -58,11 +62,12 @@ pub fn open(
     dir: &Path,
     sizes: Sizes,
     tables: &[&str],
+    added: &[&str],
 ) -> Result<(Database, Vec<Keyspace>), OpenError> {
     if is_absent(dir)? {
         make(dir, sizes, tables)?;
     }
-    open_in_place(dir, sizes, tables)
+    open_in_place(dir, sizes, tables, added)
 }
 
 fn make(dir: &Path, sizes: Sizes, tables: &[&str]) -> Result<(), OpenError> {
@@ -82,7 +87,7 @@ fn make(dir: &Path, sizes: Sizes, tables: &[&str]) -> Result<(), OpenError> {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error.into()),
         _ => {}
     }
-    let (database, tables) = open_in_place(&unfinished, sizes, tables)?;
+    let (database, tables) = open_in_place(&unfinished, sizes, tables, tables)?;
     database.persist(PersistMode::SyncAll)?;
     drop(tables);
     drop(database);
@@ -95,6 +100,7 @@ fn open_in_place(
     dir: &Path,
     sizes: Sizes,
     tables: &[&str],
+    may_lack: &[&str],
 ) -> Result<(Database, Vec<Keyspace>), OpenError> {
     let open = || {
         Database::builder(dir)
@@ -109,6 +115,13 @@ fn open_in_place(
         Ok(opened) => opened?,
         Err(_) => return Err(OpenError::Journal),
     };
+    // The library would make it again, empty.
+    let found = database.list_keyspace_names();
+    let is_lost =
+        |name: &&&str| !may_lack.contains(name) && !found.iter().any(|it| **it == ***name);
+    if let Some(name) = tables.iter().find(is_lost) {
+        return Err(OpenError::Lost((*name).to_owned()));
+    }
     let options = || KeyspaceCreateOptions::default().max_memtable_size(sizes.memtable);
     let tables = tables.iter().map(|name| database.keyspace(name, options));
     let tables = tables.collect::<Result<_, _>>()?;
@@ -137,13 +150,13 @@ mod tests {
     const SIZES: Sizes = Sizes { cache: 1 << 20, memtable: 1 << 20, journal: 64 << 20 };
 
     fn write(dir: &Path) {
-        let (database, tables) = open(dir, SIZES, &["a", "b"]).unwrap();
+        let (database, tables) = open(dir, SIZES, &["a", "b"], &[]).unwrap();
         tables[1].insert("key", "value").unwrap();
         database.persist(PersistMode::SyncAll).unwrap();
     }
 
     fn check(dir: &Path) {
-        let (_database, tables) = open(dir, SIZES, &["a", "b"]).unwrap();
+        let (_database, tables) = open(dir, SIZES, &["a", "b"], &[]).unwrap();
         assert_eq!(tables[0].get("key").unwrap(), None);
         assert_eq!(tables[1].get("key").unwrap().unwrap(), b"value");
     }
@@ -188,7 +201,7 @@ mod tests {
         let dir = parent.path().join("db");
         let opened: Vec<_> = std::thread::scope(|scope| {
             let makers: Vec<_> =
-                (0..4).map(|_| scope.spawn(|| open(&dir, SIZES, &["a"]))).collect();
+                (0..4).map(|_| scope.spawn(|| open(&dir, SIZES, &["a"], &[]))).collect();
             makers.into_iter().map(|maker| maker.join().unwrap()).collect()
         });
         assert_eq!(opened.iter().filter(|opened| opened.is_ok()).count(), 1);
@@ -200,7 +213,7 @@ mod tests {
     fn other_files_are_left_alone() {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join("photo.jpg"), "precious").unwrap();
-        let refusal = open(dir.path(), SIZES, &["a"]).err().unwrap();
+        let refusal = open(dir.path(), SIZES, &["a"], &[]).err().unwrap();
         assert!(matches!(refusal, OpenError::Occupied(_)), "{refusal}");
         assert_eq!(fs::read(dir.path().join("photo.jpg")).unwrap(), b"precious");
     }

@@ -32,7 +32,7 @@ impl FjallStore {
     /// # Errors
     /// The directory cannot be used or its content is damaged.
     pub fn open(dir: &Path) -> Result<Self, KvError> {
-        let (database, spaces) = ande_kv::open(dir, SIZES, &Space::ALL.map(Space::name))
+        let (database, spaces) = ande_kv::open(dir, SIZES, &Space::ALL.map(Space::name), &[])
             .map_err(|source| KvError { doing: "open it", source: Box::new(source) })?;
         Ok(Self { database, spaces })
     }

@@ -4,27 +4,42 @@ use alloy_consensus::{Header, Transaction as _};
 use alloy_primitives::Bytes;
 use ande_primitives::Transactions;
 
-use super::{
-    EvmGenesis, ExecutedReceipt, NoSenders, chain::fault, record::Record, senders::candidates,
-};
-use crate::{
-    ExecutionError,
-    state::{BlockMeta, StateImport},
-};
+use super::{EvmGenesis, ExecutedReceipt, NoSenders, record::Record, senders::candidates};
+use crate::state::{BlockMeta, StateError, StateImport};
+
+/// Why a copy did not become a state.
+#[derive(Debug, thiserror::Error)]
+pub enum ImportError {
+    /// It is not the state of the block, or the record not its own.
+    #[error("{0}")]
+    Wrong(String),
+    /// The copy is not to blame, and can be finished later.
+    #[error(transparent)]
+    State(StateError),
+}
+
+impl From<StateError> for ImportError {
+    fn from(error: StateError) -> Self {
+        match error {
+            StateError::Damaged(damage) => Self::Wrong(damage.to_string()),
+            other => Self::State(other),
+        }
+    }
+}
 
 /// Completes a state that was copied from another node. `headers` are those of the newest blocks, in
 /// order; the state is that after the last one, which has these transactions, and `record` has its receipts.
 ///
 /// # Errors
-/// [`ExecutionError::State`] when the copy is not the state of that block, or the record not its own.
+/// See [`ImportError`].
 pub fn finish_import(
     genesis: &EvmGenesis,
     import: StateImport,
     headers: &[Header],
     transactions: &Transactions,
     record: Bytes,
-) -> Result<(), ExecutionError> {
-    let wrong = |reason: String| ExecutionError::State(format!("the copied state: {reason}"));
+) -> Result<(), ImportError> {
+    let wrong = ImportError::Wrong;
     let receipts = Record::decode(&record).map_err(|error| wrong(error.to_string()))?;
     if headers.last() != Some(&*receipts.header) {
         return Err(wrong("its receipts are those of another block".to_owned()));
@@ -33,7 +48,7 @@ pub fn finish_import(
         return Err(wrong("its receipts name other senders".to_owned()));
     }
     let blocks: Vec<_> = headers.iter().map(BlockMeta::of).collect();
-    import.finish(genesis.meta(), &blocks, record).map_err(fault)
+    Ok(import.finish(genesis.meta(), &blocks, record)?)
 }
 
 /// The header covers neither senders nor addresses of new contracts.

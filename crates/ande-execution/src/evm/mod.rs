@@ -41,7 +41,7 @@ pub use error::{CallError, ReadError, SimulationError};
 pub use forks::system_contracts;
 pub use gate::{BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS, GATE};
 pub use genesis::{EvmGenesis, GenesisError, MAX_GENESIS_BYTES};
-pub use import::finish_import;
+pub use import::{ImportError, finish_import};
 pub use reader::EvmReader;
 pub use receipts::{BlockReceipts, ExecutedReceipt};
 pub use request::CallRequest;

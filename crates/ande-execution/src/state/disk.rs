@@ -16,6 +16,8 @@ use super::{
 const MEMTABLE_BYTES: u64 = 8 << 20;
 /// What is replayed at most at the start.
 const JOURNAL_BYTES: u64 = 128 << 20;
+/// About what an entry takes in memory beside its key and value.
+const ENTRY_BYTES: usize = 128;
 /// Version 2 has the hashes of parts.
 const FORMAT: u32 = 2;
 /// Without them; [`build`](super::build) makes them.
@@ -34,8 +36,9 @@ pub(super) struct Disk {
     database: Database,
     /// In the order of [`Table::ALL`].
     tables: Vec<Keyspace>,
-    /// Held while a batch is written: the database may show a part of it to who looks meanwhile.
-    writing: RwLock<()>,
+    /// Held while a batch is written: the database may show a part of it to who looks meanwhile. Has the bytes of
+    /// all batches since the start.
+    written: RwLock<u64>,
 }
 
 impl std::fmt::Debug for Disk {
@@ -74,16 +77,17 @@ fn unreadable(table: Table, key: &[u8]) -> impl Fn(fjall::Error) -> StateError {
 impl Disk {
     pub(super) fn open(dir: &Path, cache_bytes: u64) -> Result<Arc<Self>, StateError> {
         let sizes = Sizes { cache: cache_bytes, memtable: MEMTABLE_BYTES, journal: JOURNAL_BYTES };
-        let opened = ande_kv::open(dir, sizes, &Table::ALL.map(Table::name));
+        let parts = [Table::AccountParts, Table::StorageParts].map(Table::name);
+        let opened = ande_kv::open(dir, sizes, &Table::ALL.map(Table::name), &parts);
         let (database, tables) = opened.map_err(|error| match error {
             OpenError::InUse(path) => StateError::InUse { path },
             OpenError::Occupied(path) => StateError::Occupied { path },
-            OpenError::Journal => {
+            OpenError::Journal | OpenError::Lost(_) => {
                 Damage::Files { doing: "open it", reason: error.to_string() }.into()
             }
             OpenError::Database(source) => failed("open it")(source),
         })?;
-        let disk = Arc::new(Self { database, tables, writing: RwLock::default() });
+        let disk = Arc::new(Self { database, tables, written: RwLock::default() });
         let view = disk.view();
         match view.format()? {
             Some(FORMAT | FORMAT_WITHOUT_PARTS) => Ok(disk),
@@ -101,13 +105,13 @@ impl Disk {
 
     /// What is stored now, whatever is written later.
     pub(super) fn view(self: &Arc<Self>) -> DiskView {
-        let _whole = self.writing.read();
-        DiskView { disk: Arc::clone(self), snapshot: self.database.snapshot() }
+        let written = self.written.read();
+        DiskView { disk: Arc::clone(self), snapshot: self.database.snapshot(), written: *written }
     }
 
     /// Changes that are made together or not at all.
     pub(super) fn batch(&self) -> Batch<'_> {
-        Batch { disk: self, batch: self.database.batch() }
+        Batch { disk: self, batch: self.database.batch(), bytes: 0 }
     }
 
     /// Waits until all batches survive a power failure.
@@ -119,14 +123,17 @@ impl Disk {
 pub(super) struct Batch<'a> {
     disk: &'a Disk,
     batch: OwnedWriteBatch,
+    bytes: usize,
 }
 
 impl Batch<'_> {
     pub(super) fn put(&mut self, table: Table, key: &[u8], content: Vec<u8>) {
+        self.bytes += ENTRY_BYTES + key.len() + content.len();
         self.batch.insert(self.disk.keyspace(table), key, table.seal(key, content));
     }
 
     pub(super) fn remove(&mut self, table: Table, key: &[u8]) {
+        self.bytes += ENTRY_BYTES + key.len();
         self.batch.remove(self.disk.keyspace(table), key);
     }
 
@@ -148,7 +155,8 @@ impl Batch<'_> {
     }
 
     pub(super) fn commit(self) -> Result<(), StateError> {
-        let _alone = self.disk.writing.write();
+        let mut written = self.disk.written.write();
+        *written += self.bytes as u64;
         self.batch.commit().map_err(failed("write a block"))
     }
 }
@@ -157,6 +165,8 @@ impl Batch<'_> {
 pub(super) struct DiskView {
     disk: Arc<Disk>,
     snapshot: Snapshot,
+    /// [`Disk::written`] at that moment.
+    written: u64,
 }
 
 impl fmt::Debug for DiskView {
@@ -168,6 +178,11 @@ impl fmt::Debug for DiskView {
 type Entry = (Vec<u8>, Vec<u8>);
 
 impl DiskView {
+    /// Bytes that were written since. The database keeps them in memory until the view is dropped.
+    pub(super) fn held_bytes(&self) -> u64 {
+        *self.disk.written.read() - self.written
+    }
+
     /// Reads and decodes a value.
     pub(super) fn read<T>(
         &self,

@@ -36,6 +36,12 @@ impl StateExport {
         self.block
     }
 
+    /// About the memory that it costs to hold this state. It grows with each block.
+    #[must_use]
+    pub fn held_bytes(&self) -> u64 {
+        self.view.held_bytes()
+    }
+
     /// How many accounts there are.
     ///
     /// # Errors

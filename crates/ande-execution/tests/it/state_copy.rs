@@ -131,6 +131,18 @@ fn a_copy_goes_on_after_interruptions_and_is_the_same_state() {
 }
 
 #[test]
+fn a_held_state_knows_what_was_written_since() {
+    let dir = tempfile::tempdir().unwrap();
+    let (store, ..) = chain(dir.path(), 3);
+    let held = store.export().unwrap();
+    assert_eq!(held.held_bytes(), 0);
+    grow(&store);
+    store.flush().unwrap();
+    assert!(held.held_bytes() > 4 << 20, "20,000 entries and their history: {}", held.held_bytes());
+    assert_eq!(store.export().unwrap().held_bytes(), 0);
+}
+
+#[test]
 fn pieces_of_other_states_are_refused() {
     let dir = tempfile::tempdir().unwrap();
     let (store, ..) = chain(&dir.path().join("from"), 3);

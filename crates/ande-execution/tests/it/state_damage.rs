@@ -109,6 +109,24 @@ fn read_all(dir: &Path, model: &Model) -> Result<(), StateError> {
 }
 
 #[test]
+fn a_lost_table_is_not_taken_for_an_empty_one() {
+    let dir = tempfile::tempdir().unwrap();
+    let from = dir.path().join("template");
+    template(&from);
+    for name in ["storage", "account_history"] {
+        let to = dir.path().join(name);
+        copy(&from, &to);
+        let files = Raw::open(&to).table(name).path().to_owned();
+        std::fs::remove_dir_all(files).unwrap();
+        for _start in 0..2 {
+            let error = StateStore::open(&to, options()).unwrap_err();
+            assert!(matches!(error, StateError::Damaged(_)), "{error}");
+            assert!(error.to_string().contains(&format!("table {name} are missing")), "{error}");
+        }
+    }
+}
+
+#[test]
 fn every_flipped_bit_is_found_and_named() {
     let dir = tempfile::tempdir().unwrap();
     let from = dir.path().join("template");

@@ -21,7 +21,8 @@ pub struct RawEvm {
     /// all when absent. What is older is removed as blocks come, and answered with code 4444,
     /// `pruned history unavailable`. Blocks and transactions stay.
     pub receipt_blocks: Option<u64>,
-    /// Newest states for which `eth_getProof` has proofs.
+    /// Newest states for which `eth_getProof` has proofs. What their blocks wrote stays in memory, beyond
+    /// `state_mib`.
     pub proof_blocks: usize,
     /// Memory for accounts and slots of the newest state, and as much for what the newest blocks
     /// changed, in MiB. The rest is read from the disk when it is used.

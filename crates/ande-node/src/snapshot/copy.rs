@@ -5,6 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use alloy_primitives::{B256, Bytes};
 use ande_execution::state::{StateChunk, StateError, StateImport, StateWant};
 use ande_primitives::Commit;
+use serde::{Deserialize, Serialize};
 
 use crate::snapshot::SnapshotError;
 
@@ -55,7 +56,7 @@ impl Beginning {
 }
 
 /// A batch, and the settlement block in which it was accepted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct FinalBatch {
     pub(super) index: u64,
     pub(super) l1_block: u64,

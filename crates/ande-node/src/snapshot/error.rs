@@ -141,11 +141,13 @@ pub enum SnapshotError {
     TooManyBlocks,
     /// All pieces came, and yet they are not the state.
     #[error(
-        "what was copied is not the state of the block; the next copy begins anew, best from another node"
+        "what was copied is not the state of the block ({0}); the next copy begins anew, best from another node"
     )]
-    Copied(#[source] ExecutionError),
+    Copied(String),
     /// Another node no longer has a state.
-    #[error("{0} no longer has this state")]
+    #[error(
+        "{0} no longer holds this state, so the next copy begins anew. A node holds one for ten minutes without a question, an hour in all, and less under heavy load"
+    )]
     Gone(url::Url),
     /// Another node does not give its state.
     #[error("{source_url}: {reason}")]

@@ -8,7 +8,7 @@ use ande_follow::{StateOffer, certified_block};
 use ande_primitives::{Commit, Height};
 use futures::{StreamExt as _, TryStreamExt as _};
 use reqwest::StatusCode;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use url::Url;
 
@@ -35,6 +35,14 @@ pub(super) struct Remote {
     http: reqwest::Client,
     url: Url,
     pub(super) offer: StateOffer,
+}
+
+/// What is copied. It stays when an interrupted copy goes on, although later batches are final by then.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Extent {
+    pub(super) offer: StateOffer,
+    first: u64,
+    batch: Option<FinalBatch>,
 }
 
 #[derive(Deserialize)]
@@ -84,8 +92,8 @@ impl Remote {
         Ok(remote)
     }
 
-    /// Everything but the pieces.
-    pub(super) async fn beginning(&self, settles: bool) -> Result<Beginning, SnapshotError> {
+    /// The blocks and the batch that come with the state.
+    pub(super) async fn extent(&self, settles: bool) -> Result<Extent, SnapshotError> {
         let last = Height(self.offer.height);
         let batch = if settles { self.final_batch(last).await? } else { None };
         // Of a settled chain all blocks that are in no final batch, with the one before them.
@@ -99,13 +107,24 @@ impl Remote {
             let reason = format!("its last final batch ends with block {first}, too long ago");
             return Err(failed(&self.url, reason));
         }
-        let blocks = (first.0.max(1)..=last.0).map(|height| self.block(Height(height)));
+        Ok(Extent {
+            offer: self.offer,
+            first: first.0.max(1),
+            batch: batch.map(|(batch, _)| batch),
+        })
+    }
+
+    /// Everything but the pieces.
+    pub(super) async fn beginning(
+        &self,
+        Extent { offer, first, batch }: Extent,
+    ) -> Result<Beginning, SnapshotError> {
+        let blocks = (first..=offer.height).map(|height| self.block(Height(height)));
         let blocks = futures::stream::iter(blocks).buffered(AT_ONCE);
         let add = |blocks: Blocks, commit| std::future::ready(blocks.with(commit));
         let blocks = blocks.try_fold(Blocks::default(), add).await?.all;
         let record = self.record().await?;
-        let batch = batch.map(|(batch, _)| batch);
-        Ok(Beginning { blocks, accounts: self.offer.accounts, record, batch })
+        Ok(Beginning { blocks, accounts: offer.accounts, record, batch })
     }
 
     async fn record(&self) -> Result<Bytes, SnapshotError> {

@@ -6,10 +6,9 @@ use alloy::{consensus::Header, eips::BlockId};
 use ande_batch::check_transactions;
 use ande_batcher::begin_after;
 use ande_execution::{
-    EvmGenesis, Payload, finish_import,
+    EvmGenesis, ImportError, Payload, finish_import,
     state::{BLOCK_HASHES, StateImport, StateOptions},
 };
-use ande_follow::StateOffer;
 use ande_l1::read_beginning;
 use ande_primitives::{Certificate, Commit, CommitError, Domain, Height};
 use ande_store::{ChainIdentity, Store};
@@ -30,7 +29,7 @@ use crate::{
         links::Links,
         new_file::NewFile,
         parts::PartReader,
-        remote::Remote,
+        remote::{Extent, Remote},
         state_file::{StateReader, StateWriter},
     },
 };
@@ -56,21 +55,26 @@ pub async fn fetch_snapshot(
     check_vacant(&config.data_dir)?;
     let draft = draft_of(&config.data_dir, DRAFT);
     let before = std::fs::read(draft.join(OFFER)).ok();
-    let before: Option<StateOffer> = before.and_then(|text| serde_json::from_slice(&text).ok());
-    let mut remote = Remote::connect(source, before).await?;
+    let before: Option<Extent> = before.and_then(|text| serde_json::from_slice(&text).ok());
+    let mut remote = Remote::connect(source, before.map(|extent| extent.offer)).await?;
     let config = &config.clone().at(Height(remote.offer.height));
     let identity = identity(config, genesis.0.hash());
-    let resumes = before == Some(remote.offer);
+    let resumed = before.filter(|extent| extent.offer == remote.offer);
+    let resumes = resumed.is_some();
+    let extent = match resumed {
+        Some(extent) => extent,
+        None => remote.extent(config.settles()).await?,
+    };
+    let beginning = remote.beginning(extent).await?;
     if !resumes {
         begin_anew(&draft, identity).await?;
         std::fs::create_dir_all(&draft).map_err(FileError::when("make", &draft))?;
-        let offer = serde_json::to_vec(&remote.offer).unwrap_or_default();
-        std::fs::write(draft.join(OFFER), offer).map_err(FileError::when("write", &draft))?;
+        let note = serde_json::to_vec(&extent).unwrap_or_default();
+        std::fs::write(draft.join(OFFER), note).map_err(FileError::when("write", &draft))?;
     }
-    let beginning = remote.beginning(config.settles()).await?;
     let drafted = NodeConfig { data_dir: draft.clone(), ..config.clone() };
     let made = make(&drafted, &genesis, identity, beginning, &mut remote, resumes, told).await;
-    if let Err(SnapshotError::Copied(_)) = &made {
+    if let Err(SnapshotError::Copied(_) | SnapshotError::TooFewBlocks) = &made {
         begin_anew(&draft, identity).await?;
     }
     let imported = made?;
@@ -103,7 +107,7 @@ pub async fn export_state(
     let mut remote = Remote::connect(source, None).await?;
     let config = &config.clone().at(Height(remote.offer.height));
     let identity = identity(config, Genesis::read(config)?.payload().hash());
-    let beginning = remote.beginning(config.settles()).await?;
+    let beginning = remote.beginning(remote.extent(config.settles()).await?).await?;
     let last = last_block(&beginning)?;
     let failed = || FileError::when("write", new.part());
     let writer = StateWriter::begin(new.create()?, identity, &beginning);
@@ -226,7 +230,10 @@ async fn make(
         let transactions = last.block.transactions.clone();
         let finish = move || finish_import(&genesis, import, &headers, &transactions, record);
         let finished = tokio::task::spawn_blocking(finish).await;
-        finished.map_err(|_| SnapshotError::Interrupted)?.map_err(SnapshotError::Copied)?;
+        finished.map_err(|_| SnapshotError::Interrupted)?.map_err(|error| match error {
+            ImportError::Wrong(reason) => SnapshotError::Copied(reason),
+            ImportError::State(error) => error.into(),
+        })?;
         Ok(Imported {
             height: last.block.height().0,
             transactions: beginning.transactions(),
@@ -253,7 +260,7 @@ async fn prove(
     let set = store.set_at(height).await?.ok_or(SnapshotError::NoSet(height))?;
     last.verify(&domain, &set).map_err(|error| refused(last, error.into()))?;
     let first = blocks[0].block.height();
-    if first > Height(1) && height.0 - first.0 < BLOCK_HASHES {
+    if first > Height(1) && height.0.saturating_sub(first.0) < BLOCK_HASHES {
         return Err(SnapshotError::TooFewBlocks);
     }
     let mut links = Links::before(&blocks[0].block);

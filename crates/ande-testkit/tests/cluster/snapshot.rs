@@ -102,10 +102,17 @@ pub(crate) async fn begin_with_state(
     let source = cluster.cluster().nodes()[SOURCE].rpc_url();
     cluster.kill(node).await?;
     fs::remove_dir_all(dir.join("data"))?;
-    let run = async |words: &[&str]| -> Result<Value> {
+    let command = |words: &[&str]| -> Result<Command> {
         let mut command = Command::new(cli_binary()?);
-        command.arg("snapshot").args(words).args(["--json", "--config", "node.toml"]);
-        let output = command.current_dir(&dir).output().await?;
+        command
+            .arg("snapshot")
+            .args(words)
+            .args(["--json", "--config", "node.toml"])
+            .current_dir(&dir);
+        Ok(command)
+    };
+    let run = async |words: &[&str]| -> Result<Value> {
+        let output = command(words)?.output().await?;
         ensure!(output.status.success(), "{words:?}: {}", String::from_utf8_lossy(&output.stderr));
         Ok(serde_json::from_slice(&output.stdout)?)
     };
@@ -115,7 +122,19 @@ pub(crate) async fn begin_with_state(
         run(&["export", "--state", "--from", &source, file]).await?;
         run(&["import", file]).await?
     } else {
-        run(&["fetch", "--from", &source]).await?
+        let fetch = ["fetch", "--from", &source];
+        let ended =
+            command(&fetch)?.env("ANDE_FAILPOINT", "store-after-commit:abort").output().await?;
+        ensure!(!ended.status.success(), "it was not interrupted");
+        let begun: Value =
+            serde_json::from_slice(&fs::read(dir.join("data.fetching/offer.json"))?)?;
+        wait_final(cluster, cluster.height().await).await?;
+        let began = run(&fetch).await?;
+        ensure!(
+            began["height"] == begun["offer"]["height"],
+            "{began} is not what was begun: {begun}"
+        );
+        began
     };
     cluster.say(&format!("node-{} began with a state: {began}", node + 1));
     let top = began["height"].as_u64().wrap_err("no height")?;
