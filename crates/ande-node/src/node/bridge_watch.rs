@@ -77,6 +77,10 @@ pub(super) struct BridgeWatch {
     waiting: Option<(B256, Instant)>,
 }
 
+fn forged_deposits(honest: u64, forged: u64) -> String {
+    format!("forged deposits after block {honest}, up to {forged}")
+}
+
 impl BridgeWatch {
     /// None for a chain without a bridge.
     pub(super) fn of(node: &Node, evm: EvmReader, alarm: Alarm) -> Option<Self> {
@@ -98,8 +102,14 @@ impl BridgeWatch {
 
     pub(super) async fn run(mut self, stop: CancellationToken) {
         while stop.run_until_cancelled(tokio::time::sleep(EVERY)).await.is_some() {
-            let Some(view) = self.l1.borrow().bridge.clone() else { continue };
-            if let Err(error) = self.look(&view).await {
+            let (view, queued) = {
+                let l1 = self.l1.borrow();
+                (l1.bridge.clone(), l1.queued)
+            };
+            let Some(view) = view else { continue };
+            // A node that stops freezes too.
+            let is_alarmed = self.alarm.freeze.is_cancelled() && !stop.is_cancelled();
+            if let Err(error) = self.look(&view, queued, is_alarmed).await {
                 warn!(%error, "the bridge cannot be compared with the chain");
             }
             let open =
@@ -108,9 +118,19 @@ impl BridgeWatch {
         }
     }
 
-    async fn look(&mut self, view: &BridgeView) -> Result<()> {
+    async fn look(&mut self, view: &BridgeView, queued: u64, is_alarmed: bool) -> Result<()> {
         let head = self.evm.head().number;
-        self.compare_deposits(head).await?;
+        let known = self.store.last_forced().await?.map_or(0, |last| last.index + 1);
+        self.compare_deposits(self.last_within(known, head).await?).await?;
+        // Entries that the queue lacks may mean that the endpoints are behind, but not when these have shown a forgery.
+        // The contract takes no true batch of such blocks, so one is shown before their ether can leave.
+        if is_alarmed && !self.has_forged_deposit {
+            let honest = self.last_within(queued, head).await?;
+            if honest < head && honest == self.checked {
+                self.has_forged_deposit = true;
+                self.alarm.raise(&forged_deposits(honest, honest + 1));
+            }
+        }
         let mut compared = HashSet::new();
         for record in
             view.records.iter().filter(|it| it.height <= self.checked && it.era <= self.era.0)
@@ -137,7 +157,28 @@ impl BridgeWatch {
         Ok(())
     }
 
-    /// Compares what has arrived up to block `head`, once the entries that it consumed are final here.
+    /// The last block up to `head` that has consumed at most so many entries.
+    async fn last_within(&self, entries: u64, head: u64) -> Result<u64> {
+        let is_beyond = async |height| -> Result<bool> {
+            let commit = self.store.commit_at(Height(height)).await?;
+            Ok(commit.is_some_and(|commit| commit.block.header.forced_up_to > entries))
+        };
+        if head == self.checked || !is_beyond(head).await? {
+            return Ok(head);
+        }
+        let (mut within, mut beyond) = (self.checked, head);
+        while within + 1 < beyond {
+            let middle = within.midpoint(beyond);
+            if is_beyond(middle).await? {
+                beyond = middle;
+            } else {
+                within = middle;
+            }
+        }
+        Ok(within)
+    }
+
+    /// Compares what has arrived up to a block whose entries are final here.
     async fn compare_deposits(&mut self, head: u64) -> Result<()> {
         if head == self.checked {
             return Ok(());
@@ -165,7 +206,7 @@ impl BridgeWatch {
                 Ok(None) | Err(_) => below = middle,
             }
         }
-        format!("forged deposits after block {honest}, up to {forged}")
+        forged_deposits(honest, forged)
     }
 
     /// What a block has consumed, read on from `queue`, and whether just that has arrived.
@@ -173,10 +214,6 @@ impl BridgeWatch {
         let Some(commit) = self.store.commit_at(Height(height)).await? else { return Ok(None) };
         let arrived = self.ask(height, AndeGate::arrivedHashCall {}).await?;
         let consumed = commit.block.header.forced_up_to;
-        // Else all that is here would be read in vain, again and again while the reader catches up.
-        if queue.entries < consumed && self.store.forced(consumed - 1, 1).await?.is_empty() {
-            return Ok(None);
-        }
         while queue.entries < consumed {
             let count = PAGE.min(consumed - queue.entries) as usize;
             let page = self.store.forced(queue.entries, count).await?;

@@ -5,6 +5,7 @@ mod documented;
 mod forgery;
 mod history;
 mod invariants;
+mod invented;
 mod without_gate;
 
 use alloy::{
