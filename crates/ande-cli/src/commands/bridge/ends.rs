@@ -1,10 +1,13 @@
 //! Both ends of the bridge, found from a node of the rollup.
 
 use alloy::{
-    primitives::{Address, Bytes, U256},
+    primitives::{Address, B256, Bytes, U256},
     providers::{DynProvider, Provider as _, ProviderBuilder},
 };
-use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeGate::AndeGateInstance};
+use ande_contracts::{
+    AndeBridge::AndeBridgeInstance,
+    AndeGate::{self, AndeGateInstance},
+};
 use ande_execution::GATE;
 use ande_forks::date;
 use clap::Args;
@@ -114,12 +117,19 @@ impl Withdrawal {
             State::Posted => "waits for its root to be recorded".to_owned(),
             State::Recorded => format!("can be claimed at {}", date(self.ready_at.unwrap_or(0))),
             State::Ready => "can be claimed".to_owned(),
-            State::Claimed if self.owed.is_zero() => "claimed".to_owned(),
-            State::Claimed => format!(
-                "claimed; {} ether are above the day's limit: claim again after midnight UTC",
-                format_tokens(self.owed)
-            ),
+            State::Claimed => claimed_ether(self.owed),
         }
+    }
+}
+
+/// Of a withdrawal that is claimed, with what the day limit has left over.
+pub(super) fn claimed_ether(owed: U256) -> String {
+    match owed.is_zero() {
+        true => "claimed".to_owned(),
+        false => format!(
+            "claimed; {} ether are above the day's limit: claim again after midnight UTC",
+            format_tokens(owed)
+        ),
     }
 }
 
@@ -129,6 +139,13 @@ impl Ends {
         let found: Option<_> =
             self.gate.provider().client().request("ande_getDeposit", (number,)).await?;
         Ok(found.unwrap_or_default())
+    }
+
+    /// The number that a transaction's withdrawal has now. It gets another when its block becomes void.
+    pub(super) async fn number_of(&self, transaction: B256) -> Result<u64> {
+        let receipt = self.gate.provider().get_transaction_receipt(transaction).await?;
+        let sent = receipt.and_then(|receipt| receipt.decoded_log::<AndeGate::Sent>());
+        Ok(sent.wrap_err("its block is void; nodes put it into a later one")?.number)
     }
 
     pub(super) async fn withdrawal(&self, number: u64) -> Result<Withdrawal> {

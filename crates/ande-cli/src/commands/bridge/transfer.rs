@@ -4,8 +4,9 @@ use std::{path::PathBuf, time::Duration};
 
 use alloy::{
     contract::RawCallBuilder,
-    primitives::{Address, Bytes, U256},
+    primitives::{Address, B256, Bytes, U256},
     providers::{DynProvider, Provider as _},
+    rpc::types::TransactionReceipt,
     signers::local::PrivateKeySigner,
     sol_types::{SolCall as _, SolEvent},
 };
@@ -14,13 +15,13 @@ use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use serde::Serialize;
 
-use super::ends::{Deposit, Endpoints, Ends, State, Withdrawal};
+use super::ends::{Deposit, Endpoints, Ends, State, Withdrawal, claimed_ether};
 use crate::{
     amount::parse_tokens,
     deployment::signer,
     output::{BadNews, Output, note},
     password::Password,
-    send::{Step, cast_line, describe, quoted, send, send_for_receipt},
+    send::{Step, cast_line, describe, quoted, send_for_receipt},
 };
 
 /// Time between two looks at a message that is waited for.
@@ -142,7 +143,17 @@ impl Sender {
         while self.wait && found.state < State::Ready {
             if said.replace(found.state) != Some(found.state) {
                 note(&format!("withdrawal {number} {}", found.words()));
+                if found.state == State::Posted {
+                    note(&format!(
+                        "validators record it; to pay for that yourself: ande bridge claim {number}, without --wait"
+                    ));
+                }
             }
+            let has_moved = ends.bridge.hasMoved().call().await.is_ok_and(|moved| moved);
+            ensure!(
+                !has_moved,
+                "the bridge has handed over to its successor and pays nothing; see ande bridge status"
+            );
             found = look_again(async || ends.withdrawal(number).await).await?;
         }
         if said.is_some() && found.state == State::Claimed && found.owed.is_zero() {
@@ -160,18 +171,31 @@ impl Sender {
             return Ok(());
         };
         let call = RawCallBuilder::new_raw(ends.bridge.provider(), input).to(bridge);
-        done.steps.push(send(call, key, cast).await?);
+        let receipt = send_for_receipt(call, key).await?;
+        done.steps.push(Step::done(cast, &receipt));
         done.number = Some(number);
+        let held_back = held_back(&receipt, bridge);
+        done.is_short = self.wait && held_back.is_some();
         done.state = match found.state {
             State::Posted => "its root is recorded; claim again after the delay".to_owned(),
-            _ => {
-                let claimed = ends.withdrawal(number).await?;
-                done.is_short = self.wait && !claimed.owed.is_zero();
-                claimed.words()
-            }
+            _ => held_back.unwrap_or_else(|| claimed_ether(U256::ZERO)),
         };
         Ok(())
     }
+}
+
+/// What a day limit did not pay in a claim, and how to get it. The contract of a token has a limit of its own.
+fn held_back(receipt: &TransactionReceipt, bridge: Address) -> Option<String> {
+    let payments =
+        receipt.logs().iter().filter_map(|log| log.log_decode::<AndeBridge::Paid>().ok());
+    let short = payments.map(|log| log.inner).find(|paid| !paid.owed.is_zero())?;
+    let (payer, AndeBridge::Paid { to, owed, .. }) = (short.address, short.data);
+    Some(match payer == bridge {
+        true => claimed_ether(owed),
+        false => format!(
+            "claimed; {owed} smallest units are above the day's limit of the token. After midnight UTC: cast send {payer} 'collect(address)' {to}"
+        ),
+    })
 }
 
 /// What the bridge needs next. The node's bytes are signed only when they call what they should.
@@ -267,20 +291,35 @@ impl TransferArgs {
             .sender
             .message(call, key.as_ref(), cast, |sent: AndeGate::Sent| sent.number)
             .await?;
-        if let Some(number) = done.number {
+        if let (Some(number), Some(hash)) = (done.number, done.steps[0].transaction) {
             done.state = format!("sent; after the delay: ande bridge claim {number}");
             if self.sender.wait {
-                note(&format!("withdrawal {number} is sent"));
-                let claimed = async {
-                    let found = look_again(async || ends.withdrawal(number).await).await?;
-                    self.sender.claim((&ends, key.as_ref()), (number, found), &mut done).await
+                note(&format!("withdrawal {number} is sent, and waits for a batch"));
+                let sent = |number| {
+                    format!(
+                        "withdrawal {number} is sent as {hash}: do not send it again, go on with `ande bridge claim`"
+                    )
                 };
-                claimed.await.wrap_err_with(|| {
-                    format!("withdrawal {number} is sent: go on with `ande bridge claim {number}`")
-                })?;
+                let (number, found) = posted(&ends, hash).await.wrap_err_with(|| sent(number))?;
+                let claimed = self.sender.claim((&ends, key.as_ref()), (number, found), &mut done);
+                claimed.await.wrap_err_with(|| sent(number))?;
             }
         }
         done.show("withdrawal", output)
+    }
+}
+
+/// Waits until the withdrawal of a transaction is in a batch, and so keeps its number.
+async fn posted(ends: &Ends, transaction: B256) -> Result<(u64, Withdrawal)> {
+    let look = async || {
+        let number = ends.number_of(transaction).await?;
+        Ok((number, ends.withdrawal(number).await?))
+    };
+    loop {
+        let (number, found) = look_again(&look).await?;
+        if found.state > State::Sent {
+            return Ok((number, found));
+        }
     }
 }
 

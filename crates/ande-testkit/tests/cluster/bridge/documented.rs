@@ -109,6 +109,18 @@ async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
     let said = reader.run(&tokens).await?;
     ensure!(before - token.balanceOf(reader.address).call().await? == wei(60), "{said}");
     ensure!(said.contains(&wei(60).to_string()), "not on the rollup: {said}");
+    // A pair of which a day pays a tenth: 10 of the 40.
+    let said = reader
+        .run(
+            &tokens
+                .replace(" 1000ether", " 1ether")
+                .replace("--l1-rpc $L1", "--l1-rpc $L1 || echo exit code $?"),
+        )
+        .await?;
+    ensure!(
+        said.contains(&format!("{} smallest units", wei(30))) && said.contains("exit code 3"),
+        "{said}"
+    );
     reader.run(&deploying).await?;
     cluster.say("with cast: 1 ether in and 0.5 out, 100 tokens in and 40 out");
 
