@@ -6,7 +6,7 @@ use std::time::Duration;
 use alloy::{
     consensus::{Transaction as _, TxEnvelope},
     eips::eip2718::Encodable2718 as _,
-    primitives::{Address, B256, U64},
+    primitives::{Address, B256, Bytes, U64, U256},
     providers::{Provider as _, RootProvider},
     rpc::types::TransactionReceipt,
 };
@@ -44,10 +44,13 @@ struct Included {
     hash: B256,
     from: Address,
     nonce: Option<U64>,
+    to: Option<Address>,
+    value: Option<U256>,
+    input: Option<Bytes>,
 }
 
 impl Signed<'_> {
-    /// Its receipt. None when another transaction got the nonce.
+    /// Its receipt, or that of the same call with other fees. None when another call got the nonce.
     ///
     /// # Errors
     /// It was refused, or the error names its hash.
@@ -78,7 +81,7 @@ impl Signed<'_> {
     }
 
     async fn wait(&self, since: u64) -> Result<Option<TransactionReceipt>> {
-        let (hash, mut looks, mut unconfirmed) = (*self.transaction.tx_hash(), 0, 0);
+        let (mut hash, mut looks, mut unconfirmed) = (*self.transaction.tx_hash(), 0, 0);
         loop {
             let is_used =
                 self.chain.get_transaction_count(self.from).await? > self.transaction.nonce();
@@ -88,8 +91,16 @@ impl Signed<'_> {
             looks += 1;
             if looks % LOOKS_PER_SENDING == 0 {
                 match is_used {
-                    true if self.holder_of_nonce(since).await? != hash => return Ok(None),
-                    true => {}
+                    true => match self.holder_of_nonce(since).await? {
+                        // Also when somebody has sped it up with a wallet.
+                        holder if holder.hash == hash || self.is_same_call(&holder) => {
+                            hash = holder.hash
+                        }
+                        Included { hash: other, .. } => {
+                            note(&format!("{other} took the nonce of {hash}; signing again"));
+                            return Ok(None);
+                        }
+                    },
                     false if self.hand_over().await? => unconfirmed = 0,
                     false => unconfirmed += 1,
                 }
@@ -102,7 +113,13 @@ impl Signed<'_> {
         }
     }
 
-    async fn holder_of_nonce(&self, since: u64) -> Result<B256> {
+    fn is_same_call(&self, other: &Included) -> bool {
+        let own = &self.transaction;
+        (other.to, other.value, other.input.as_ref())
+            == (own.to(), Some(own.value()), Some(own.input()))
+    }
+
+    async fn holder_of_nonce(&self, since: u64) -> Result<Included> {
         let place = (self.from, Some(U64::from(self.transaction.nonce())));
         let mut found = None;
         for number in (since..=self.chain.get_block_number().await?).rev() {
@@ -117,8 +134,6 @@ impl Signed<'_> {
                 break;
             }
         }
-        found
-            .map(|it| it.hash)
-            .wrap_err("its nonce is used, but by no transaction of the last blocks")
+        found.wrap_err("its nonce is used, but by no transaction of the last blocks")
     }
 }

@@ -2,6 +2,7 @@
 
 use alloy::primitives::Address;
 use ande_contracts::AndeConsensus::ValidatorView;
+use ande_forks::date;
 use ande_primitives::NodeId;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
@@ -91,9 +92,17 @@ impl RegisteredValidator {
         }
     }
 
+    /// How long a validator that leaves is still needed.
+    pub(crate) fn leaving(&self) -> Option<String> {
+        let epoch = self.last_duty_epoch;
+        (self.status == "exiting").then(|| {
+            format!("after epoch {epoch}: keep the node running until its last block is finalized")
+        })
+    }
+
     /// A line for each thing that is known.
     pub(crate) fn lines(&self) -> String {
-        let rows = [
+        let mut rows = vec![
             ("id", self.id.to_string()),
             ("status", self.status.to_owned()),
             ("owner", self.owner.to_string()),
@@ -104,6 +113,8 @@ impl RegisteredValidator {
             ("weight", self.weight.clone()),
             ("joins", format!("from epoch {}", self.join_epoch)),
         ];
+        rows.extend(self.leaving().map(|words| ("leaves", words)));
+        rows.extend((self.unlock_time != 0).then(|| ("unlocked", date(self.unlock_time))));
         rows.iter().map(|(name, value)| format!("{name:10}{value}\n")).collect()
     }
 }

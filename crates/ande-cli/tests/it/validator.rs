@@ -7,6 +7,7 @@ use std::{
 
 use alloy::{
     network::{EthereumWallet, TransactionBuilder as _},
+    primitives::{Address, utils::parse_ether},
     providers::{Provider as _, ProviderBuilder},
     rpc::types::TransactionRequest,
     signers::local::PrivateKeySigner,
@@ -131,8 +132,11 @@ async fn a_validator_registers_adds_stake_and_moves() {
     let rotate = ["validator", "rotate-signer", "--key", key.as_str(), "--new-key", &new_key];
     let (ok, out, err) = ande(&l1, &[&rotate[..], &["--dry-run"]].concat());
     assert!(ok && out.contains("'rotateSigner(uint32,address,uint256,bytes)' 2"), "{out} {err}");
-    let (ok, _, err) = ande(&l1, &rotate);
+    let (ok, out, err) = ande(&l1, &rotate);
     assert!(ok, "{err}");
+    let consensus = ande_contracts::AndeConsensus::new(l1.consensus, l1.bank());
+    let first = consensus.lastFrozenEpoch().call().await.unwrap() + 1;
+    assert!(out.contains(&format!("votes from epoch {first} on")), "{out}");
     let signer = json(&l1, &["validator", "show", "2", "--json"])["signer"].clone();
     assert_eq!(signer, format!("{:#x}", next.key.address()));
     let (ok, _, err) = ande(&l1, &rotate);
@@ -144,9 +148,11 @@ async fn a_validator_registers_adds_stake_and_moves() {
     let (ok, out, _) = ande(&l1, &["validator", "exit", "--key", &key, "--dry-run"]);
     assert!(ok && out.contains("'requestExit(uint32)' 2"), "{out}");
     assert_eq!(json(&l1, &["validator", "show", "2", "--json"])["status"], "active");
-    let (ok, _, err) = ande(&l1, &["validator", "exit", "--key", &key]);
+    let (ok, out, err) = ande(&l1, &["validator", "exit", "--key", &key]);
     assert!(ok, "{err}");
-    assert_eq!(json(&l1, &["validator", "show", "2", "--json"])["status"], "exiting");
+    let shown = json(&l1, &["validator", "show", "2", "--json"]);
+    assert_eq!(shown["status"], "exiting");
+    assert!(out.contains(&format!("leaves after epoch {}:", shown["last_duty_epoch"])), "{out}");
     let (ok, _, err) = ande(&l1, &["validator", "claim", "--key", &key]);
     assert!(!ok && err.contains("the contract refuses"), "{err}");
 }
@@ -204,6 +210,20 @@ async fn wrong_places_are_refused_with_advice() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_nonce_that_another_transaction_took_is_no_loss() {
+    // As a node does that posts batches with the same key. Then come approval and stake.
+    assert_eq!(
+        nonces_of_a_top_up(|_| TransactionRequest::default().with_to(Address::ZERO)).await,
+        3
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_transaction_that_was_sped_up_is_not_signed_again() {
+    assert_eq!(nonces_of_a_top_up(|approval| approval).await, 2);
+}
+
+/// How many transactions get into blocks when the first of a top-up, the approval, is replaced.
+async fn nonces_of_a_top_up(replace: fn(TransactionRequest) -> TransactionRequest) -> u64 {
     let dir = tempfile::tempdir().unwrap();
     let l1 = TestL1::start(PLAN).await;
     let mine = TestValidator::new(1, "http://127.0.0.1:1");
@@ -231,11 +251,11 @@ async fn a_nonce_that_another_transaction_took_is_no_loss() {
         (pending > nonce).then_some(())
     })
     .await;
-    // As a node does that posts batches with the same key.
-    let other = TransactionRequest::default()
-        .with_to(address)
+    let token = ande_contracts::AndeToken::new(l1.token, &provider);
+    let approval = token.approve(l1.consensus, parse_ether("100").unwrap());
+    let other = replace(approval.into_transaction_request())
         .with_nonce(nonce)
-        .with_gas_limit(21_000)
+        .with_gas_limit(100_000)
         .with_max_fee_per_gas(100_000_000_000)
         .with_max_priority_fee_per_gas(50_000_000_000);
     let _other = provider.send_transaction(other).await.unwrap();
@@ -243,8 +263,7 @@ async fn a_nonce_that_another_transaction_took_is_no_loss() {
     l1.mine(1).await;
     let output = tokio::task::spawn_blocking(|| tool.wait_with_output().unwrap()).await.unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    // The other one, approval and stake.
-    assert_eq!(provider.get_transaction_count(address).await.unwrap(), nonce + 3);
+    provider.get_transaction_count(address).await.unwrap() - nonce
 }
 
 #[tokio::test(flavor = "multi_thread")]

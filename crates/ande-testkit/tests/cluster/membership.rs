@@ -3,6 +3,7 @@
 mod coalition;
 mod downtime;
 mod exits;
+mod rotation;
 
 use std::{collections::BTreeSet, time::Duration};
 

@@ -212,6 +212,10 @@ async fn settle(cluster: &mut TestCluster) -> Result<u64> {
         let block =
             if index == 0 { first_machine.replace("--in 2h", soon) } else { others.to_owned() };
         let said = run(&block, &variables, dir).await?;
+        ensure!(
+            index > 0 || said.contains("lower batcher.interval_ms"),
+            "no warning of its short epochs: {said}"
+        );
         let consensus = said.lines().find_map(|line| line.strip_prefix("consensus "));
         let consensus = consensus.wrap_err_with(|| said.clone())?.trim();
         variables.insert("CONSENSUS".to_owned(), consensus.to_owned());

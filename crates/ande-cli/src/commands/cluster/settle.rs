@@ -11,6 +11,7 @@ use alloy::{
 };
 use ande_contracts::{AndeConsensus, AndeToken, RunningChainCoordinator};
 use ande_devnet::{Account, Contracts, DeployPlan, deploy, parse_duration};
+use ande_l1::{Timing, check_timing};
 use ande_node::{
     config::{self, ClusterConfig, ClusterMember, Mode, NodeConfig, Overrides},
     read_configured_key, read_text, read_validator_key, replace_text,
@@ -22,7 +23,10 @@ use url::Url;
 
 use super::rpc;
 use crate::{
-    amount::parse_tokens, config_file::ConfigFile, deployment::signer, output::Output,
+    amount::parse_tokens,
+    config_file::ConfigFile,
+    deployment::signer,
+    output::{Output, note},
     send::refused,
 };
 
@@ -145,6 +149,19 @@ impl Settle {
     fn first_height(&self, config: &NodeConfig, latest: u64) -> Result<u64> {
         let epoch = u64::from(self.rotation_interval) * u64::from(self.windows_per_epoch);
         ensure!(epoch > 0, "an epoch has at least one block");
+        // The contracts fix it, and nodes would refuse it only when they are bound to them.
+        let timing = Timing {
+            block_time: config.chain.block_time,
+            batch_interval: config.batcher.interval,
+            l1_block_time: Duration::ZERO,
+            l1_final_depth: 0,
+            poll_interval: Duration::ZERO,
+        };
+        if let Err(error) = check_timing(epoch, &timing) {
+            note(&format!(
+                "nodes will not start at that height: {error}. Raise --windows-per-epoch before the contracts are made, or lower batcher.interval_ms on all nodes"
+            ));
+        }
         let blocks = self.time.as_millis().div_ceil(config.chain.block_time.as_millis().max(1));
         Ok((latest + 1 + u64::try_from(blocks)?).next_multiple_of(epoch))
     }

@@ -13,7 +13,7 @@ use self::owner::{Duty, Owner, OwnerKey, node_key};
 use crate::{
     amount::parse_tokens,
     deployment::ChainArgs,
-    output::Output,
+    output::{Output, note},
     send::{Step, describe, refused},
     validators::{RegisteredValidator, find, list, rows},
 };
@@ -118,11 +118,16 @@ struct Done {
     owner: Address,
     /// Id of the validator, once it has one.
     validator: Option<u32>,
+    /// How long it is still needed, when it leaves.
+    leaves: Option<String>,
+    /// After a rotation.
+    new_key_from_epoch: Option<u64>,
     steps: Vec<Step>,
 }
 
 impl ValidatorCommand {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
+        let mut new_key_from_epoch = None;
         let (owner, steps) = match self {
             Self::List => return output.show(&list(&chain.open().await?).await?, |all| rows(all)),
             Self::Show { who } => {
@@ -160,10 +165,10 @@ impl ValidatorCommand {
                 Owner::open(chain, &key).await?.duty(Duty::ConfirmPresence).await?
             }
             Self::RotateSigner { key, new_key } => {
-                let new = ande_node::read_validator_key(&new_key)?;
                 let owner = Owner::open(chain, &key).await?;
-                let steps = vec![owner.rotate(&new).await?];
-                (owner, steps)
+                let (step, epoch) = owner.rotate(&new_key).await?;
+                new_key_from_epoch = epoch;
+                (owner, vec![step])
             }
             Self::Update { key, node } => {
                 let node_id = node.id(chain)?;
@@ -172,8 +177,21 @@ impl ValidatorCommand {
                 (owner, steps)
             }
         };
-        let validator = owner.validator().await?;
-        let done = Done { dry_run: owner.dry_run, owner: owner.address, validator, steps };
+        // What was sent must be shown, or it would be sent again.
+        let registered = owner.registered().await.unwrap_or_else(|error| {
+            note(&format!("the validator cannot be read now: {error}"));
+            None
+        });
+        let leaves = registered.as_ref().and_then(RegisteredValidator::leaving);
+        let validator = registered.map(|validator| validator.id);
+        let done = Done {
+            dry_run: owner.dry_run,
+            owner: owner.address,
+            validator,
+            leaves,
+            new_key_from_epoch,
+            steps,
+        };
         output.show(&done, Done::lines)
     }
 }
@@ -197,6 +215,11 @@ impl Done {
         if let Some(id) = self.validator.filter(|_| !self.dry_run) {
             text.push_str(&format!("validator {id} of {}\n", self.owner));
         }
+        text.extend(
+            self.new_key_from_epoch
+                .map(|epoch| format!("the new key votes from epoch {epoch} on\n")),
+        );
+        text.extend(self.leaves.iter().map(|words| format!("it leaves {words}\n")));
         text
     }
 }

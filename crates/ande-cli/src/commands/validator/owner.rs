@@ -1,6 +1,6 @@
 //! What the owner of a validator sends to the contracts.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use alloy::{
     contract::{CallBuilder, CallDecoder},
@@ -9,17 +9,20 @@ use alloy::{
     providers::Provider,
     signers::local::PrivateKeySigner,
 };
-use ande_contracts::AndeToken;
+use ande_contracts::{AndeConsensus::SignerRotationScheduled, AndeToken};
 use ande_node::config::NodeConfig;
 use ande_primitives::{Domain, SignerKey, ValidatorKey};
+use ande_store::GuardedSigner;
 use clap::Args;
 use eyre::{ContextCompat as _, Result, ensure};
 
 use crate::{
     amount::format_tokens,
     deployment::{ChainArgs, Deployment, signer},
+    output::note,
     password::Password,
-    send::{Step, cast_line, refused, send},
+    send::{Step, cast_line, refused, send, send_for_receipt},
+    validators::RegisteredValidator,
 };
 
 /// How long the new key's consent to a rotation is good for.
@@ -162,8 +165,9 @@ impl Owner {
         Ok(steps)
     }
 
-    /// Replaces the key that votes, which proves that it agrees.
-    pub(super) async fn rotate(&self, new: &ValidatorKey) -> Result<Step> {
+    /// Replaces the key that votes, which proves that it agrees. Gives the first epoch of the new one too.
+    pub(super) async fn rotate(&self, file: &Path) -> Result<(Step, Option<u64>)> {
+        let (new, domain) = (&ande_node::read_validator_key(file)?, self.domain().await?);
         let consensus = &self.deployment.consensus;
         let id = self.own().await?;
         let node = consensus.getValidator(id).call().await.map_err(refused)?.p2pPeerId;
@@ -175,17 +179,41 @@ impl Owner {
             signature.to_string(),
         ];
         let cast = self.cast("rotateSigner(uint32,address,uint256,bytes)", &words);
-        self.act(consensus.rotateSigner(id, proof.signer, proof.deadline, signature), cast).await
+        if self.dry_run {
+            return Ok((Step::planned(cast), None));
+        }
+        let call = consensus.rotateSigner(id, proof.signer, proof.deadline, signature);
+        let receipt = send_for_receipt(call, &self.signer).await?;
+        // The contract takes only a key that never voted. A node would not know that: with a guard that it makes itself
+        // it gives up the open height, at which the chain may wait for this key.
+        let guard = ande_node::guard_beside(file);
+        match GuardedSigner::open(new.clone(), domain, &guard) {
+            Ok(_) => note(&format!(
+                "the sign guard of the new key is {}: keep them together",
+                guard.display()
+            )),
+            Err(error) => note(&format!(
+                "{error}; start the node once with the new key before its epoch, which makes its sign guard"
+            )),
+        }
+        let scheduled = receipt.decoded_log::<SignerRotationScheduled>();
+        Ok((Step::done(cast, &receipt), scheduled.map(|event| event.fromEpoch)))
     }
 
-    /// What a key signs to vote for this owner on a node, and the signature.
-    async fn agreement(&self, new: &ValidatorKey, node: B256) -> Result<(SignerKey, Bytes)> {
+    /// What validators of this contract sign for.
+    async fn domain(&self) -> Result<Domain> {
         let consensus = &self.deployment.consensus;
         let l2_chain_id = consensus.config().call().await.map_err(refused)?.l2ChainId;
         let l1_chain_id = consensus.provider().get_chain_id().await?;
         let domain = Domain::new(l1_chain_id, *consensus.address(), l2_chain_id);
         let theirs = consensus.domainSeparator().call().await.map_err(refused)?;
         ensure!(theirs == domain.separator(), "the contract signs for another domain");
+        Ok(domain)
+    }
+
+    /// What a key signs to vote for this owner on a node, and the signature.
+    async fn agreement(&self, new: &ValidatorKey, node: B256) -> Result<(SignerKey, Bytes)> {
+        let (consensus, domain) = (&self.deployment.consensus, self.domain().await?);
         let latest = consensus.provider().get_block(BlockId::latest()).await?;
         let now = latest.wrap_err("the settlement chain has no block")?.header.timestamp;
         let proof = SignerKey {
@@ -248,7 +276,14 @@ impl Owner {
         Ok(Some(id.map_err(refused)?).filter(|id| *id != 0))
     }
 
-    /// The same where there must be one.
+    /// What the contract says of it.
+    pub(super) async fn registered(&self) -> Result<Option<RegisteredValidator>> {
+        let Some(id) = self.validator().await? else { return Ok(None) };
+        let view = self.deployment.consensus.getValidator(id).call().await.map_err(refused)?;
+        Ok(Some(RegisteredValidator::of(&view)))
+    }
+
+    /// Its id, where there must be one.
     async fn own(&self) -> Result<u32> {
         self.validator().await?.wrap_err_with(|| {
             format!("{} owns no validator; first: ande validator register", self.address)
