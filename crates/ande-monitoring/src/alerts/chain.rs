@@ -133,6 +133,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "grep -E 'WARN|ERROR' $LOG | tail -n 20",
         ],
         act: &[
+            "If its log says `the guardian must pause the bridge`, do not restart it: see AndeBridgeForged.",
             "No peers: see AndeNodeIsolated.",
             "Otherwise restart the node: it catches up with certificates from the others.",
         ],

@@ -228,6 +228,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "promtool query instant $PROM 'ande_rpc_connections'",
         ],
         act: &[
+            "If its log says `the guardian must pause the bridge`, do not restart it: see AndeBridgeForged.",
             "If its log says that it is stopping, send SIGTERM once more: the second signal stops at once. What was acknowledged is on disk.",
             "If its log says that an operator took it out and nobody works on it, give it back: `ande drain --undo`.",
         ],

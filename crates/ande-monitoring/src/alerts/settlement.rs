@@ -125,6 +125,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "cast call $COORDINATOR 'tip()((uint64,uint64,uint64,uint64))' --rpc-url $L1",
         ],
         act: &[
+            "Run `ande why-stalled`. After a halt no set comes until somebody sends `relaunch()`: see [new eras](../eras.md).",
             "A set is frozen when the first batch of the epoch two before it is accepted: if batches lag, see AndeBatchLag.",
             "If batches are accepted but not final, see AndeSettlementNotFinal.",
             "Anyone may freeze: `cast send $CONSENSUS 'freezeEpoch(uint64)' $EPOCH --rpc-url $L1`.",
