@@ -31,13 +31,16 @@ pub(crate) struct Acceptance {
     pub(crate) content: B256,
     pub(crate) block: u64,
     pub(crate) transaction: B256,
+    /// Of the transaction in its block.
+    position: u64,
 }
 
 /// The number of the batch that an event is of, and its acceptance.
 fn acceptance(log: &Log) -> Option<(u64, Acceptance)> {
     let (block, transaction) = (log.block_number?, log.transaction_hash?);
     let (index, content, is_escape) = accepted_in(log)?;
-    Some((index, Acceptance { is_escape, content, block, transaction }))
+    let position = log.transaction_index.unwrap_or_default();
+    Some((index, Acceptance { is_escape, content, block, transaction, position }))
 }
 
 /// Reads the coordinator's history.
@@ -144,7 +147,7 @@ impl Accepted {
         let unreadable = |reason: String| BatcherError::Unreadable { index, reason };
         let transaction = self
             .client
-            .transaction(acceptance.transaction)
+            .mined_transaction(acceptance.transaction, acceptance.block, acceptance.position)
             .await?
             .ok_or_else(|| unreadable("its transaction is not known".to_owned()))?;
         let Submission { header, da, qc, skips, data } =

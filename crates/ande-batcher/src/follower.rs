@@ -31,6 +31,8 @@ pub(crate) struct Follower {
     known: BTreeMap<u64, Acceptance>,
     /// Final block of the time when they were read.
     known_final: u64,
+    /// Hash of the latest block then.
+    known_latest: B256,
     /// Highest batch whose row is final.
     finalized: u64,
     /// Lowest final batch whose last block was not compared with this node's chain.
@@ -71,6 +73,7 @@ impl Follower {
             equivocations,
             known: BTreeMap::new(),
             known_final: 0,
+            known_latest: B256::ZERO,
             finalized,
             compare_next,
             followed: BTreeMap::new(),
@@ -86,9 +89,11 @@ impl Follower {
         self.followed.retain(|index, _| *index <= tip.index);
         // Far behind, one reading lasts for many calls.
         let is_read = |index| self.known.get(&index).is_some_and(|it| it.block <= self.known_final);
-        if tip.index > self.finalized
-            && !(self.finalized + 1..=self.finalized + MAX_STEPS).all(is_read)
-        {
+        let is_far_behind = (self.finalized + 1..=self.finalized + MAX_STEPS).all(is_read);
+        // On Ethereum some batch is always not final yet, and this runs every second.
+        let is_current = self.known_latest == view.latest_hash
+            && (self.finalized + 1..=tip.index).all(|index| self.known.contains_key(&index));
+        if tip.index > self.finalized && !is_far_behind && !is_current {
             self.read_acceptances(view).await?;
         }
         let final_index = view.final_tip.map_or(0, |tip| tip.index);
@@ -161,7 +166,7 @@ impl Follower {
             Some(cursor) => self.accepted.in_range(cursor + 1, view.latest).await?,
             None => self.accepted.since(self.finalized + 1, view.latest).await?,
         };
-        self.known_final = view.final_block;
+        (self.known_final, self.known_latest) = (view.final_block, view.latest_hash);
         // Only what is final and in the rows may be skipped from now on.
         let open = self.known.iter().filter(|(index, _)| **index > self.finalized);
         let first_open = open.map(|(_, acceptance)| acceptance.block).min();

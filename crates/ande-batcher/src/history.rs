@@ -7,7 +7,7 @@ use alloy_primitives::{Address, B256};
 use ande_batch::{BatchError, BatchTip, compact::OutlinedBatch, verify};
 use ande_consensus::DataLayer;
 use ande_contracts::AndeConsensus;
-use ande_l1::{BlobSource, L1Block, L1Client, read_set, read_tip};
+use ande_l1::{BlobSource, L1Block, L1Client, L1Error, read_set, read_tip};
 use ande_primitives::{BatchHeader, Block, Certificate, Commit, Domain, EpochSet, Era};
 use ande_store::{BatchRow, BatchState, Store};
 
@@ -64,6 +64,8 @@ pub struct History {
     store: Store,
     accepted: Accepted,
     until: L1Block,
+    /// At which sets of the last era are read. A long history outlasts the state of a block.
+    recent: L1Block,
     last: ande_l1::BatchTip,
     known: BTreeMap<u64, Acceptance>,
     previous: BatchTip,
@@ -97,7 +99,18 @@ impl History {
             0 => accepted.since(previous.index + 1, until.number).await?,
             from => accepted.in_range(from, until.number).await?,
         };
-        Ok(Self { source, store, accepted, until, last, known, previous, era, set: None })
+        Ok(Self {
+            source,
+            store,
+            accepted,
+            until,
+            recent: until,
+            last,
+            known,
+            previous,
+            era,
+            set: None,
+        })
     }
 
     /// Number of accepted batches.
@@ -206,16 +219,30 @@ impl History {
             return Ok(set.clone());
         }
         let (client, consensus) = (&self.accepted.client, self.source.consensus);
-        let at = if header.era == self.era {
-            self.until
-        } else {
-            let block = client.block(accepted.into()).await?;
-            block.ok_or_else(|| BatcherError::Unreadable {
-                index: header.batch_index,
-                reason: format!("there is no settlement block {accepted}"),
-            })?
+        let mut found = None;
+        if header.era == self.era {
+            let mut read = read_set(client, consensus, header.epoch, &self.recent).await;
+            if let Err(L1Error::Rpc { .. }) = read {
+                self.recent = client.latest_block().await?;
+                read = read_set(client, consensus, header.epoch, &self.recent).await;
+            }
+            found = match read {
+                // The chain was halted meanwhile.
+                Err(L1Error::Reverted(_)) => None,
+                read => Some(read?).filter(is_wanted),
+            };
+        }
+        let set = match found {
+            Some(set) => set,
+            None => {
+                let block = client.block(accepted.into()).await?;
+                let block = block.ok_or_else(|| BatcherError::Unreadable {
+                    index: header.batch_index,
+                    reason: format!("there is no settlement block {accepted}"),
+                })?;
+                read_set(client, consensus, header.epoch, &block).await?
+            }
         };
-        let set = read_set(client, consensus, header.epoch, &at).await?;
         self.set = Some(set.clone());
         Ok(set)
     }

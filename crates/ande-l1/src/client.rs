@@ -245,6 +245,25 @@ impl L1Client {
         self.request("eth_getTransactionByHash", (hash,)).await
     }
 
+    /// A transaction whose place is known too: geth finds it by its hash for less than a year.
+    ///
+    /// # Errors
+    /// See [`request`](Self::request).
+    pub async fn mined_transaction(
+        &self,
+        hash: B256,
+        block: u64,
+        position: u64,
+    ) -> Result<Option<Transaction>, L1Error> {
+        if let Some(found) = self.transaction(hash).await? {
+            return Ok(Some(found));
+        }
+        let place = (U64::from(block), U64::from(position));
+        let found: Option<Transaction> =
+            self.request("eth_getTransactionByBlockNumberAndIndex", place).await?;
+        Ok(found.filter(|found| *found.inner.tx_hash() == hash))
+    }
+
     /// Logs of a filter.
     ///
     /// # Errors

@@ -27,16 +27,24 @@ pub struct LogSpan {
     allowed: u64,
     /// Refusals in a row for too many questions.
     throttled: u32,
+    /// Lowest block of a search backwards.
+    floor: u64,
 }
 
 impl Default for LogSpan {
     fn default() -> Self {
-        Self { blocks: WIDEST, allowed: WIDEST, throttled: 0 }
+        Self { blocks: WIDEST, allowed: WIDEST, throttled: 0, floor: 0 }
     }
 }
 
 impl LogSpan {
-    /// The logs of the blocks up to `end` that one question gets; `end` moves below them. None after block 0.
+    /// For a search backwards that ends with this block.
+    #[must_use]
+    pub fn down_to(floor: u64) -> Self {
+        Self { floor, ..Self::default() }
+    }
+
+    /// The logs of the blocks up to `end` that one question gets; `end` moves below them. None after the lowest block.
     ///
     /// # Errors
     /// See [`refused`](Self::refused).
@@ -46,9 +54,9 @@ impl LogSpan {
         filter: &Filter,
         end: &mut Option<u64>,
     ) -> Result<Option<Vec<Log>>, L1Error> {
-        let Some(last) = *end else { return Ok(None) };
+        let Some(last) = end.filter(|last| *last >= self.floor) else { return Ok(None) };
         loop {
-            let start = last.saturating_sub(self.blocks() - 1);
+            let start = last.saturating_sub(self.blocks() - 1).max(self.floor);
             match client.logs(&filter.clone().from_block(start).to_block(last)).await {
                 Ok(logs) => {
                     self.answered();

@@ -5,11 +5,14 @@ use std::time::Duration;
 use alloy::{primitives::U256, providers::Provider as _};
 use ande_batcher::BatcherConfig;
 use ande_contracts::AndeSequencerCoordinator as Coordinator;
-use ande_l1::{Finality, test_support::eventually};
+use ande_l1::{
+    Finality, L1Client,
+    test_support::{L1_CHAIN_ID, Liar, Lie, eventually},
+};
 use ande_primitives::Height;
 use ande_store::{BatchState, L1TxState};
 
-use crate::common::{Cluster, config, log, reorganise};
+use crate::common::{Cluster, config, history::history_while, log, reorganise};
 
 #[tokio::test]
 async fn batches_become_final_on_every_node_and_heads_move() {
@@ -206,8 +209,6 @@ async fn a_node_without_their_blocks_follows_more_batches_than_it_takes_at_once(
 
 #[tokio::test]
 async fn a_new_node_needs_no_logs_from_before_the_first_batch() {
-    use ande_l1::test_support::{Liar, Lie};
-
     log();
     let mut cluster = Cluster::start_some(1, 0, config()).await;
     let endpoint = Liar::start(cluster.l1.anvil.url()).await;
@@ -219,6 +220,19 @@ async fn a_new_node_needs_no_logs_from_before_the_first_batch() {
     cluster.until(1, BatchState::Included).await;
     cluster.l1.mine(10).await;
     cluster.until(1, BatchState::Finalized).await;
+}
+
+#[tokio::test]
+async fn the_history_is_read_from_a_node_that_is_no_archive() {
+    log();
+    let mut cluster = Cluster::start(1, config()).await;
+    cluster.blocks(4).await;
+    cluster.until(1, BatchState::Included).await;
+    let endpoint = Liar::start(cluster.l1.anvil.url()).await;
+    endpoint.tell(Lie::Forgetful(10));
+    let client = L1Client::new(&[endpoint.url()], L1_CHAIN_ID, Duration::from_secs(20)).unwrap();
+    let blocks = history_while(&cluster, client, None, cluster.l1.mine(20)).await.unwrap();
+    assert_eq!(blocks[0].height(), Height(1));
 }
 
 #[tokio::test]

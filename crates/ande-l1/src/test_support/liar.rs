@@ -45,7 +45,7 @@ pub enum Lie {
     FewLogs(u64),
     /// No logs of blocks below this one, as nodes whose history has expired.
     LogsFrom(u64),
-    /// No state of blocks that are so far behind, as nodes that are no archive.
+    /// No state of blocks that are so far behind, and no transaction by its hash, as nodes that are no archive.
     Forgetful(u64),
     /// Every request is one too many.
     Throttled,
@@ -285,6 +285,7 @@ fn bend_answer(method: &str, result: &mut Value, lie: Lie, ahead: bool) {
         (Lie::Private, "eth_getTransactionByHash") if result["blockNumber"].is_null() => {
             *result = Value::Null;
         }
+        (Lie::Forgetful(_), "eth_getTransactionByHash") => *result = Value::Null,
         (Lie::OneLog, "eth_getLogs") => result.as_array_mut().unwrap().truncate(1),
         (Lie::State, "eth_call") => flip(result),
         (Lie::State, "eth_getLogs") => *result = json!([]),

@@ -45,12 +45,23 @@ pub async fn history(
     client: L1Client,
     celestia: Option<&LocalNode>,
 ) -> Result<Vec<Block>, BatcherError> {
+    history_while(cluster, client, celestia, async {}).await
+}
+
+/// The same, with something that happens before the first batch is read.
+pub async fn history_while(
+    cluster: &Cluster,
+    client: L1Client,
+    celestia: Option<&LocalNode>,
+    meanwhile: impl Future<Output = ()>,
+) -> Result<Vec<Block>, BatcherError> {
     let source = source(cluster, &client, celestia);
     let latest = client.latest_number().await.unwrap();
     let until = client.block(latest.into()).await.unwrap().unwrap();
     let dir = tempfile::tempdir().unwrap();
     let store = open_store(&cluster.l1, dir.path()).await;
     let mut history = History::open(source, store.clone(), 0, until).await?;
+    meanwhile.await;
     let mut blocks = Vec::new();
     while let Some(batch) = history.next().await? {
         let ande_batcher::PostedBlocks::Whole(commits) = batch.blocks else { panic!("outlines") };
