@@ -1,14 +1,21 @@
 //! Events of the contracts, the newest first.
 
+use std::time::Duration;
+
 use alloy::{
-    providers::Provider,
+    providers::Provider as _,
     rpc::types::{Filter, Log},
+    sol_types::SolEvent as _,
 };
+use ande_contracts::AndeConsensus::OwnershipTransferred;
+use ande_l1::{L1Client, LogSpan};
 use clap::Args;
 use eyre::Result;
 
-/// Settlement blocks asked for at once.
-const LOG_RANGE: u64 = 5_000;
+use crate::deployment::Deployment;
+
+/// For one question.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How far back to look.
 #[derive(Debug, Args)]
@@ -16,7 +23,7 @@ pub(crate) struct Newest {
     /// How many of the newest to show
     #[arg(long, value_name = "COUNT", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     last: u64,
-    /// Settlement block before which nothing is looked for; that of the deployment saves time
+    /// Settlement block before which nothing is looked for
     #[arg(long, value_name = "BLOCK", default_value_t = 0)]
     from_block: u64,
 }
@@ -32,23 +39,31 @@ impl Newest {
         Self { last: u32::MAX as u64, from_block: self.from_block }
     }
 
-    /// Whatever `take` makes of the logs of `filter`.
+    /// Whatever `take` makes of the logs of `filter`, back to the deployment at most.
     pub(crate) async fn find<T>(
         &self,
-        provider: &impl Provider,
-        filter: Filter,
+        deployment: &Deployment,
+        mut filter: Filter,
         mut take: impl FnMut(&Log) -> Result<Option<T>>,
     ) -> Result<Vec<T>> {
-        let last = usize::try_from(self.last)?;
-        let mut found = Vec::new();
-        let mut top = Some(provider.get_block_number().await?);
-        while let Some(to) = top.filter(|to| found.len() < last && *to >= self.from_block) {
-            let from = to.saturating_sub(LOG_RANGE - 1).max(self.from_block);
-            let range = filter.clone().from_block(from).to_block(to);
-            for log in provider.get_logs(&range).await?.iter().rev() {
-                found.extend(take(log)?);
+        let chain_id = deployment.consensus.provider().get_chain_id().await?;
+        let client = L1Client::new(std::slice::from_ref(&deployment.url), chain_id, TIMEOUT)?;
+        // The contract gets its first owner when it is made.
+        filter.address.insert(*deployment.consensus.address());
+        filter.topics[0].insert(OwnershipTransferred::SIGNATURE_HASH);
+        let (last, mut found) = (usize::try_from(self.last)?, Vec::new());
+        let (mut end, mut span) =
+            (Some(client.latest_number().await?), LogSpan::down_to(self.from_block));
+        while found.len() < last
+            && let Some(logs) = span.back(&client, &filter, &mut end).await?
+        {
+            for log in logs.iter().rev() {
+                match OwnershipTransferred::decode_log(&log.inner) {
+                    Ok(event) if event.previousOwner.is_zero() => end = None,
+                    Ok(_) => {}
+                    Err(_) => found.extend(take(log)?),
+                }
             }
-            top = from.checked_sub(1);
         }
         found.truncate(last);
         Ok(found)

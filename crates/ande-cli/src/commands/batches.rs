@@ -41,13 +41,12 @@ struct Batch {
 impl BatchesArgs {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let deployment = chain.open().await?;
-        let provider = deployment.consensus.provider();
         let coordinator = deployment.consensus.coordinator().call().await.map_err(refused)?;
         ensure!(coordinator != Address::ZERO, "no coordinator is set: there are no batches");
         let accepted_by = |coordinators: Vec<Address>| {
             let filter =
                 Filter::new().address(coordinators).event_signature(BatchAccepted::SIGNATURE_HASH);
-            self.newest.find(provider, filter, |log| Batch::of(log).map(Some))
+            self.newest.find(&deployment, filter, |log| Batch::of(log).map(Some))
         };
         let mut batches = accepted_by(vec![coordinator]).await?;
         // The first ones may be of a coordinator that was replaced.
@@ -56,7 +55,7 @@ impl BatchesArgs {
                 .address(*deployment.consensus.address())
                 .event_signature(CoordinatorSet::SIGNATURE_HASH);
             let named = |log: &Log| Ok(Some(log.log_decode::<CoordinatorSet>()?.inner.coordinator));
-            let mut all = self.newest.all().find(provider, filter, named).await?;
+            let mut all = self.newest.all().find(&deployment, filter, named).await?;
             all.push(coordinator);
             batches = accepted_by(all).await?;
         }

@@ -80,7 +80,7 @@ impl EvidenceArgs {
             let one = Punishment::of(log)?;
             Ok(self.validator.is_none_or(|id| id == one.validator).then_some(one))
         };
-        let found = self.newest.find(deployment.consensus.provider(), filter, wanted).await?;
+        let found = self.newest.find(&deployment, filter, wanted).await?;
         output.show(&found, |found| {
             if found.is_empty() {
                 return "nobody was punished\n".to_owned();

@@ -157,6 +157,26 @@ async fn a_validator_registers_adds_stake_and_moves() {
     assert!(!ok && err.contains("the contract refuses"), "{err}");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn events_are_searched_back_to_the_deployment_as_endpoints_allow() {
+    let l1 = TestL1::start(PLAN).await;
+    l1.mine(30).await;
+    let endpoint = Liar::start(l1.anvil.url()).await;
+    for (lie, command) in [
+        (Lie::LogsFrom(1), "evidence"),
+        (Lie::LogsFrom(1), "batches"),
+        (Lie::FewLogs(5), "evidence"),
+    ] {
+        endpoint.tell(lie);
+        let mut tool = Command::new(env!("CARGO_BIN_EXE_ande"));
+        tool.args([command, "--json", "--l1-rpc", endpoint.url().as_str()]);
+        tool.args(["--consensus", &l1.consensus.to_string()]).env_remove("ANDE_CONFIG");
+        let output = tokio::task::spawn_blocking(move || tool.output().unwrap()).await.unwrap();
+        let found = serde_json::from_slice::<Vec<Value>>(&output.stdout).ok();
+        assert_eq!(found, Some(Vec::new()), "{lie:?}: {}", String::from_utf8_lossy(&output.stderr));
+    }
+}
+
 /// An owner whose key is nowhere near the node registers the key that the node votes with.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_owner_registers_the_key_of_the_node() {
