@@ -14,8 +14,9 @@ use eyre::{Context as _, Result, bail, eyre};
 
 use crate::anvil;
 
-/// Time between looks for a receipt.
+/// Time between looks for a receipt on this machine, and elsewhere.
 const POLL: Duration = Duration::from_millis(50);
+const REMOTE_POLL: Duration = Duration::from_secs(1);
 
 /// An account with its key on the settlement chain.
 #[derive(Clone, Debug)]
@@ -36,7 +37,8 @@ impl Account {
             .wallet(EthereumWallet::from(key))
             .connect_http(url.parse().wrap_err("settlement chain address")?)
             .erased();
-        provider.client().set_poll_interval(POLL);
+        let client = provider.client();
+        client.set_poll_interval(if client.is_local() { POLL } else { REMOTE_POLL });
         Ok(Self { provider, address })
     }
 

@@ -1,6 +1,9 @@
 //! The contracts of a local chain: deployed, configured, validators registered.
 
-use alloy::primitives::{Address, B256, U256, utils::parse_ether};
+use alloy::{
+    primitives::{Address, B256, U256, utils::parse_ether},
+    providers::Provider as _,
+};
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator, AndeToken, RunningChainCoordinator};
 use ande_node::config::Mode;
 use ande_primitives::QuorumFraction;
@@ -70,6 +73,12 @@ pub async fn deploy(bank: &Account, plan: &DeployPlan) -> Result<Contracts> {
     let provider = bank.provider();
     let (consensus, coordinator) = Contracts::first_of(bank.address());
     let done = bank.nonce().await?;
+    // That step would be done twice, and the next contract get another address.
+    ensure!(
+        done >= STEPS || provider.get_transaction_count(bank.address()).pending().await? <= done,
+        "a transaction of {} waits for a block: try again when it is in one",
+        bank.address()
+    );
     if done == CONSENSUS_STEP {
         AndeConsensus::deploy(provider.clone()).await.wrap_err("deploy AndeConsensus")?;
     }
