@@ -189,13 +189,17 @@ impl Owner {
         let guard = ande_node::guard_beside(file);
         match GuardedSigner::open(new.clone(), domain, &guard) {
             Ok(_) => note(&format!(
-                "the sign guard of the new key is {}: keep them together",
+                "the sign guard of the new key is {}: move it with the key, and keep no copy of it",
                 guard.display()
             )),
             Err(error) => note(&format!(
                 "{error}; start the node once with the new key before its epoch, which makes its sign guard"
             )),
         }
+        note(&format!(
+            "{} still owns the stake: keep its key, and name it with --key or --keystore",
+            self.address
+        ));
         let scheduled = receipt.decoded_log::<SignerRotationScheduled>();
         Ok((Step::done(cast, &receipt), scheduled.map(|event| event.fromEpoch)))
     }

@@ -45,7 +45,7 @@ pub(super) fn variables(network: &Network) -> Result<BTreeMap<String, String>> {
     set("ANDE_RPC__WS_LISTEN", format!("127.0.0.1:{}", ande_ports::reserve()?));
     let peer = format!("127.0.0.1:{}", ande_ports::reserve()?);
     set("ANDE_P2P__LISTEN", peer.clone());
-    set("ANDE_P2P__ADVERTISE", peer);
+    set("PEER", peer);
     set("PATH", path()?);
     Ok(variables)
 }
