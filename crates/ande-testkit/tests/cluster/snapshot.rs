@@ -129,7 +129,10 @@ pub(crate) async fn begin_with_state(
         let begun: Value =
             serde_json::from_slice(&fs::read(dir.join("data.fetching/offer.json"))?)?;
         wait_final(cluster, cluster.height().await).await?;
+        // The source offers the same state for a while, also to a copy that begins anew.
+        fs::write(dir.join("data.fetching/mark"), "")?;
         let began = run(&fetch).await?;
+        ensure!(dir.join("data/mark").exists(), "what was copied was thrown away");
         ensure!(
             began["height"] == begun["offer"]["height"],
             "{began} is not what was begun: {begun}"
