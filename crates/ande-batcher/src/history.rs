@@ -8,7 +8,7 @@ use ande_batch::{BatchError, BatchTip, compact::OutlinedBatch, verify};
 use ande_consensus::DataLayer;
 use ande_contracts::AndeConsensus;
 use ande_l1::{BlobSource, L1Block, L1Client, L1Error, read_set, read_tip};
-use ande_primitives::{BatchHeader, Block, Certificate, Commit, Domain, EpochSet, Era};
+use ande_primitives::{BatchHeader, Block, Certificate, Commit, Domain, Epoch, EpochSet, Era};
 use ande_store::{BatchRow, BatchState, Store};
 
 use crate::{
@@ -218,33 +218,36 @@ impl History {
         if let Some(set) = self.set.as_ref().filter(|set| is_wanted(set)) {
             return Ok(set.clone());
         }
-        let (client, consensus) = (&self.accepted.client, self.source.consensus);
-        let mut found = None;
-        if header.era == self.era {
-            let mut read = read_set(client, consensus, header.epoch, &self.recent).await;
-            if let Err(L1Error::Rpc { .. }) = read {
-                self.recent = client.latest_block().await?;
-                read = read_set(client, consensus, header.epoch, &self.recent).await;
-            }
-            found = match read {
-                // The chain was halted meanwhile.
-                Err(L1Error::Reverted(_)) => None,
-                read => Some(read?).filter(is_wanted),
-            };
-        }
-        let set = match found {
+        let recent =
+            if header.era == self.era { self.recent_set(header.epoch).await? } else { None };
+        let set = match recent.filter(is_wanted) {
             Some(set) => set,
             None => {
+                let client = &self.accepted.client;
                 let block = client.block(accepted.into()).await?;
                 let block = block.ok_or_else(|| BatcherError::Unreadable {
                     index: header.batch_index,
                     reason: format!("there is no settlement block {accepted}"),
                 })?;
-                read_set(client, consensus, header.epoch, &block).await?
+                read_set(client, self.source.consensus, header.epoch, &block).await?
             }
         };
         self.set = Some(set.clone());
         Ok(set)
+    }
+
+    /// The set of an epoch as the contract has it of late; none when the chain was halted meanwhile.
+    async fn recent_set(&mut self, epoch: Epoch) -> Result<Option<EpochSet>, L1Error> {
+        let (client, consensus) = (&self.accepted.client, self.source.consensus);
+        let mut read = read_set(client, consensus, epoch, &self.recent).await;
+        if let Err(L1Error::Rpc { .. }) = read {
+            self.recent = client.latest_block().await?;
+            read = read_set(client, consensus, epoch, &self.recent).await;
+        }
+        match read {
+            Err(L1Error::Reverted(_)) => Ok(None),
+            read => read.map(Some),
+        }
     }
 }
 

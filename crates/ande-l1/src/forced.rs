@@ -126,9 +126,10 @@ fn event_of(
     index: u64,
     logs: &[Log],
 ) -> Result<Coordinator::ForcedEnqueued, L1Error> {
-    let log = log_of(index, logs)
-        .ok_or_else(|| wrong(coordinator, format!("there is no event of entry {index}; most of l1.rpc_urls must keep the logs of the contracts"
-)))?;
+    let log = log_of(index, logs).ok_or_else(|| {
+        let remedy = "most of l1.rpc_urls must keep the logs of the contracts";
+        wrong(coordinator, format!("there is no event of entry {index}; {remedy}"))
+    })?;
     Coordinator::ForcedEnqueued::decode_log(&log.inner)
         .map(|log| log.data)
         .map_err(|error| wrong(coordinator, format!("event of entry {index}: {error}")))

@@ -4,8 +4,7 @@ use std::{io, path::Path, sync::Arc};
 
 use ande_primitives::Height;
 use ande_sequencer::SenderCache;
-use ande_store::Store;
-use ande_store::sync_parent;
+use ande_store::{Store, sync_parent};
 use ande_telemetry::init_tracing;
 
 use crate::{

@@ -130,7 +130,7 @@ impl Owner {
             steps.push(self.act(call, cast).await?);
             return Ok(steps);
         };
-        let (proof, signature) = self.agreement(voting, node).await?;
+        let (proof, signature) = self.agreement(&self.domain().await?, voting, node).await?;
         let words = [
             proof.signer.to_string(),
             node.to_string(),
@@ -171,7 +171,7 @@ impl Owner {
         let consensus = &self.deployment.consensus;
         let id = self.own().await?;
         let node = consensus.getValidator(id).call().await.map_err(refused)?.p2pPeerId;
-        let (proof, signature) = self.agreement(new, node).await?;
+        let (proof, signature) = self.agreement(&domain, new, node).await?;
         let words = [
             id.to_string(),
             proof.signer.to_string(),
@@ -216,8 +216,13 @@ impl Owner {
     }
 
     /// What a key signs to vote for this owner on a node, and the signature.
-    async fn agreement(&self, new: &ValidatorKey, node: B256) -> Result<(SignerKey, Bytes)> {
-        let (consensus, domain) = (&self.deployment.consensus, self.domain().await?);
+    async fn agreement(
+        &self,
+        domain: &Domain,
+        new: &ValidatorKey,
+        node: B256,
+    ) -> Result<(SignerKey, Bytes)> {
+        let consensus = &self.deployment.consensus;
         let latest = consensus.provider().get_block(BlockId::latest()).await?;
         let now = latest.wrap_err("the settlement chain has no block")?.header.timestamp;
         let proof = SignerKey {
