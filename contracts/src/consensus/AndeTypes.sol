@@ -40,7 +40,7 @@ struct ConsensusConfig {
     ScheduleMode mode;
     /// Candidates needed to launch.
     uint16 minValidators;
-    /// Upper bound of a set; at most 256, the width of a certificate bitmap.
+    /// Upper bound of a set; at most 256, the width of a certificate bitmap. Lowering it removes nobody.
     uint16 maxValidators;
     /// Smallest stake of a registration, token wei.
     uint96 minStake;

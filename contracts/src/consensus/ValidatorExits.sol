@@ -168,15 +168,16 @@ abstract contract ValidatorExits is CandidateList, IAndeExits {
     /// @dev The more weight equivocated at about the same time, the more everyone of them loses: one by accident loses
     ///      little, a third of the set loses everything.
     function _correlationPenalty(Validator storage validator, uint256 stake) private view returns (uint256) {
-        uint64 epoch = validator.slashEpoch;
-        (EpochSet memory set,) = _setOf(epoch, validator.slashEra);
-        (uint256 slashed,) = _weightAround(epoch);
+        (EpochSet memory set,) = _setOf(validator.slashEpoch, validator.slashEra);
+        (EpochSet memory last,) = _setOf(validator.lastDutyEpoch, validator.dutyEra);
+        (uint256 slashed,) = _weightAround(validator.slashEpoch);
         (, uint256 tombstoned) = _weightAround(validator.lastDutyEpoch);
-        if (tombstoned > slashed) slashed = tombstoned;
         uint256 factor = ValidatorSetLib.correlationOf(ValidatorSetLib.loadRules(set.ptr, set.size));
-        // 96, 16 and 51 bits.
+        // 96, 16 and 51 bits. Each weight is a share of its own set: stakes may have changed between the two.
         unchecked {
             uint256 penalty = (stake * factor * slashed) / set.totalWeight;
+            uint256 byLast = (stake * factor * tombstoned) / last.totalWeight;
+            if (byLast > penalty) penalty = byLast;
             return penalty > stake ? stake : penalty;
         }
     }

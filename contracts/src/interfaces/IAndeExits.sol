@@ -34,6 +34,7 @@ interface IAndeExits is IAndeConsensusEvents {
     /// @dev Possible once the unbonding delay after the end of the last duty epoch is over, which is longer than evidence
     ///      about any duty is accepted. A tombstoned validator pays the correlation penalty here:
     ///      stake * correlationFactor * (weight slashed in the epochs e-3 to e+3) / (weight of the set of e), at most all.
+    ///      If it is more, the same share counts of the tombstoned weight around the epoch of its last duty.
     /// @return paid Token wei that the owner received.
     /// @custom:reverts UnknownValidator, WrongStatus, NotUnlocked
     function claimExit(uint32 id) external returns (uint256 paid);

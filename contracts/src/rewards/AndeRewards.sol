@@ -16,7 +16,7 @@ import {
     TooEarly,
     TransferAmountMismatch
 } from "../consensus/AndeErrors.sol";
-import {SetInfo, ValidatorStatus, ValidatorView} from "../consensus/AndeTypes.sol";
+import {ScheduleMode, SetInfo, ValidatorStatus, ValidatorView} from "../consensus/AndeTypes.sol";
 import {IAndeConsensus} from "../interfaces/IAndeConsensus.sol";
 import {IAndeSequencerCoordinator} from "../interfaces/IAndeSequencerCoordinator.sol";
 import {CodeStoreLib} from "../libraries/CodeStoreLib.sol";
@@ -113,9 +113,12 @@ contract AndeRewards is ReentrancyGuardTransient {
         if (epoch < p.fromEpoch || epoch - p.fromEpoch >= p.epochs) return 0;
         require(CONSENSUS.epochClosedAt(epoch) != 0, EpochNotClosed(epoch));
         SetInfo memory set = CONSENSUS.setInfo(CONSENSUS.setIdOf(epoch));
-        uint256 windows = ValidatorSetLib.windowsOf(CodeStoreLib.wordAt(set.ptr, set.size));
+        uint256 rules = CodeStoreLib.wordAt(set.ptr, set.size);
+        uint256 windows = ValidatorSetLib.windowsOf(rules);
         uint256 share = _paidWeight(set, validator, epoch, place) * windows;
         uint256 missed = CONSENSUS.missedWindows(epoch, validator) * uint256(set.totalWeight);
+        // There a change of the leader counts again in every later window, and after some all would have missed all.
+        if (ValidatorSetLib.modeOf(rules) == ScheduleMode.Standing) missed = 0;
         return p.perEpoch * Math.saturatingSub(share, missed) / (windows * set.totalWeight);
     }
 

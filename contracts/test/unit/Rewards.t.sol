@@ -9,7 +9,7 @@ import {
     TooEarly,
     TransferAmountMismatch
 } from "../../src/consensus/AndeErrors.sol";
-import {ConsensusConfig} from "../../src/consensus/AndeTypes.sol";
+import {ConsensusConfig, ScheduleMode} from "../../src/consensus/AndeTypes.sol";
 import {AndeRewards} from "../../src/rewards/AndeRewards.sol";
 import {DutiesFixture} from "../utils/DutiesFixture.sol";
 import {FeeToken} from "../utils/FeeToken.sol";
@@ -25,12 +25,19 @@ contract RewardsTest is DutiesFixture {
 
     function setUp() external {
         setTime(clock);
+        _launch(ScheduleMode.RoundRobin);
+    }
+
+    function _launch(ScheduleMode mode) private {
         deploy();
         ConsensusConfig memory config = consensus.config();
+        config.mode = mode;
+        config.permissioned = mode == ScheduleMode.Standing;
         (config.minValidators, config.rotationInterval, config.windowsPerEpoch) = (4, 1, uint32(WINDOWS));
         consensus.configure(config);
         deployCoordinator();
         for (uint256 i = 1; i <= 4; ++i) {
+            consensus.setAllowed(account(i), true);
             register(i, STAKE);
         }
         rewards = new AndeRewards(address(consensus));
@@ -78,6 +85,16 @@ contract RewardsTest is DutiesFixture {
         rewards.refund(1);
         rewards.refund(1);
         assertEq(token.balanceOf(address(this)) - before, 1000, "what was missed goes back");
+    }
+
+    /// R124.
+    function test_aStandingLeader_isPaidAfterManyChanges() external {
+        _launch(ScheduleMode.Standing);
+        for (uint64 window = 0; window < WINDOWS - 1; ++window) {
+            submitSkipped(coordinator.tip().endHeight + 1, 4);
+        }
+        finishEpoch();
+        assertEq(rewards.earned(1, 1, 1, uint8(indexOf(1, 1))), 600, "its share");
     }
 
     /// R124.

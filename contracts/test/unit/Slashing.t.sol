@@ -387,6 +387,20 @@ contract SlashingTest is DutiesFixture {
     }
 
     /// R77.
+    function test_correlation_isAShare_alsoWhenAllStakesHaveGrown() external {
+        _launchWithCorrelation(10, 3);
+        for (uint32 id = 1; id <= 10; ++id) {
+            fund(account(id), 3 * STAKE);
+            VM.prank(account(id));
+            consensus.topUp(id, 3 * STAKE);
+        }
+        finishEpochs(2);
+        equivocate(0, 0, key(1));
+        uint256 left = consensus.getValidator(1).stake;
+        assertEq(_claimAll(1)[1], left * 7 / 10, "less 3 * 1/10 of it");
+    }
+
+    /// R77.
     function test_correlation_threeOfTen_neighbouringEpochs() external {
         _launchWithCorrelation(10, 3);
         equivocate(0, 0, key(1));
