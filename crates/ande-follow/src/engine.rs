@@ -1,6 +1,6 @@
 //! The ordering engine of a node that has no vote.
 
-use std::{sync::Arc, time::Duration};
+use std::{convert::Infallible, sync::Arc, time::Duration};
 
 use ande_consensus::{
     AppError, Application, Candidate, EngineError, EnginePhase, OrderingEngine, StartHeight,
@@ -12,11 +12,13 @@ use tokio::{sync::watch, time::Instant};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use crate::Sources;
+use crate::sources::{Newer, Sources};
 
 /// After this long without an answer the view says that the validator set is awaited.
 const SET_PATIENCE: Duration = Duration::from_millis(200);
-/// How long a validator waits at its start for an answer of its sources.
+/// Pause between two questions to the sources meanwhile.
+const LISTEN: Duration = Duration::from_secs(2);
+/// How long a validator waits at its start for the next block of its sources, or the set for it.
 const CATCH_UP: Duration = Duration::from_secs(10);
 /// Pause before something is tried again that does not work now.
 const RETRY: Duration = Duration::from_millis(500);
@@ -41,23 +43,37 @@ impl FollowEngine {
     /// # Errors
     /// As of the engine.
     pub async fn catch_up(&mut self, app: &dyn Application) -> Result<(), EngineError> {
-        let since = Instant::now();
+        let mut until = Instant::now() + CATCH_UP;
         loop {
             // Without a set there is nothing to verify blocks with; the own engine waits for it, or fails.
-            let wait = SET_PATIENCE.max(CATCH_UP.saturating_sub(since.elapsed()));
-            let Ok(Ok(start)) = tokio::time::timeout(wait, app.start_height()).await else {
+            let limit = until.max(Instant::now() + SET_PATIENCE);
+            let Ok(Ok(start)) = tokio::time::timeout_at(limit, app.start_height()).await else {
                 return Ok(());
             };
             match self.sources.newer(&start).await {
-                Some(commit) => take(app, self.adopted(app, &start, commit).await?).await?,
-                None if self.sources.answered_after(since) => return Ok(()),
-                None if since.elapsed() > CATCH_UP => {
-                    warn!("no node in follow.sources answers; going on without them");
+                Newer::Block(commit) => {
+                    take(app, self.adopted(app, &start, *commit).await?).await?;
+                    until = Instant::now() + CATCH_UP;
+                }
+                Newer::Nothing => return Ok(()),
+                Newer::Unknown if Instant::now() > until => {
+                    warn!("no source of blocks answers; going on without them");
                     return Ok(());
                 }
-                None => tokio::time::sleep(RETRY).await,
+                Newer::Unknown => tokio::time::sleep(RETRY).await,
             }
         }
+    }
+
+    /// Shows what the sources last said, and this phase unless they are silent.
+    fn show(&self, phase: EnginePhase) {
+        let phase = if self.sources.are_silent() { EnginePhase::CutOff } else { phase };
+        let heard = self.sources.heard();
+        self.view.send_if_modified(|view| {
+            let differs = (&view.phase, view.heard) != (&phase, heard);
+            (view.phase, view.heard) = (phase, heard);
+            differs
+        });
     }
 
     /// The next block, judged and not yet part of the chain.
@@ -70,23 +86,13 @@ impl FollowEngine {
             view.skip = start.skip_base;
             view.proposer = Some(start.proposer(view.round));
         });
-        let commit = loop {
-            if let Some(commit) = self.sources.block(&start).await {
-                break commit;
+        loop {
+            let commit = self.sources.block(&start).await;
+            self.show(EnginePhase::Following);
+            if let Some(commit) = commit {
+                return self.adopted(app, &start, commit).await;
             }
-            let (silent, heard) = (self.sources.are_silent(), self.sources.heard());
-            self.view.send_if_modified(|view| {
-                let phase = if silent { EnginePhase::CutOff } else { EnginePhase::Following };
-                let differs = (&view.phase, view.heard) != (&phase, heard);
-                (view.phase, view.heard) = (phase, heard);
-                differs
-            });
-        };
-        self.view.send_modify(|view| {
-            view.phase = EnginePhase::Following;
-            view.heard = self.sources.heard();
-        });
-        self.adopted(app, &start, commit).await
+        }
     }
 
     /// A certified block that executes here to what it says.
@@ -123,15 +129,15 @@ impl FollowEngine {
         }
     }
 
-    async fn start(&self, app: &dyn Application) -> Result<StartHeight, EngineError> {
+    async fn start(&mut self, app: &dyn Application) -> Result<StartHeight, EngineError> {
         loop {
             let mut start = app.start_height();
             let asked = match tokio::time::timeout(SET_PATIENCE, &mut start).await {
                 Ok(start) => start,
-                Err(_) => {
-                    self.view.send_modify(|view| view.phase = EnginePhase::WaitingForSet);
-                    start.await
-                }
+                Err(_) => tokio::select! {
+                    start = start => start,
+                    never = self.listen() => match never {},
+                },
             };
             match asked {
                 Err(AppError::Unavailable(reason)) => {
@@ -140,6 +146,15 @@ impl FollowEngine {
                 }
                 other => return Ok(other?),
             }
+        }
+    }
+
+    /// The chain may go on while only this node lacks the set.
+    async fn listen(&mut self) -> Infallible {
+        loop {
+            self.sources.listen().await;
+            self.show(EnginePhase::WaitingForSet);
+            tokio::time::sleep(LISTEN).await;
         }
     }
 }

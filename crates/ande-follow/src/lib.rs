@@ -4,11 +4,14 @@
 mod blocks;
 mod engine;
 mod relay;
+mod request;
+mod scout;
 mod sources;
 mod state;
 
 pub use blocks::router;
 pub use engine::FollowEngine;
 pub use relay::Relay;
-pub use sources::{SourceError, Sources, certified_block};
+pub use request::{SourceError, certified_block};
+pub use sources::Sources;
 pub use state::{StateOffer, state_router};

@@ -24,6 +24,8 @@ use crate::sources::CONNECT;
 
 /// Longest wait for the acknowledgement of one validator.
 const ANSWER: Duration = Duration::from_secs(5);
+/// Most bytes of an answer, which is a hash or a reason.
+const MAX_ANSWER_BYTES: usize = 64 << 10;
 /// Pause after no validator took a transaction that this node has acknowledged.
 const AGAIN: Duration = Duration::from_secs(1);
 /// How long a transaction that could be in a block waits before another validator gets it.
@@ -60,6 +62,16 @@ struct AnswerError {
     message: String,
 }
 
+/// Why no validator has a transaction.
+enum NotTaken {
+    /// For good, with this reason.
+    Refused(String),
+    /// Some answer, and may take it later.
+    NotNow,
+    /// None answers.
+    Silence,
+}
+
 impl Relay {
     /// Hands transactions to one of `validators` after the other, until one has it.
     ///
@@ -79,8 +91,7 @@ impl Relay {
     pub async fn run(&self) {
         for entry in self.pool.content(None) {
             while self.is_pooled(&entry.raw)
-                && let Err(SubmitError::Unavailable(_)) =
-                    self.pass_on(&entry.raw, self.first()).await
+                && let Err(NotTaken::Silence) = self.pass_on(&entry.raw, self.first()).await
             {
                 tokio::time::sleep(AGAIN).await;
             }
@@ -92,7 +103,7 @@ impl Relay {
             let mut next = Some(self.first() + 1);
             for entry in waiting.iter().filter(|entry| self.is_pooled(&entry.raw)) {
                 let place = next.take().unwrap_or_else(|| self.first());
-                if let Err(SubmitError::Unavailable(_)) = self.pass_on(&entry.raw, place).await {
+                if let Err(NotTaken::Silence) = self.pass_on(&entry.raw, place).await {
                     break;
                 }
             }
@@ -107,31 +118,40 @@ impl Relay {
         self.first.load(Ordering::Relaxed)
     }
 
-    async fn ask(&self, validator: Url, request: &serde_json::Value) -> reqwest::Result<Answer> {
-        let request = self.http.post(validator).json(request).timeout(ANSWER);
-        request.send().await?.json().await
+    async fn ask(&self, validator: Url, request: &serde_json::Value) -> Result<Answer, String> {
+        let sent = self.http.post(validator).json(request).timeout(ANSWER).send();
+        let body = async { ande_peer::body(sent.await?, MAX_ANSWER_BYTES).await };
+        let body = body.await.map_err(|error| error.to_string())?;
+        serde_json::from_slice(&body.ok_or("the answer does not end")?)
+            .map_err(|error| error.to_string())
     }
 
-    /// Asks the validators from a place on. One that refuses may be behind, or lie: the next one has the last word.
-    async fn pass_on(&self, raw: &Bytes, first: usize) -> Result<B256, SubmitError> {
+    /// Asks the validators from a place on. One that refuses may be behind, or lie: the next one that decides has the last word.
+    async fn pass_on(&self, raw: &Bytes, first: usize) -> Result<B256, NotTaken> {
         let hash = keccak256(raw);
         let params = [alloy_primitives::hex::encode_prefixed(raw)];
         let request = json!({ "jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction", "params": params });
         let validators = self.validators.borrow().clone();
-        let mut refusal = None;
+        let mut outcome = NotTaken::Silence;
         for place in (0..validators.len()).map(|step| (first + step) % validators.len()) {
-            let (validator, is_last) = (&validators[place].url, refusal.is_some());
+            let validator = &validators[place].url;
             match self.ask(validator.clone(), &request).await {
                 Ok(Answer { result: Some(taken), .. }) if taken == hash => {
                     self.first.store(place, Ordering::Relaxed);
                     return Ok(hash);
                 }
                 Ok(Answer { error: Some(error), .. }) if REFUSED.contains(&error.code) => {
-                    refusal.get_or_insert(SubmitError::Rejected(error.message));
+                    if matches!(outcome, NotTaken::Refused(_)) {
+                        break;
+                    }
+                    outcome = NotTaken::Refused(error.message);
                 }
                 Ok(Answer { error, .. }) => {
                     let reason = error.map(|error| error.message);
                     debug!(%validator, ?reason, "this validator does not take the transaction");
+                    if matches!(outcome, NotTaken::Silence) {
+                        outcome = NotTaken::NotNow;
+                    }
                 }
                 Err(error) => {
                     debug!(%validator, %error, "this validator does not answer");
@@ -145,21 +165,20 @@ impl Relay {
                     );
                 }
             }
-            if is_last {
-                break;
-            }
         }
-        Err(refusal.unwrap_or_else(|| {
-            let text = "no validator acknowledged the transaction; send it again";
-            SubmitError::Unavailable(text.to_owned())
-        }))
+        Err(outcome)
     }
 }
 
 #[async_trait]
 impl TransactionIngress for Relay {
     async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError> {
-        let hash = self.pass_on(&raw, self.first()).await?;
+        let hash = self.pass_on(&raw, self.first()).await.map_err(|outcome| match outcome {
+            NotTaken::Refused(reason) => SubmitError::Rejected(reason),
+            NotTaken::NotNow | NotTaken::Silence => SubmitError::Unavailable(
+                "no validator acknowledged the transaction; send it again".to_owned(),
+            ),
+        })?;
         // A validator has it: whether it finds a place here too changes nothing.
         drop(self.pool.submit_from(self.me, vec![raw]).await);
         Ok(hash)
@@ -231,8 +250,8 @@ mod tests {
         }
     }
 
-    /// A relay to validators that always answer the same, and the places of those that it asks.
-    async fn relay(answers: &[&Value]) -> (Relay, mpsc::UnboundedReceiver<usize>) {
+    /// A relay to validators that always answer the same, and the places of those that it asks, with the requests.
+    async fn relay(answers: &[&Value]) -> (Relay, mpsc::UnboundedReceiver<(usize, String)>) {
         let (note, asked) = mpsc::unbounded_channel();
         let id = ande_primitives::NodeKey::from_seed(&[1; 32]).id();
         let mut targets = Vec::new();
@@ -241,13 +260,34 @@ mod tests {
             let url = format!("http://{}", listener.local_addr().unwrap());
             targets.push(PeerTarget::new(id, &url).unwrap());
             let note = note.clone();
-            let answer = post(async move || {
-                note.send(place).unwrap();
+            let answer = post(async move |request: String| {
+                note.send((place, request)).unwrap();
                 Json(answer)
             });
             tokio::spawn(axum::serve(listener, Router::new().route("/", answer)).into_future());
         }
         (Relay::new(watch::channel(targets).1, Arc::new(Pool::default()), id).unwrap(), asked)
+    }
+
+    fn not_now() -> Value {
+        json!({ "error": { "code": -32_002, "message": "not now" } })
+    }
+
+    #[tokio::test]
+    async fn a_transaction_that_nobody_takes_holds_back_no_other() {
+        let (relay, mut asked) = relay(&[&not_now()]).await;
+        relay.pool.submit(RAW).await.unwrap();
+        relay.pool.submit(Bytes::from_static(b"another one")).await.unwrap();
+        let mut sent = Vec::new();
+        let both = async {
+            while sent.len() < 2 {
+                sent.push(asked.recv().await.unwrap().1);
+            }
+        };
+        tokio::select! {
+            () = relay.run() => unreachable!("it never ends"),
+            () = both => assert_ne!(sent[0], sent[1]),
+        }
     }
 
     #[tokio::test]
@@ -257,9 +297,15 @@ mod tests {
         let (refused, _asked) = relay(&[&no, &no, &yes]).await;
         assert!(matches!(refused.submit(RAW).await, Err(SubmitError::Rejected(_))));
 
+        let without_end =
+            json!({ "result": keccak256(&RAW), "more": " ".repeat(MAX_ANSWER_BYTES) });
+        let (patient, mut asked) = relay(&[&no, &not_now(), &without_end, &yes]).await;
+        patient.submit(RAW).await.unwrap();
+        assert_eq!(std::iter::from_fn(|| asked.try_recv().ok()).count(), 4);
+
         let (relay, mut asked) = relay(&[&no, &yes, &yes]).await;
         relay.submit(RAW).await.unwrap();
-        let third = async { while asked.recv().await != Some(2) {} };
+        let third = async { while asked.recv().await.unwrap().0 != 2 {} };
         tokio::select! {
             () = relay.run() => unreachable!("it never ends"),
             got = tokio::time::timeout(3 * RESEND, third) => got.expect("another one gets it"),

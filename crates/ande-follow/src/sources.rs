@@ -8,17 +8,19 @@ use std::{
 use ande_batch::check_transactions;
 use ande_consensus::{BuiltIn, StartHeight};
 use ande_peer::{PeerError, PeerTarget};
-use ande_primitives::{Canonical as _, Commit, Domain, Height, Lineage};
+use ande_primitives::{Certificate, Commit, Domain, Height, Lineage};
 use futures::{StreamExt as _, TryStreamExt as _};
 use reqwest::StatusCode;
 use tokio::{sync::watch, time::Instant};
 use tracing::{debug, info, warn};
 use url::Url;
 
-use crate::blocks::{HEADER_HEIGHT, MAX_WAIT};
+use crate::{
+    blocks::MAX_WAIT,
+    request::{SourceError, get},
+    scout::Scout,
+};
 
-/// Longest time for a block to arrive, beside the wait for it.
-const TRANSFER: Duration = Duration::from_secs(15);
 /// To open a connection.
 pub(crate) const CONNECT: Duration = Duration::from_secs(3);
 /// Blocks fetched at the same time to catch up.
@@ -27,32 +29,19 @@ const AHEAD: u64 = 16;
 const RUN: Duration = Duration::from_secs(300);
 /// After this long without an answer of any source the node no longer knows what is new.
 const SILENCE: Duration = Duration::from_secs(15);
+/// Pause while all sources rest, or none is known.
+const NO_SOURCE: Duration = Duration::from_millis(100);
 /// Shortest and longest time for which a source that failed is left alone.
 const REST: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(60)];
 
-/// Why a source is left.
-#[derive(Debug, thiserror::Error)]
-pub enum SourceError {
-    /// It does not answer, or too slowly.
-    #[error(transparent)]
-    Http(#[from] reqwest::Error),
-    /// It has removed the block, or never had it.
-    #[error(
-        "it does not keep blocks that old; `ande snapshot fetch` gets the state of a newer one"
-    )]
-    Pruned,
-    /// It refuses.
-    #[error("it answers with status {0}")]
-    Status(StatusCode),
-    /// What it sends is no block, or not the one that was asked for.
-    #[error("it sends a wrong block: {0}")]
-    Wrong(String),
-    /// It says at once that it has no next block, instead of waiting for it.
-    #[error("it does not wait for the next block")]
-    Hasty,
-    /// It has fewer blocks than this node.
-    #[error("its latest block is {0}")]
-    Behind(Height),
+/// What the sources have of a height now.
+pub(crate) enum Newer {
+    /// Its certified block.
+    Block(Box<Commit>),
+    /// One of them that had blocks a moment ago may still have it, or none answers.
+    Unknown,
+    /// They do not have it.
+    Nothing,
 }
 
 /// Nodes that have blocks.
@@ -63,13 +52,14 @@ pub struct Sources {
     /// Asked when none are configured.
     validators: watch::Receiver<Vec<PeerTarget>>,
     domain: Domain,
+    scout: Scout,
     /// Place in the list of the one that is asked.
     place: usize,
     /// What that one has, by its own word.
     latest: Height,
     /// The same of the last one that sent a block, or waited for one.
     heard: Height,
-    /// The last one that sent a block, and when any of them last answered.
+    /// The last one that sent a block, and when any of them last sent one or waited for one.
     followed: Option<Url>,
     answered: Instant,
     /// How often in a row a source failed, and until when it is left alone.
@@ -94,8 +84,10 @@ impl Sources {
     ) -> Result<Self, PeerError> {
         // Followers spread over the validators; an operator's list has an order.
         let place = if configured.is_empty() { rand::random::<u16>().into() } else { 0 };
+        let http = ande_peer::http_client(CONNECT)?;
         Ok(Self {
-            http: ande_peer::http_client(CONNECT)?,
+            scout: Scout::new(http.clone(), domain.clone()),
+            http,
             configured,
             validators,
             domain,
@@ -117,11 +109,6 @@ impl Sources {
         self.heard
     }
 
-    /// Whether a source answered after a time.
-    pub(crate) fn answered_after(&self, since: Instant) -> bool {
-        self.answered > since
-    }
-
     /// Whether no source has answered for so long that there may be newer blocks.
     pub(crate) fn are_silent(&self) -> bool {
         self.answered.elapsed() > SILENCE
@@ -129,51 +116,78 @@ impl Sources {
 
     /// The certified block of a height, if the next source that does not rest has it or gets it soon.
     pub(crate) async fn block(&mut self, start: &StartHeight) -> Option<Commit> {
-        let source = self.source().await;
-        self.ask(source, start, MAX_WAIT).await
+        let source = self.source().await?;
+        let commit = self.ask(&source, start, MAX_WAIT).await.ok()??;
+        if commit.block.height() < self.latest {
+            return Some(commit);
+        }
+        let mut others = self.urls();
+        others.retain(|other| *other != source);
+        if let Some(further) = self.scout.further(&others, self.latest, &start.set) {
+            self.leave(&source, &SourceError::Behind(self.latest));
+            self.place = self.urls().iter().position(|url| *url == further).unwrap_or(self.place);
+        }
+        Some(commit)
     }
 
-    /// The certified block of a height, if one of the sources has it now.
-    pub(crate) async fn newer(&mut self, start: &StartHeight) -> Option<Commit> {
+    /// Asks each source once for the block of a height, and waits for none.
+    pub(crate) async fn newer(&mut self, start: &StartHeight) -> Newer {
         let urls = self.urls();
+        let (mut any_answers, mut may_come) = (false, false);
         for _ in 0..urls.len() {
-            let source = urls[self.place % urls.len()].clone();
-            if let Some(commit) = self.ask(source, start, 0).await {
-                return Some(commit);
+            let source = &urls[self.place % urls.len()];
+            match self.ask(source, start, 0).await {
+                Ok(Some(commit)) => return Newer::Block(Box::new(commit)),
+                Err(error) if error.is_passing() => {
+                    may_come |= self.followed.as_ref() == Some(source);
+                }
+                Ok(None) | Err(_) => any_answers = true,
             }
         }
-        None
+        if any_answers && !may_come { Newer::Nothing } else { Newer::Unknown }
+    }
+
+    /// Hears how far the next source is, while no block can be taken.
+    pub(crate) async fn listen(&mut self) {
+        let Some(source) = self.source().await else { return };
+        match get(&self.http, &source, Height(0), 0).await {
+            Ok((latest, _)) => {
+                (self.answered, self.heard) = (Instant::now(), latest);
+                // So that a false height does not stay. An operator's list has an order.
+                if self.configured.is_empty() {
+                    self.turn();
+                }
+            }
+            Err(error) => self.leave(&source, &error),
+        }
     }
 
     /// Asks one source, and takes the next one if this one does not have the block.
-    async fn ask(&mut self, source: Url, start: &StartHeight, wait: u64) -> Option<Commit> {
+    async fn ask(
+        &mut self,
+        source: &Url,
+        start: &StartHeight,
+        wait: u64,
+    ) -> Result<Option<Commit>, SourceError> {
         let asked = Instant::now();
-        match self.next(&source, start, wait).await {
-            Ok(Some(commit)) => {
-                self.heard = self.latest;
-                self.resting.remove(&source);
-                if self.followed.as_ref() != Some(&source) {
-                    info!(%source, latest = self.latest.0, "following");
-                    self.followed = Some(source);
-                }
-                Some(commit)
-            }
+        let commit = match self.next(source, start, wait).await {
             // Others would be asked without a pause.
-            Ok(None) if asked.elapsed() < Duration::from_secs(wait) / 2 => {
-                self.leave(source, &SourceError::Hasty);
-                None
-            }
+            Ok(None) if asked.elapsed() < Duration::from_secs(wait) / 2 => Err(SourceError::Hasty),
+            other => other,
+        };
+        let commit = commit.inspect_err(|error| self.leave(source, error))?;
+        (self.answered, self.heard) = (Instant::now(), self.latest);
+        if commit.is_none() {
             // Nobody may have made a block; or this source does not hear of it.
-            Ok(None) => {
-                self.heard = self.latest;
-                self.turn();
-                None
-            }
-            Err(error) => {
-                self.leave(source, &error);
-                None
-            }
+            self.turn();
+            return Ok(None);
         }
+        self.resting.remove(source);
+        if self.followed.as_ref() != Some(source) {
+            info!(%source, latest = self.latest.0, "following");
+            self.followed = Some(source.clone());
+        }
+        Ok(commit)
     }
 
     /// Turns to the next source, which may have other blocks.
@@ -186,36 +200,28 @@ impl Sources {
         self.run_since = None;
     }
 
-    fn urls(&mut self) -> Vec<Url> {
+    fn urls(&self) -> Vec<Url> {
         if self.configured.is_empty() {
-            self.validators.borrow_and_update().iter().map(|it| it.url.clone()).collect()
+            self.validators.borrow().iter().map(|it| it.url.clone()).collect()
         } else {
             self.configured.clone()
         }
     }
 
-    /// The next source that does not rest.
-    async fn source(&mut self) -> Url {
-        loop {
-            let urls = self.urls();
-            let now = Instant::now();
-            let until = |url: &Url| self.resting.get(url).map_or(now, |(_, until)| *until);
-            let mut order = (0..urls.len()).map(|step| (self.place + step) % urls.len());
-            if let Some(place) = order.find(|place| until(&urls[*place]) <= now) {
-                self.place = place;
-                return urls[place].clone();
-            }
-            let earliest = urls.iter().map(until).min().unwrap_or(now + REST[1]);
-            tokio::select! {
-                () = tokio::time::sleep_until(earliest) => {}
-                changed = self.validators.changed() => if changed.is_err() {
-                    tokio::time::sleep_until(earliest).await;
-                }
-            }
-        }
+    /// The next source that does not rest; none, after a pause, when there is none.
+    async fn source(&mut self) -> Option<Url> {
+        let (mut urls, now) = (self.urls(), Instant::now());
+        let is_ready = |url| self.resting.get(url).is_none_or(|(_, until)| *until <= now);
+        let mut order = (0..urls.len()).map(|step| (self.place + step) % urls.len());
+        let Some(place) = order.find(|place| is_ready(&urls[*place])) else {
+            tokio::time::sleep(NO_SOURCE).await;
+            return None;
+        };
+        self.place = place;
+        Some(urls.swap_remove(place))
     }
 
-    fn leave(&mut self, source: Url, error: &SourceError) {
+    fn leave(&mut self, source: &Url, error: &SourceError) {
         let (failures, until) = self.resting.entry(source.clone()).or_insert((0, Instant::now()));
         let rest = REST[0].saturating_mul(1 << (*failures).min(6)).min(REST[1]);
         *failures = failures.saturating_add(1);
@@ -261,7 +267,8 @@ impl Sources {
         check_transactions(&commit.block).map_err(|error| wrong(&error))?;
         let header = &commit.block.header;
         if !commit.certificate.has_votes() {
-            commit.certificate.round = start.round_of(header.skip);
+            let round = start.round_of(header.skip);
+            commit.certificate = Certificate { round, ..Certificate::without_votes(header) };
         }
         start
             .check_header(
@@ -280,62 +287,16 @@ impl Sources {
             let blocks = (height.0..=last).map(|height| get(&self.http, source, Height(height), 0));
             let blocks: Vec<_> =
                 futures::stream::iter(blocks).buffered(AHEAD as usize).try_collect().await?;
-            self.answered = Instant::now();
             self.ahead = blocks.into_iter().map_while(|(_, block)| block).collect();
             debug!(%source, height = height.0, blocks = self.ahead.len(), "catching up");
             return Ok(());
         }
         let (latest, block) = get(&self.http, source, height, wait).await?;
-        (self.answered, self.latest) = (Instant::now(), latest);
+        self.latest = latest;
         if block.is_none() && latest.next() < height {
             return Err(SourceError::Behind(latest));
         }
         self.ahead.extend(block);
         Ok(())
     }
-}
-
-/// The certified block of a height as a node has it; none while there is none. Proves nothing.
-///
-/// # Errors
-/// The node does not answer, no longer has the block, or sends something else.
-pub async fn certified_block(
-    http: &reqwest::Client,
-    source: &Url,
-    height: Height,
-) -> Result<Option<Commit>, SourceError> {
-    get(http, source, height, 0).await.map(|(_, block)| block)
-}
-
-/// The latest height of a source, and the block if it has it.
-async fn get(
-    http: &reqwest::Client,
-    source: &Url,
-    height: Height,
-    wait: u64,
-) -> Result<(Height, Option<Commit>), SourceError> {
-    let mut url = ande_peer::join(source, &format!("/blocks/{height}"));
-    if wait > 0 {
-        url.set_query(Some(&format!("wait={wait}")));
-    }
-    let limit = TRANSFER + Duration::from_secs(wait);
-    let mut response = http.get(url).timeout(limit).send().await?;
-    let latest = response.headers().get(HEADER_HEIGHT).and_then(|value| value.to_str().ok());
-    let latest = Height(latest.and_then(|text| text.parse().ok()).unwrap_or(0));
-    match response.status() {
-        StatusCode::OK => {}
-        StatusCode::NOT_FOUND => return Ok((latest, None)),
-        StatusCode::GONE => return Err(SourceError::Pruned),
-        other => return Err(SourceError::Status(other)),
-    }
-    let mut bytes = Vec::new();
-    while let Some(part) = response.chunk().await? {
-        bytes.extend_from_slice(&part);
-        if bytes.len() > Commit::MAX_BYTES {
-            return Err(SourceError::Wrong("it does not end".to_owned()));
-        }
-    }
-    let commit =
-        Commit::from_canonical(&bytes).map_err(|error| SourceError::Wrong(error.to_string()))?;
-    Ok((latest.max(height), Some(commit)))
 }

@@ -3,16 +3,14 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering::SeqCst},
-    },
+    collections::HashMap,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
 use alloy_primitives::{Address, B256};
 use ande_consensus::{
-    Application as _, Heads, OrderingEngine as _, Turn, conformance::MemoryChain,
+    Application as _, EnginePhase, Heads, OrderingEngine as _, Turn, conformance::MemoryChain,
 };
 use ande_follow::{FollowEngine, Sources, router};
 use ande_primitives::{
@@ -28,6 +26,7 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use url::Url;
@@ -115,12 +114,18 @@ async fn blocks_without_votes_are_taken_when_a_later_one_has_some() {
         }
         restored.commit(commit).await.unwrap();
     }
-    // Its load balancer refuses once, within the first run.
-    let has_refused = Arc::new(AtomicBool::new(false));
+    // Its load balancer refuses once within the first run, and fails once after it.
+    let refusals = Arc::new(Mutex::new(HashMap::from([
+        ("/blocks/19", StatusCode::TOO_MANY_REQUESTS),
+        ("/blocks/45", StatusCode::SERVICE_UNAVAILABLE),
+    ])));
     let limit = from_fn(move |request: Request, next: Next| {
-        let refuses = request.uri().path() == "/blocks/19" && !has_refused.swap(true, SeqCst);
+        let refusal = refusals.lock().remove(request.uri().path());
         async move {
-            if refuses { Err(StatusCode::TOO_MANY_REQUESTS) } else { Ok(next.run(request).await) }
+            match refusal {
+                Some(status) => Err(status),
+                None => Ok(next.run(request).await),
+            }
         }
     });
     let source =
@@ -211,6 +216,53 @@ async fn a_false_height_is_forgotten_although_no_block_comes() {
         let heard = view.wait_for(|view| view.heard == height);
         tokio::time::timeout(LIMIT, heard).await.unwrap().unwrap();
     }
+}
+
+#[tokio::test]
+async fn a_follower_says_when_no_source_is_of_use() {
+    let wiped = router(Arc::new(chain_of(1)), watch::Sender::default().subscribe(), None);
+    let cases = [vec![], vec![serve(Router::new()).await], vec![serve(wiped).await]];
+    let cut_off = cases.map(async |sources| {
+        let copy = Arc::new(chain_of(1));
+        grow(&copy, 1, 2).await;
+        let engine = follower(sources);
+        let mut view = engine.view();
+        tokio::spawn(Box::new(engine).run(copy, CancellationToken::new()));
+        view.wait_for(|view| view.phase == EnginePhase::CutOff).await.map(drop).unwrap();
+    });
+    tokio::time::timeout(LIMIT, futures::future::join_all(cut_off)).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_follower_without_the_set_hears_how_far_it_is_behind() {
+    let chain = Arc::new(chain_of(1));
+    grow(&chain, 1, 40).await;
+    let source = serve(router(chain.clone(), heads(&chain).subscribe(), None)).await;
+    let engine = follower(vec![source]);
+    let mut view = engine.view();
+    let without_set = Arc::new(MemoryChain::new(CHAIN, true));
+    tokio::spawn(Box::new(engine).run(without_set, CancellationToken::new()));
+    let waits = view.wait_for(|view| view.phase == EnginePhase::WaitingForSet);
+    assert_eq!(tokio::time::timeout(LIMIT, waits).await.unwrap().unwrap().heard, Height(40));
+}
+
+#[tokio::test]
+async fn a_source_that_brings_every_block_late_is_left() {
+    let chain = Arc::new(chain_of(1));
+    grow(&chain, 1, 90).await;
+    let known = watch::Sender::new(Heads::default());
+    let late = serve(router(chain.clone(), known.subscribe(), None)).await;
+    let good = serve(router(chain.clone(), heads(&chain).subscribe(), None)).await;
+    // Too slow for this test, and never so slow that the wait for a block ends.
+    tokio::spawn(async move {
+        loop {
+            known.send_modify(|heads| heads.latest = heads.latest.next());
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    });
+    let copy = Arc::new(chain_of(1));
+    tokio::spawn(Box::new(follower(vec![late, good])).run(copy.clone(), CancellationToken::new()));
+    reached(&copy, 90).await;
 }
 
 #[tokio::test]

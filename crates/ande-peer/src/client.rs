@@ -19,6 +19,7 @@ use crate::{
     MAX_TRANSACTIONS_PER_MESSAGE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
     PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead, TransactionList, answer_message,
     content_digest, hello_digest,
+    resolver::Resolver,
     wire::{hex_header, signature_header},
 };
 
@@ -51,7 +52,7 @@ impl PeerTarget {
 /// Time limits of the client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PeerTimeouts {
-    /// To open a connection.
+    /// To open a connection, TLS included. The addresses of a name share it.
     pub connect: Duration,
     /// From the start of a small request to the end of its answer.
     pub request: Duration,
@@ -62,7 +63,7 @@ pub struct PeerTimeouts {
 impl Default for PeerTimeouts {
     fn default() -> Self {
         Self {
-            connect: Duration::from_secs(1),
+            connect: Duration::from_secs(3),
             request: Duration::from_secs(5),
             checkpoint: Duration::from_secs(15),
         }
@@ -77,6 +78,7 @@ pub fn http_client(connect: Duration) -> Result<reqwest::Client, PeerError> {
     ande_tls::install();
     reqwest::Client::builder()
         .connect_timeout(connect)
+        .dns_resolver(Resolver::default())
         .tcp_nodelay(true)
         // Below the idle limit of common proxies, so that a request meets no closing socket.
         .pool_idle_timeout(Duration::from_secs(20))
@@ -85,6 +87,21 @@ pub fn http_client(connect: Duration) -> Result<reqwest::Client, PeerError> {
         .no_proxy()
         .build()
         .map_err(PeerError::Setup)
+}
+
+/// The body of an answer; none when it has more than `limit` bytes.
+///
+/// # Errors
+/// It breaks off, or comes too late.
+pub async fn body(mut response: Response, limit: usize) -> reqwest::Result<Option<Vec<u8>>> {
+    let mut bytes = Vec::new();
+    while let Some(part) = response.chunk().await? {
+        if bytes.len() + part.len() > limit {
+            return Ok(None);
+        }
+        bytes.extend_from_slice(&part);
+    }
+    Ok(Some(bytes))
 }
 
 /// Asks other nodes. Cheap to clone; keeps connections open.
@@ -251,20 +268,15 @@ impl PeerClient {
         url: &Url,
         expected: NodeId,
         request: alloy_primitives::B256,
-        mut response: Response,
+        response: Response,
     ) -> Result<Vec<u8>, PeerError> {
         let status = response.status().as_u16();
         let responder = hex_header::<32>(response.headers(), HEADER_PEER);
         let signature = signature_header(response.headers());
-        let mut body = Vec::new();
-        while let Some(chunk) = response.chunk().await.map_err(|source| unreachable(url, source))? {
-            if body.len() + chunk.len() > MAX_ANSWER_BYTES {
-                return Err(PeerError::Malformed(format!(
-                    "the answer exceeds {MAX_ANSWER_BYTES} bytes"
-                )));
-            }
-            body.extend_from_slice(&chunk);
-        }
+        let body = body(response, MAX_ANSWER_BYTES).await;
+        let body = body.map_err(|source| unreachable(url, source))?.ok_or_else(|| {
+            PeerError::Malformed(format!("the answer exceeds {MAX_ANSWER_BYTES} bytes"))
+        })?;
         let Some(signature) = signature else {
             let text = String::from_utf8_lossy(&body).chars().take(200).collect();
             return Err(PeerError::Unsigned { url: url.to_string(), status, text });

@@ -13,10 +13,11 @@ mod error;
 mod limits;
 mod messages;
 mod replay;
+mod resolver;
 mod server;
 mod wire;
 
-pub use client::{PeerClient, PeerTarget, PeerTimeouts, http_client, join};
+pub use client::{PeerClient, PeerTarget, PeerTimeouts, body, http_client, join};
 pub use error::{PeerError, PeerRefusal};
 pub use limits::PeerLimits;
 pub use messages::{
