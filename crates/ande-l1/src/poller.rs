@@ -22,7 +22,7 @@ use crate::{
     final_state::{FinalState, PollError},
     forced::forced_tail,
     read_config, read_tip,
-    validators::read_validators,
+    validators::{keep_validators, kept_validators, read_validators},
 };
 
 /// Everything is read again after this time even when no event asked for it.
@@ -46,6 +46,7 @@ pub(crate) struct Poller {
     pace: Pace,
     bridge: Option<Address>,
     coordinators: Coordinators,
+    store: Store,
     final_state: FinalState,
     view: watch::Sender<L1View>,
     /// Digest of the events after the final block when the latest state was read, if it is known.
@@ -75,7 +76,8 @@ impl Poller {
     ) -> Self {
         let contracts = (config.consensus, coordinators.clone());
         Self {
-            final_state: FinalState::new(client.clone(), contracts, store, first),
+            final_state: FinalState::new(client.clone(), contracts, store.clone(), first),
+            store,
             bridge,
             coordinators,
             client,
@@ -94,6 +96,8 @@ impl Poller {
 
     /// Polls until `shutdown`; ends before only when the store failed or what is final contradicts it.
     pub(crate) async fn run(mut self, shutdown: CancellationToken) -> Result<(), StoreError> {
+        let validators = kept_validators(&self.store).await?;
+        self.view.send_modify(|view| view.validators = validators);
         let mut failures = 0u32;
         loop {
             let polled = tokio::select! {
@@ -288,7 +292,13 @@ impl Poller {
         next.tip = Some(read_tip(client, coordinator, latest.hash).await?);
         next.queued = forced_tail(client, coordinator, latest).await?;
         next.last_term = Term(client.call(coordinator, &Coordinator::lastTermCall {}, at).await?);
-        next.validators = read_validators(client, self.config.consensus, at).await?;
+        let validators = read_validators(client, self.config.consensus, at).await?;
+        if validators != next.validators
+            && let Err(error) = keep_validators(&self.store, &validators).await
+        {
+            warn!(%error, "the list of validators cannot be stored");
+        }
+        next.validators = validators;
         // Parameters are fixed by the launch.
         if next.config.is_none() || !next.launched {
             next.config = Some(read_config(client, self.config.consensus).await?);

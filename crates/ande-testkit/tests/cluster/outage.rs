@@ -83,6 +83,14 @@ async fn blocks_go_on_without_the_settlement_chain_and_batches_catch_up() -> Res
             .await?;
             let made = watch.height() - from;
             let gap = watch.longest_gap(start, Instant::now());
+            // Nodes that start meanwhile find each other by what they have stored.
+            for index in [0, 1] {
+                cluster.kill(index).await?;
+            }
+            for index in [0, 1] {
+                cluster.restart(index)?;
+            }
+            cluster.wait_height(0, watch.height() + 5, BUSY).await?;
             cluster.processes().anvil().start().await?;
             cluster.say(&format!(
                 "settlement chain down for {:.0} s: {made} blocks, longest gap {} ms",
