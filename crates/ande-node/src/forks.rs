@@ -60,8 +60,8 @@ impl Forks {
         if forks.contract.is_some() {
             match forks.read_newer(&L1Reader::connect(config.l1.clone())?).await {
                 Ok(_) => {}
-                // It may have said anything, and nothing of it is known here.
-                Err(error) if error.is_transient() && forks.read.block == 0 => {
+                // It may have said anything, and nothing of it is known here. One without code may not be final yet.
+                Err(error) if forks.read.block == 0 && !matches!(error, L1Error::NoCode(_)) => {
                     return Err(NodeError::UnreadForks(error));
                 }
                 Err(error) => warn_unread(&error),
@@ -74,10 +74,28 @@ impl Forks {
         Ok(forks)
     }
 
-    /// All forks. Where genesis file and contract have one at different times, the contract's counts.
+    /// All forks. Where genesis file and contract have one at different times, the earlier one counts: blocks may
+    /// have reached it.
     pub(crate) fn schedule(&self) -> ForkSchedule {
-        let locked_in = self.read.locked_in.iter();
-        locked_in.fold(self.of_genesis.clone(), |all, (name, time)| all.with(name, *time))
+        self.schedule_with(&self.read)
+    }
+
+    fn schedule_with(&self, read: &ContractForks) -> ForkSchedule {
+        read.locked_in.iter().fold(self.of_genesis.clone(), |all, (name, time)| {
+            let earlier = all.time_of(name).map_or(*time, |other| other.min(*time));
+            all.with(name, earlier)
+        })
+    }
+
+    /// A fork that was locked in, and would have another time or none after this read: it is of another contract.
+    fn taken_back(&self, read: &ContractForks) -> Option<(&str, u64)> {
+        let (now, then) = (self.schedule(), self.schedule_with(read));
+        let mut times = self
+            .read
+            .locked_in
+            .iter()
+            .filter_map(|(name, _)| Some((name.as_str(), now.time_of(name)?)));
+        times.find(|(name, time)| then.time_of(name) != Some(*time))
     }
 
     /// Asks the contract at the newest final block; whether that was a newer one.
@@ -89,11 +107,21 @@ impl Forks {
         let Some(contract) = self.contract else { return Ok(false) };
         let client = reader.client().by_majority();
         let read = contract.read(&client, &reader.final_block().await?).await?;
-        let is_newer = read.block > self.read.block;
-        if is_newer {
-            self.read = read;
+        if read.block <= self.read.block {
+            return Ok(false);
         }
-        Ok(is_newer)
+        if let Some((fork, time)) = self.taken_back(&read) {
+            return Err(L1Error::WrongAnswer {
+                address: contract.address,
+                call: "state()",
+                reason: format!(
+                    "it lacks a fork that the contract before it locked in; write config.{fork}Time = {time} into \
+                     the genesis file"
+                ),
+            });
+        }
+        self.read = read;
+        Ok(true)
     }
 
     /// Remembers them for the next start.
@@ -185,6 +213,24 @@ mod tests {
         },
         "gasLimit": "0x1c9c380", "difficulty": "0x0", "baseFeePerGas": "0x1", "alloc": {}
     }"#;
+
+    #[test]
+    fn no_contract_takes_a_fork_back() {
+        let osaka = |time| ContractForks {
+            locked_in: vec![(Fork::Osaka.name().to_owned(), time)],
+            ..ContractForks::default()
+        };
+        let of_genesis = ForkSchedule::default().with(Fork::Osaka.name(), 100);
+        let forgotten = Forks { of_genesis, read: osaka(900), contract: None };
+        assert_eq!(forgotten.schedule().at(100), Fork::Osaka);
+        assert_eq!(forgotten.taken_back(&ContractForks::default()), None);
+
+        let replaced = Forks { read: osaka(100), ..Forks::default() };
+        assert_eq!(replaced.taken_back(&osaka(100)), None);
+        for other in [ContractForks::default(), osaka(900)] {
+            assert_eq!(replaced.taken_back(&other), Some(("osaka", 100)));
+        }
+    }
 
     #[tokio::test]
     async fn only_a_node_that_has_read_the_contract_before_starts_without_it() {

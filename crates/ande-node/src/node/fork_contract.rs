@@ -30,11 +30,13 @@ pub(super) fn start(
     let Node { config, store, l1, stop, .. } = node;
     let (reader, forks) = (L1Reader::connect(config.l1.clone())?, chain.forks.clone());
     let pause = config.l1.idle_interval;
-    let following = follow(reader, l1.clone(), pause, store.clone(), evm, forks);
+    let following = follow(reader, l1.clone(), pause, store.clone(), evm.clone(), forks);
     let following = stop.clone().run_until_cancelled_owned(following);
     services.spawn("fork contract", async { following.await.unwrap_or(Ok(())) });
     if let Some(key) = node.keys.validator.clone() {
-        let signaller = Signaller { contract, transactions, key, domain: config.domain() };
+        let beside_client = config.execution_client.is_some().then_some(evm);
+        let signaller =
+            Signaller { contract, transactions, key, domain: config.domain(), beside_client };
         let signalling = signaller.run(chain.forks.subscribe());
         let signalling = stop.clone().run_until_cancelled_owned(signalling);
         services.spawn_steady("fork signal", async { signalling.await.unwrap_or(()) });
@@ -73,6 +75,8 @@ struct Signaller {
     transactions: TxManager,
     key: ValidatorKey,
     domain: Domain,
+    /// The chain, where an external execution client must follow the fork too.
+    beside_client: Option<EvmReader>,
 }
 
 impl Signaller {
@@ -90,6 +94,17 @@ impl Signaller {
         let (fork, block) = (&announced.name, forks.read.block);
         if let Err(reason) = forks.schedule().check_addition(fork, announced.earliest) {
             warn!(fork, reason, "this validator is not ready for the announced fork");
+            return Ok(());
+        }
+        let rules = forks.schedule().with(fork, announced.earliest).at(u64::MAX);
+        if let Some(missing) =
+            self.beside_client.as_ref().and_then(|evm| evm.missing_for_clients(rules).pop())
+        {
+            warn!(
+                fork,
+                missing,
+                "this validator is not ready for the announced fork: its execution client needs more"
+            );
             return Ok(());
         }
         if !announced.signalled.contains(&self.key.address()) {
