@@ -174,6 +174,8 @@ impl Keeper {
                 }
                 Some(
                     ContractError::EvidenceExpired(_)
+                    // Of the time before the contracts.
+                    | ContractError::EpochNotFrozen(_)
                     | ContractError::InvalidEvidence(_)
                     | ContractError::NotInSet(_)
                     | ContractError::WrongStatus(_),

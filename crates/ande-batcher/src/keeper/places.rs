@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use alloy::{eips::BlockId, sol_types::SolCall as _};
-use ande_contracts::AndeConsensus;
+use ande_contracts::{AndeConsensus, ContractError};
 use ande_l1::{ContractRelease, L1View, ValidatorInfo, ValidatorStatus};
 use ande_primitives::Era;
 use tracing::{info, warn};
@@ -26,7 +26,15 @@ impl Keeper {
             return Ok(false);
         };
         let input = AndeConsensus::confirmPresenceCall { id: own.id }.abi_encode();
-        match self.send(&format!("present:{}", view.era.0), input.into()).await? {
+        let mut sent = self.send(&format!("present:{}", view.era.0), input.into()).await?;
+        // It stayed in jail until it lost its place.
+        if let Sent::Refused(reverted) = &sent
+            && matches!(reverted.error.as_deref(), Some(ContractError::WrongStatus(_)))
+        {
+            let input = AndeConsensus::unjailCall { id: own.id }.abi_encode();
+            sent = self.send(&format!("returned:{}", view.era.0), input.into()).await?;
+        }
+        match sent {
             Sent::Done => {
                 info!(validator = own.id, "told the halted contract that this node is there")
             }
@@ -34,7 +42,8 @@ impl Keeper {
                 validator = own.id,
                 %reverted,
                 "the contract does not take it from the key that pays here that this validator is \
-                 there; its owner has to say so: `ande validator confirm-presence`"
+                 there; its owner has to say so: `ande validator confirm-presence`, or `unjail` \
+                 if it has lost its place"
             ),
         }
         self.turns.present = Some(view.era);

@@ -10,7 +10,7 @@ use ande_l1::{
     Finality, L1Config, L1Reader, ValidatorStatus,
     test_support::{Liar, Lie, TestValidator, eventually},
 };
-use ande_primitives::{Checkpoint, Epoch, Era, Height, Round, Vote, VoteKind};
+use ande_primitives::{Checkpoint, Epoch, EpochSet, Era, Height, Round, Vote, VoteKind};
 use ande_store::BatchState;
 use tokio_util::sync::CancellationToken;
 use tracing_subscriber::fmt::{TestWriter, writer::MakeWriterExt as _};
@@ -115,8 +115,18 @@ async fn a_contradiction_is_brought_once_and_pays_its_reporter() {
     if away != 3 {
         cluster.nodes[away].crash().await;
     }
+    // The contract never had the set of an older proof, as on a chain that began without contracts.
+    let unknown = EpochSet { epoch: Epoch(900), ..EpochSet::clone(&set) };
+    let mut older = cluster.contradiction(2);
+    for signed in [&mut older.first, &mut older.second] {
+        (signed.vote.epoch, signed.vote.height) = (unknown.epoch, Height(1));
+    }
     for index in &honest {
-        assert!(cluster.nodes[*index].store().put_evidence(&evidence).await.unwrap());
+        let store = cluster.nodes[*index].store();
+        store.put_set(&unknown).await.unwrap();
+        for evidence in [&older, &evidence] {
+            assert!(store.put_evidence(evidence).await.unwrap());
+        }
     }
     cluster.until_status(3, ValidatorStatus::Tombstoned).await;
     for index in &honest {

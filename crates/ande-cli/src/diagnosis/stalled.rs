@@ -126,7 +126,8 @@ fn waiting_for_set(facts: &Facts<'_>, since: &str) -> (Cause, String) {
     if l1.up && !l1.launched && l1.era > 0 {
         let reason = format!(
             "contract halted: {since}: era {} waits without a timer until somebody, whoever it \
-             is, sends relaunch() to {}, which takes enough validators that said they are there",
+             is, sends relaunch() to {}, which takes enough validators that said they are there; \
+             with many overdue forced transactions read docs/eras.md first",
             l1.era, l1.consensus
         );
         return (Cause::ContractHalted, reason);
