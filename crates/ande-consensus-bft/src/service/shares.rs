@@ -7,7 +7,8 @@ use ande_consensus::StartHeight;
 use ande_primitives::{NodeId, Round};
 use bytes::Bytes;
 use malachitebft_codec::Codec as _;
-use tokio::task::JoinSet;
+use tokio::{task::JoinSet, time::Instant};
+use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use super::{Service, Shared, state::Report, streamed::StreamedBlock};
@@ -17,7 +18,8 @@ use crate::{
     wire::{Init, ProposalPart, StreamKey},
 };
 
-/// When a validator has not taken a share after so long, the proposer publishes it itself.
+/// When a validator has not taken a share so long after half of them were, the proposer publishes it itself. While most
+/// are under way its own link is the narrow one, and publishing would send each share to everybody over it.
 const HAND_OVER: Duration = Duration::from_millis(500);
 /// Bytes of shares of one node that wait for their height; its oldest give way.
 const EARLY_BYTES: usize = 1 << 20;
@@ -123,22 +125,37 @@ pub(super) async fn send(
     let coding = move || (Unsigned::of(height, hash, &bytes, &plan), plan);
     let (unsigned, plan) = tokio::task::spawn_blocking(coding).await.ok()?;
     let shares = unsigned?.sign(&shared.signer).await?;
-    let mut sending = JoinSet::new();
+    let (mut sending, is_late) = (JoinSet::new(), CancellationToken::new());
     for (share, relay) in shares.into_iter().zip(&plan.relays) {
         let (_, node) = relays.iter().find(|(signer, _)| signer == relay)?;
-        sending.spawn(hand_over(shared.clone(), *node, share));
+        sending.spawn(hand_over(shared.clone(), *node, share, is_late.clone()));
     }
-    let handed_over = sending.join_all().await.into_iter().filter(|is_taken| *is_taken).count();
+    let mut late = Instant::now() + HAND_OVER.max(shared.config.propose_timeout / 4);
+    let mut handed_over = 0;
+    while !sending.is_empty() {
+        tokio::select! {
+            Some(is_taken) = sending.join_next() => handed_over += usize::from(is_taken.unwrap_or(false)),
+            () = tokio::time::sleep_until(late), if !is_late.is_cancelled() => is_late.cancel(),
+        }
+        if 2 * sending.len() <= plan.relays.len() {
+            late = late.min(Instant::now() + HAND_OVER);
+        }
+    }
     let (shares, needed) = (plan.relays.len(), plan.needed);
     info!(height = height.0, shares, needed, handed_over, "block sent in shares");
     Some(())
 }
 
 /// Whether the node took it.
-async fn hand_over(shared: Arc<Shared>, node: NodeId, share: Share) -> bool {
+async fn hand_over(
+    shared: Arc<Shared>,
+    node: NodeId,
+    share: Share,
+    is_late: CancellationToken,
+) -> bool {
     let message = Codec.encode(&ProposalPart::Share(Box::new(share.clone())));
     if let (Some(links), Ok(message)) = (&shared.links, message)
-        && tokio::time::timeout(HAND_OVER, links.hand_over(node, message)).await == Ok(true)
+        && is_late.run_until_cancelled(links.hand_over(node, message)).await == Some(true)
     {
         return true;
     }

@@ -28,6 +28,8 @@ const ALL: [usize; 7] = [0, 1, 2, 3, 4, 5, 6];
 #[derive(Clone, Copy, PartialEq)]
 enum Relay {
     Honest,
+    /// Honest, behind a narrow link of the proposer.
+    Slow,
     /// Says that it has them, and passes none on.
     Withholds,
     Unreachable,
@@ -52,9 +54,15 @@ impl ShareLinks for Links {
 
     async fn hand_over(&self, node: NodeId, share: Bytes) -> bool {
         let Self(me, network) = self;
+        let relay = network.relays.lock()[&node];
+        if relay == Relay::Slow {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
         network.handed_bytes.fetch_add(share.len(), Ordering::Relaxed);
-        match network.relays.lock()[&node] {
-            Relay::Honest => network.inboxes.lock()[&node].try_send((*me, share)).is_ok(),
+        match relay {
+            Relay::Honest | Relay::Slow => {
+                network.inboxes.lock()[&node].try_send((*me, share)).is_ok()
+            }
             Relay::Withholds => true,
             Relay::Unreachable | Relay::Old => false,
         }
@@ -74,7 +82,7 @@ impl EngineFactory for Factory {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn large_blocks_reach_all_in_the_first_round_whatever_a_third_does_with_its_shares() {
-    use Relay::{Honest, Old, Unreachable, Withholds};
+    use Relay::{Honest, Old, Slow, Unreachable, Withholds};
 
     let network = Arc::new(Network::default());
     let options = Options {
@@ -96,6 +104,7 @@ async fn large_blocks_reach_all_in_the_first_round_whatever_a_third_does_with_it
         (vec![Honest], true),
         (vec![Withholds, Withholds], true),
         (vec![Withholds, Withholds, Unreachable], true),
+        (vec![Slow; 6], true),
         (vec![Old], false),
     ];
     for (case, (faults, in_shares)) in cases.into_iter().enumerate() {
