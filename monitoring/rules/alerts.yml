@@ -11,6 +11,15 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: "Prometheus cannot read the node's metrics: the process is gone, frozen, or its ops port is not reachable. Each missing validator uses up fault tolerance; the others go on as long as more than two thirds of the weight is there."
           runbook: docs/runbooks/AndeNodeDown.md
+      - alert: AndeExecutionClientDown
+        expr: "ande:execution_client:down"
+        for: 1m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} does not vote: its execution client gives no verdicts"
+          description: "The external execution client of this node is down, slow, or judges a block otherwise than the embedded EVM. The node follows the chain, and counts as a missing validator."
+          runbook: docs/runbooks/AndeExecutionClientDown.md
       - alert: AndeNoNodes
         expr: "absent(up{job=\"sequencer\"})"
         for: 1m
@@ -37,7 +46,7 @@ groups:
           severity: page
         annotations:
           summary: "the engine of {{ $labels.instance }} refuses to go on"
-          description: "The engine found its own state doubtful, for example a log that cannot be written or a sign guard that failed. It stopped voting so that it cannot contradict itself."
+          description: "The engine found its own state doubtful, for example a log that cannot be written or a sign guard that failed. It stopped voting so that it cannot contradict itself, and the process ends a few seconds later."
           runbook: docs/runbooks/AndeEngineHalted.md
       - alert: AndeSafetyFailure
         expr: "malachitebft_core_consensus_node_safety_failure == 1"
@@ -133,8 +142,8 @@ groups:
   - name: ande-chain
     rules:
       - alert: AndeQuorumLost
-        expr: "ande:validators:missing > ande:validators:tolerated"
-        for: 15s
+        expr: "ande:quorum:lost"
+        for: 5s
         labels:
           severity: page
         annotations:
@@ -151,7 +160,7 @@ groups:
           description: "As many validators are missing as the set survives."
           runbook: docs/runbooks/AndeQuorumAtRisk.md
       - alert: AndeChainStalled
-        expr: "changes(ande:chain_height:max[1m]) == 0 unless on () (ande:validators:missing > ande:validators:tolerated) unless on () (sum(ande_consensus_paused) > ande:validators:tolerated) unless on () (max(ande_consensus_waiting_for_set) == 1)"
+        expr: "changes(ande:chain_height:max[1m]) == 0 unless on () ande:quorum:lost unless on () (sum(ande_consensus_paused) > ande:validators:tolerated) unless on () (max(ande_consensus_waiting_for_set) == 1)"
         for: 30s
         labels:
           severity: page
@@ -326,7 +335,7 @@ groups:
           description: "One of the node's endpoints is down, far behind, or serves another chain than the majority. The node does without it as long as more than half of them agree."
           runbook: docs/runbooks/AndeSettlementEndpoints.md
       - alert: AndeSettlementNotFinal
-        expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_up == 1"
+        expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_final_block offset 15m and ande_l1_up == 1"
         for: 5m
         labels:
           severity: page
@@ -362,7 +371,7 @@ groups:
           description: "It is in the queue of the contract and final, and no block has consumed it. An hour after it was queued the contract refuses batches that leave it out, unless posting catches up after an outage, and a day later anybody may force it, which makes all blocks after the last batch void."
           runbook: docs/runbooks/AndeForcedLate.md
       - alert: AndeBatchLag
-        expr: "max(ande_da_waiting_seconds) > 3 * max(ande_da_interval_seconds) unless on () (max_over_time(ande:validators:missing[1m]) > ande:validators:tolerated) unless on () (max(min_over_time(ande_l1_up[1m])) == 0)"
+        expr: "max(ande_da_waiting_seconds) > 3 * max(ande_da_interval_seconds) unless on () max_over_time(ande:quorum:lost[1m]) unless on () (max(min_over_time(ande_l1_up[1m])) == 0)"
         for: 15s
         labels:
           severity: page
@@ -436,7 +445,7 @@ groups:
   - name: ande-bridge
     rules:
       - alert: AndeBridgeForged
-        expr: "max(ande_bridge_mismatches_total) > 0 or min(min_over_time(ande_bridge_unverified_roots[20s])) > 0"
+        expr: "max(ande_bridge_mismatches_total) > 0 or min(min_over_time(ande_bridge_unverified_roots[20s]) and ande_l1_up == 1) > 0"
         for: 0s
         labels:
           severity: page

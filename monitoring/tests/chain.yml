@@ -33,6 +33,10 @@ tests:
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
@@ -68,6 +72,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'up{job="sequencer",instance="node-4"}', values: '0x41'}
     alert_rule_test:
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -153,6 +158,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -213,6 +226,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -299,6 +313,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -359,6 +381,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -444,6 +467,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -504,6 +535,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
     alert_rule_test:
       - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -600,6 +632,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -660,6 +700,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -751,6 +792,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -811,6 +860,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -903,6 +953,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -963,6 +1021,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1053,6 +1112,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1113,6 +1180,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1203,6 +1271,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1263,6 +1339,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1351,6 +1428,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1411,6 +1496,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1498,6 +1584,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1558,6 +1652,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1645,6 +1740,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1705,6 +1808,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1793,6 +1897,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1853,6 +1965,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1939,6 +2052,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -1999,6 +2120,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
     alert_rule_test:
       - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -2085,6 +2207,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -2145,6 +2275,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
     alert_rule_test:
       - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -2241,6 +2372,14 @@ tests:
       - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-2"}', values: '5x41'}
       - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-3"}', values: '5x41'}
       - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-4"}', values: '9x200'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2301,6 +2440,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}

@@ -59,6 +59,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -127,6 +135,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x61'}
     alert_rule_test:
       - {eval_time: 15m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -215,6 +224,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -287,6 +304,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x61'}
     alert_rule_test:
       - {eval_time: 15m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -375,6 +393,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -443,6 +469,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -531,6 +558,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -596,6 +631,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x61'}
     alert_rule_test:
       - {eval_time: 15m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -685,6 +721,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -745,6 +789,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -832,6 +877,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -892,6 +945,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -980,6 +1034,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1048,6 +1110,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1139,6 +1202,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1199,6 +1270,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1284,6 +1356,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -1345,6 +1425,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x61'}
     alert_rule_test:
       - {eval_time: 15m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1433,6 +1514,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1495,6 +1584,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1583,6 +1673,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -1643,6 +1741,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x61'}
     alert_rule_test:
       - {eval_time: 15m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}

@@ -59,6 +59,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -120,6 +128,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x21'}
     alert_rule_test:
       - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -207,6 +216,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -267,6 +284,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x21'}
     alert_rule_test:
       - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}

@@ -103,6 +103,14 @@ tests:
       - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-2"}', values: '5x261'}
       - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-3"}', values: '5x261'}
       - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-4"}', values: '5x261'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -253,6 +261,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x261'}
     alert_rule_test:
       - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeRestarts, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
@@ -312,6 +321,7 @@ tests:
       - {eval_time: 5m, alertname: AndeLbSaturated, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbRefusals, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeRestarts, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEngineHalted, exp_alerts: []}
@@ -371,6 +381,7 @@ tests:
       - {eval_time: 30m, alertname: AndeLbSaturated, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbRefusals, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNodeRestarts, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeEngineHalted, exp_alerts: []}

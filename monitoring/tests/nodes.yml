@@ -25,9 +25,9 @@ tests:
       - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '0x200'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '0x200'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '0x200'}
       - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -46,6 +46,12 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -93,6 +99,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-4"}', values: '0x41'}
     alert_rule_test:
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -126,6 +133,162 @@ tests:
               summary: "node-4 does not answer"
               description: "Prometheus cannot read the node's metrics: the process is gone, frozen, or its ops port is not reachable. Each missing validator uses up fault tolerance; the others go on as long as more than two thirds of the weight is there."
               runbook: docs/runbooks/AndeNodeDown.md
+  - name: AndeExecutionClientDown
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0+5x200'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndeExecutionClientDown
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "node-4 does not vote: its execution client gives no verdicts"
+              description: "The external execution client of this node is down, slow, or judges a block otherwise than the embedded EVM. The node follows the chain, and counts as a missing validator."
+              runbook: docs/runbooks/AndeExecutionClientDown.md
   - name: AndeNoNodes
     interval: 15s
     input_series:
@@ -181,6 +344,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -237,6 +408,7 @@ tests:
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
@@ -323,6 +495,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x37'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x37'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x37'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x37'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x37'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x37'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x37'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x37'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x37'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x37'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x37'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x37'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x37'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x37'}
@@ -387,6 +567,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x37'}
     alert_rule_test:
       - {eval_time: 9m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 9m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -475,6 +656,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -535,6 +724,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
@@ -565,7 +755,7 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "the engine of node-4 refuses to go on"
-              description: "The engine found its own state doubtful, for example a log that cannot be written or a sign guard that failed. It stopped voting so that it cannot contradict itself."
+              description: "The engine found its own state doubtful, for example a log that cannot be written or a sign guard that failed. It stopped voting so that it cannot contradict itself, and the process ends a few seconds later."
               runbook: docs/runbooks/AndeEngineHalted.md
   - name: AndeSafetyFailure
     interval: 15s
@@ -622,6 +812,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -682,6 +880,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
@@ -770,6 +969,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -830,6 +1037,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -917,6 +1125,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -977,6 +1193,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1064,6 +1281,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -1124,6 +1349,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x121'}
     alert_rule_test:
       - {eval_time: 30m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1212,6 +1438,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1276,6 +1510,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1368,6 +1603,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x281'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x281'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x281'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x281'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x281'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x281'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x281'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x281'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x281'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x281'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x281'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x281'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x281'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x281'}
@@ -1428,6 +1671,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x281'}
     alert_rule_test:
       - {eval_time: 70m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 70m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1514,6 +1758,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -1574,6 +1826,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x21'}
     alert_rule_test:
       - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1660,6 +1913,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1721,6 +1982,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1810,6 +2072,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1871,6 +2141,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1959,6 +2230,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2020,6 +2299,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}

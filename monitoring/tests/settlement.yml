@@ -59,6 +59,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -119,6 +127,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -206,6 +215,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -270,6 +287,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -358,6 +376,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -422,6 +448,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x121'}
     alert_rule_test:
       - {eval_time: 30m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -510,6 +537,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -570,6 +605,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x121'}
     alert_rule_test:
       - {eval_time: 30m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -657,6 +693,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -717,6 +761,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -802,6 +847,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -862,6 +915,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -947,6 +1001,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1007,6 +1069,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1092,6 +1155,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1152,6 +1223,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1237,6 +1309,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1301,6 +1381,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1387,6 +1468,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1451,6 +1540,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1539,6 +1629,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1603,6 +1701,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1691,6 +1790,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1755,6 +1862,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -1841,6 +1949,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1901,6 +2017,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -2000,6 +2117,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -2064,6 +2189,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
     alert_rule_test:
       - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
@@ -2153,6 +2279,14 @@ tests:
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -2225,6 +2359,7 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
     alert_rule_test:
       - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}

@@ -33,6 +33,8 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_chain_head_height", "head=\"safe\"", "0+5"),
     ("ande_chain_head_height", "head=\"finalized\"", "0+5"),
     ("ande_chain_sync_lag_blocks", "", "0"),
+    ("ande_execution_client_up", "", "0"),
+    ("ande_execution_client_failures_total", "", "0"),
     ("ande_p2p_peers_count", "", "3"),
     ("ande_evm_transactions_total", "", "0+50"),
     ("ande_evm_txpool_pending", "", "5"),

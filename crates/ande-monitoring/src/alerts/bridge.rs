@@ -6,7 +6,8 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeBridgeForged",
         severity: Page,
-        expr: "max(ande_bridge_mismatches_total) > 0 or min(min_over_time(ande_bridge_unverified_roots[20s])) > 0",
+        expr: "max(ande_bridge_mismatches_total) > 0 \
+               or min(min_over_time(ande_bridge_unverified_roots[20s]) and ande_l1_up == 1) > 0",
         hold: "0s",
         summary: "The bridge may pay for something that never happened: wake the guardian",
         meaning: "An accepted batch or a recorded root is not of this chain, a block has a deposit that nobody \

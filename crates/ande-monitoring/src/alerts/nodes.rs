@@ -29,11 +29,43 @@ pub(super) const ALERTS: &[Alert] = &[
         ],
         hides: &["AndeQuorumAtRisk", "AndeLeaderChurn"],
         case: Case {
-            set: &[(
-                "haproxy_server_status{job=\"haproxy\",instance=\"lb\",proxy=\"be_write\",server=\"node-4\",state=\"DOWN\"}",
-                "1x200",
-            )],
+            set: &[
+                (
+                    "haproxy_server_status{job=\"haproxy\",instance=\"lb\",proxy=\"be_write\",server=\"node-4\",state=\"DOWN\"}",
+                    "1x200",
+                ),
+                // Another validator has so much stake that the chain needs it.
+                ("ande_consensus_fault_tolerance", "0x200"),
+            ],
             down: &["node-4"],
+            at: "10m",
+            fires: &[NODE_4],
+            also: &[],
+        },
+    },
+    Alert {
+        name: "AndeExecutionClientDown",
+        severity: Page,
+        expr: "ande:execution_client:down",
+        hold: "1m",
+        summary: "{{ $labels.instance }} does not vote: its execution client gives no verdicts",
+        meaning: "The external execution client of this node is down, slow, or judges a block otherwise than \
+                  the embedded EVM. The node follows the chain, and counts as a missing validator.",
+        look: &[
+            "curl -s $OPS/status | jq .execution_client",
+            "grep 'execution client' $LOG | tail -n 20",
+        ],
+        act: &[
+            "Start or repair the [client](../execution-client.md). The node gives it what it missed.",
+            "If it judges otherwise, one of the two has a bug or other forks: keep both logs, and compare the genesis files.",
+        ],
+        hides: &["AndeQuorumAtRisk"],
+        case: Case {
+            set: &[(
+                "ande_execution_client_failures_total{job=\"sequencer\",instance=\"node-4\"}",
+                "0+5x200",
+            )],
+            down: &[],
             at: "10m",
             fires: &[NODE_4],
             also: &[],
@@ -97,10 +129,11 @@ pub(super) const ALERTS: &[Alert] = &[
         hold: "0s",
         summary: "the engine of {{ $labels.instance }} refuses to go on",
         meaning: "The engine found its own state doubtful, for example a log that cannot be written or \
-                  a sign guard that failed. It stopped voting so that it cannot contradict itself.",
-        look: &["curl -s $OPS/status | jq .consensus.halted", "tail -n 50 $LOG", "df -h"],
+                  a sign guard that failed. It stopped voting so that it cannot contradict itself, and the \
+                  process ends a few seconds later.",
+        look: &["grep 'engine halted' $LOG | tail -n 5", "tail -n 50 $LOG", "df -h"],
         act: &[
-            "Remove the cause that the status names (disk full, disk faulty, wrong key).",
+            "Remove the cause that the log names (disk full, disk faulty, wrong key).",
             "Restart the node. It catches up from the others with certificates.",
             "If the database is damaged, move the data directory away and let the node follow the chain \
              from the start; keep key and sign guard as they are.",
@@ -154,6 +187,8 @@ pub(super) const ALERTS: &[Alert] = &[
         look: &["promtool query instant $PROM 'ande:clock:offset_seconds'", "date -u; timedatectl"],
         act: &[
             "Start or repair time synchronisation (chrony, systemd-timesyncd) on the machine. The node need not be restarted.",
+            "If a block got a time in the future, no later one gets votes before that time, whatever the clocks say then. \
+             Without contracts a `[[cluster]]` in mode `single` goes on meanwhile.",
         ],
         hides: &[],
         case: Case {

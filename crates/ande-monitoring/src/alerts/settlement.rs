@@ -88,7 +88,7 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeSettlementNotFinal",
         severity: Page,
-        expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_up == 1",
+        expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_final_block offset 15m and ande_l1_up == 1",
         hold: "5m",
         summary: "{{ $labels.instance }} sees no new final settlement block",
         meaning: "The settlement chain answers but finalises nothing. Sets of later epochs cannot be read: \
@@ -212,7 +212,7 @@ pub(super) const ALERTS: &[Alert] = &[
         name: "AndeBatchLag",
         severity: Page,
         expr: "max(ande_da_waiting_seconds) > 3 * max(ande_da_interval_seconds) \
-               unless on () (max_over_time(ande:validators:missing[1m]) > ande:validators:tolerated) \
+               unless on () max_over_time(ande:quorum:lost[1m]) \
                unless on () (max(min_over_time(ande_l1_up[1m])) == 0)",
         hold: "15s",
         summary: "a batch waits for three times as long as one takes",
