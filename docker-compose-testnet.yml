@@ -26,6 +26,9 @@ x-node: &node
   user: "${ANDE_UID:-10001}:${ANDE_GID:-10001}"
   mem_limit: ${ANDE_NODE_MEMORY:-2g}
   stop_grace_period: 30s
+  # Docker 29 gives 1,024, fewer than a node takes connections.
+  ulimits:
+    nofile: 16384
   # Connections to a machine that died end after half a minute instead of a quarter of an hour.
   sysctls:
     net.ipv4.tcp_retries2: "6"

@@ -16,18 +16,19 @@ WORKDIR /src
 COPY . .
 RUN cargo build --release --locked --package ande-node --package ande-cli --features packaged \
     && install -D --strip --target-directory /out target/release/ande-node target/release/ande \
-    && mkdir /data
+    && mkdir -p /data/ande
 
 FROM scratch AS built-before
 COPY ande-node ande /out/
-WORKDIR /data
+WORKDIR /data/ande
 
 FROM ${PROGRAMS} AS programs
 
 FROM ${BASE}
 COPY --from=programs /out/ande-node /out/ande /usr/bin/
-# A volume takes owner and mode of the directory that it is mounted on, and ANDE_UID may be another.
-COPY --from=programs --chown=10001:10001 --chmod=1777 /data /var/lib/ande
+# A volume takes owner and mode of the directory that it is mounted on, and ANDE_UID may be another. Only what is
+# in a copied directory gets the mode.
+COPY --from=programs --chown=10001:10001 --chmod=1777 /data/ /var/lib/
 USER 10001:10001
 WORKDIR /var/lib/ande
 STOPSIGNAL SIGTERM

@@ -60,7 +60,9 @@ until_true 60 "docker's engine answers" docker version
 
 deploy/local-images.sh "$programs" >"$work/env"
 "$programs/ande" init testnet --follower --dir "$work/testnet" >/dev/null
-cat "$work/testnet/compose.env" >>"$work/env"
+# As for a user who is not root, and so not the one of the image.
+chown -R --from=10001 1000:1000 "$work/testnet"
+sed 's/^\(ANDE_[UG]ID\)=.*/\1=1000/' "$work/testnet/compose.env" >>"$work/env"
 try() { "${compose[@]}" --env-file "$work/env" -f docker-compose-testnet.yml -p ande-try "$@"; }
 try_all() { COMPOSE_PROFILES=alerting,follower try "$@"; }
 
