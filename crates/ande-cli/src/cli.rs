@@ -15,13 +15,13 @@ use crate::{
     },
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},
-    output::{BadNews, Output, note, without_secrets},
+    output::{BadNews, Output, note},
 };
 
 const EXAMPLES: &str = "Examples:\n  \
     ande keys new --dir keys\n  \
     ande validator list --config node.toml\n  \
-    ande validator register --config node.toml --endpoint https://node.example:8545 --stake 1000 --dry-run\n  \
+    ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000 --dry-run\n  \
     ande schedule --l1-rpc http://127.0.0.1:18545 --consensus 0x5FbD... --from 100";
 
 /// Validators, keys, schedule, batches, load balancer and testnets of ANDE chains.
@@ -167,7 +167,7 @@ pub fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if error.is::<BadNews>() => ExitCode::from(BAD_NEWS),
         Err(error) => {
-            note(&without_secrets(&format!("{error:#}")));
+            note(&ande_node::without_secrets(&format!("{error:#}")));
             ExitCode::from(FAILED)
         }
     }

@@ -18,7 +18,9 @@ pub(crate) struct ConfigFile {
     /// Configuration of the node
     #[arg(
         long = "config",
-        short,
+        short = 'c',
+        // What it was at first.
+        short_alias = 'p',
         value_name = "FILE",
         env = "ANDE_CONFIG",
         hide_env_values = true

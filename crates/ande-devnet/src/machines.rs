@@ -17,7 +17,7 @@ use serde::Serialize;
 
 use crate::{
     genesis::{Executor, GENESIS_FILE, L2_CHAIN_ID, genesis_file, write_genesis},
-    keys::NodeKeys,
+    keys::{NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE},
     node_config::{CONFIG_FILE, ChainConfig, ConfigFile, Members, NodeSettings, Validators},
     ports::{Ports, is_loopback},
 };
@@ -55,7 +55,8 @@ pub struct Machine {
 /// Makes the directories below `dir`. Keys and genesis that are there stay; the rest is written again.
 ///
 /// # Errors
-/// Endpoints that make no cluster, a wrong genesis, files that cannot be written.
+/// Endpoints that make no cluster, a wrong genesis, files that cannot be written. Or a chain may run with what was made
+/// before, and it would change.
 pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machine>> {
     let listeners = listeners(&options.endpoints)?;
     fs::create_dir_all(dir).wrap_err_with(|| format!("cannot make {}", dir.display()))?;
@@ -71,6 +72,7 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
             (fs::read_to_string(genesis_file(dir))?, L2_CHAIN_ID)
         }
     };
+    keeps_its_chain(dir, options.endpoints.len(), &genesis)?;
     let mut machines = Vec::new();
     for (number, endpoint) in (1..).zip(&options.endpoints) {
         let name = format!("node-{number}");
@@ -118,6 +120,29 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
         fs::write(machine.dir.join(GENESIS_FILE), &genesis)?;
     }
     Ok(machines)
+}
+
+/// Refuses to give a member other keys than the others know, or a node with data another genesis.
+fn keeps_its_chain(dir: &Path, machines: usize, genesis: &str) -> Result<()> {
+    let dirs: Vec<_> = (1..=machines).map(|number| dir.join(format!("node-{number}"))).collect();
+    let configs = dirs.iter().filter_map(|dir| fs::read_to_string(dir.join(CONFIG_FILE)).ok());
+    let members = configs.map(|text| text.matches("node_id").count()).max().unwrap_or(0);
+    for dir in dirs.iter().take(members) {
+        for key in [VALIDATOR_KEY_FILE, NODE_KEY_FILE].map(|name| dir.join(name)) {
+            ensure!(
+                key.exists(),
+                "{} is gone, and the other nodes know that key: bring it back, or name another --dir for a new chain",
+                key.display()
+            );
+        }
+        let before = fs::read_to_string(dir.join(GENESIS_FILE)).ok();
+        ensure!(
+            !dir.join("data").exists() || before.is_none_or(|before| before == genesis),
+            "{} has data of a chain with another genesis file: name another --dir for a new chain",
+            dir.display()
+        );
+    }
+    Ok(())
 }
 
 /// Text and chain id of a genesis file.
@@ -221,6 +246,13 @@ mod tests {
         fs::write(&of_first, &genesis).unwrap();
         assert_eq!(init_machines(dir.path(), &options).unwrap(), machines, "keys stay");
         assert_eq!(fs::read_to_string(&of_first).unwrap(), genesis, "and the genesis");
+
+        let refusal = || format!("{:#}", init_machines(dir.path(), &options).unwrap_err());
+        fs::create_dir(machines[2].dir.join("data")).unwrap();
+        fs::write(&of_first, genesis + "\n").unwrap();
+        assert!(refusal().contains("another genesis"), "{}", refusal());
+        fs::rename(&machines[1].dir, dir.path().join("moved")).unwrap();
+        assert!(refusal().contains("validator.key is gone"), "{}", refusal());
     }
 
     #[test]

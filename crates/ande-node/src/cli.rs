@@ -163,5 +163,5 @@ fn say(remarks: &[String]) {
 /// Prints an error with its causes, once.
 #[allow(clippy::print_stderr, reason = "logging may not be installed yet")]
 fn report(error: &NodeError) {
-    eprintln!("ande-node: {}", with_causes(error));
+    eprintln!("ande-node: {}", crate::without_secrets(&with_causes(error)));
 }

@@ -41,7 +41,7 @@ pub fn read_keystore(path: &Path, password: &str) -> Result<ValidatorKey, KeyFil
     }
     // The library reads files only.
     let unread = |source| KeyFileError::Read { path: path.into(), source };
-    let dir = tempfile::tempdir().map_err(unread)?;
+    let dir = scratch().map_err(unread)?;
     let copy = dir.path().join(DRAFT);
     std::fs::write(&copy, text).map_err(unread)?;
     let failed = |source| KeyFileError::Keystore { path: path.into(), source };
@@ -80,12 +80,23 @@ pub fn read_configured_key(key: &KeyConfig) -> Result<ValidatorKey, KeyFileError
 pub fn write_keystore(path: &Path, key: &ValidatorKey, password: &str) -> Result<(), KeyFileError> {
     let failed = |source| KeyFileError::Write { path: path.into(), source };
     // The library replaces files and lets others read them; what it writes is encrypted already.
-    let dir = tempfile::tempdir().map_err(failed)?;
+    let dir = scratch().map_err(failed)?;
     let bytes = Zeroizing::new(<[u8; KEY_BYTES]>::from(key.signing_key().to_bytes()));
     eth_keystore::encrypt_key(&dir, &mut OsRng, bytes.as_slice(), password, Some(DRAFT))
         .map_err(|source| KeyFileError::Keystore { path: path.into(), source })?;
     let text = std::fs::read_to_string(dir.path().join(DRAFT)).map_err(failed)?;
     write_secret(path, &text)
+}
+
+/// A directory for the library's file, also in a container that may write nowhere else.
+fn scratch() -> std::io::Result<tempfile::TempDir> {
+    tempfile::tempdir().or_else(|error| {
+        tempfile::tempdir_in("/dev/shm").map_err(|_| {
+            std::io::Error::other(format!(
+                "a keystore needs a directory to write in; set TMPDIR: {error}"
+            ))
+        })
+    })
 }
 
 /// Whether a text looks like a keystore rather than a bare key.

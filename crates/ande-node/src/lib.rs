@@ -19,6 +19,7 @@ mod phases;
 mod probe;
 mod restore;
 mod resync;
+mod secrets;
 mod settled_sets;
 mod settlement;
 mod snapshot;
@@ -40,6 +41,7 @@ pub use keystore::{is_keystore, read_configured_key, read_keystore, write_keysto
 pub use phases::present;
 pub use probe::{check_celestia, check_client_secret, check_settlement, genesis_hash};
 pub use restore::{Rebuilt, rebuild, restore};
+pub use secrets::without_secrets;
 pub use snapshot::{
     Exported, FormatError, Imported, Refusal, SnapshotError, export_snapshot, export_state,
     fetch_snapshot, import_snapshot,

@@ -46,7 +46,7 @@ pub use durable::sync_parent;
 pub use eras::EraStart;
 pub use error::StoreError;
 pub use fjall_store::FjallStore;
-pub use guard::{GuardError, GuardedSigner, HighWater};
+pub use guard::{GuardError, GuardedSigner, HighWater, check_guard};
 pub use identity::ChainIdentity;
 pub use journal::{MAX_JOURNAL_BYTES, MAX_JOURNAL_GROUP_BYTES};
 pub use kv::{KvBatch, KvError, KvStore, KvWrite, MemoryStore, Space};

@@ -34,6 +34,14 @@ pub struct LogConfig {
     pub repetitive: &'static [&'static str],
 }
 
+impl LogConfig {
+    /// # Errors
+    /// A malformed filter.
+    pub fn check(&self) -> Result<(), TelemetryError> {
+        parse_filter(&self.filter).map(drop)
+    }
+}
+
 impl Default for LogConfig {
     fn default() -> Self {
         Self { filter: "info".to_owned(), format: LogFormat::Text, repetitive: &[] }

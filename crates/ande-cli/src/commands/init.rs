@@ -55,7 +55,7 @@ pub(crate) enum InitCommand {
         #[arg(long, value_name = "DIR", default_value = "testnet")]
         dir: PathBuf,
         /// Endpoint of the settlement chain
-        #[arg(long, value_name = "URL", env = "CONSENSUS_RPC_URL")]
+        #[arg(long, value_name = "URL", env = "CONSENSUS_RPC_URL", hide_env_values = true)]
         l1_rpc: Url,
     },
 }

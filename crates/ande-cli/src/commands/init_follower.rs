@@ -22,7 +22,7 @@ pub(crate) struct FollowerOptions {
     #[arg(value_name = "URL")]
     node: Url,
     /// Endpoint of the settlement chain
-    #[arg(long, value_name = "URL", env = "CONSENSUS_RPC_URL")]
+    #[arg(long, value_name = "URL", env = "CONSENSUS_RPC_URL", hide_env_values = true)]
     l1_rpc: Url,
     /// Directory; made when it is not there
     #[arg(long, value_name = "DIR", default_value = "follower")]

@@ -260,6 +260,12 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
         fault("advertise-unknown", "nowhere.invalid", |node| {
             node.set("p2p", "advertise", "\"nowhere.invalid:30303\"");
         }),
+        fault("guard-file", "0 bytes", |node| node.write("validator.key.guard", "")),
+        fault("guard-file", "nowhere", |node| node.set("keys", "guard", "\"nowhere/guard\"")),
+        fault("config-value", "log.filter", |node| node.set("log", "filter", "\"info,a=loud\"")),
+        fault("config-value", "wss://a.invalid/(hidden)", |node| {
+            node.set("l1", "rpc_urls", "[\"wss://a.invalid/v2/0123456789abcdef0123\"]");
+        }),
         fault("guard-held", "two signers", |node| {
             let file = fs::File::create(node.file("validator.key.guard")).unwrap();
             file.lock().unwrap();

@@ -59,6 +59,16 @@ fn manual_pages_and_completions_name_every_command() {
 }
 
 #[test]
+fn help_shows_no_endpoint_of_the_environment() {
+    for command in [&["init", "follower"][..], &["init", "contracts"], &["validator"], &["bridge"]]
+    {
+        let env = [("CONSENSUS_RPC_URL", "https://a.invalid/SECRET")];
+        let (code, out, err) = ande(&[command, &["--help"]].concat(), &env);
+        assert!(code == 0 && !out.contains("SECRET"), "{out}{err}");
+    }
+}
+
+#[test]
 fn file_and_environment_may_name_a_section_differently() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("node.toml");
@@ -75,6 +85,11 @@ fn file_and_environment_may_name_a_section_differently() {
     };
     let keys = "url = \"http://a:1\"\njwt_secret = \"jwt.hex\"";
     shown(&format!("[engine]\n{keys}"), &[("ANDE_EXECUTION_CLIENT__URL", "http://b:2")]);
+    // An empty variable takes nothing away.
+    shown(
+        &format!("[engine]\n{keys}"),
+        &[("ANDE_ENGINE__URL", "http://b:2"), ("ANDE_ENGINE__JWT_SECRET", "")],
+    );
     shown(&format!("[execution_client]\n{keys}"), &[("ANDE_ENGINE__URL", "http://b:2")]);
 }
 

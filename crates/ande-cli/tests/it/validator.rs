@@ -193,6 +193,25 @@ async fn an_owner_registers_the_key_of_the_node() {
     let shown = json(&l1, &["validator", "show", "1", "--json"]);
     assert_eq!(shown["signer"], format!("{:#x}", node.key.address()));
     assert_eq!(shown["owner"], format!("{:#x}", owner.key.address()));
+
+    // The key of the node is enough to come back from jail, and not to leave.
+    let (ok, out, err) = ande(&l1, &["validator", "unjail", "--key", &signer, "--dry-run"]);
+    assert!(ok && out.contains("'unjail(uint32)' 1"), "{out}{err}");
+    let (ok, _, err) = ande(&l1, &["validator", "exit", "--key", &signer]);
+    assert!(!ok && err.contains("owns no validator"), "{err}");
+    let update = ["validator", "update", "--key", &key, "--node-id", &id, "--endpoint"];
+    let (ok, _, err) = ande(&l1, &[&update[..], &["mine.example:8545"]].concat());
+    assert!(!ok && err.contains("a URL such as"), "{err}");
+
+    let heir = TestValidator::new(6, "");
+    let (heirs_key, address) = (key_file(dir.path(), &heir), format!("{:#x}", heir.key.address()));
+    l1.fund(heir.key.address()).await;
+    let accept = ["validator", "accept", "--key", &heirs_key, "1", "--json"];
+    let (ok, _, err) = ande(&l1, &accept);
+    assert!(!ok && err.contains("the contract refuses"), "{err}");
+    json(&l1, &["validator", "offer", "--key", &key, &address, "--json"]);
+    assert_eq!(json(&l1, &accept)["validator"], 1);
+    assert_eq!(json(&l1, &["validator", "show", "1", "--json"])["owner"], address);
 }
 
 #[tokio::test(flavor = "multi_thread")]

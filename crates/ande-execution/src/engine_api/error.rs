@@ -93,7 +93,9 @@ pub enum ExecutionClientError {
         theirs: B256,
     },
     /// The client has blocks that this node has not.
-    #[error("the execution client is at block {number} {hash}, which the chain does not have")]
+    #[error(
+        "the execution client is at block {number} {hash}, which the chain does not have; if this node lost blocks, start the client with empty data"
+    )]
     Ahead {
         /// Its head.
         number: u64,

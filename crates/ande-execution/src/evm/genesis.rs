@@ -70,6 +70,9 @@ pub enum GenesisError {
         /// The right one.
         right: String,
     },
+    /// An account in two spellings, of which only one would count.
+    #[error("alloc has {0} twice; make one entry of them")]
+    NamedTwice(Address),
     /// A field of the header with a value that it cannot have.
     #[error("{field}: {problem}")]
     Field {
@@ -138,11 +141,14 @@ impl EvmGenesis {
     ///
     /// # Errors
     /// As [`from_json`](Self::from_json), and when geth would read more in the file: it does not mind
-    /// the case of letters. A chain that runs with such a file goes on with it.
+    /// the case of letters. Or an account is there twice. A chain that runs with such a file goes on with it.
     pub fn of_new_chain(json: &str) -> Result<Self, GenesisError> {
         let genesis = Self::from_json(json)?;
-        match genesis_file::misspelt(json, &chain_config::names()) {
-            Some((name, right)) => Err(GenesisError::Misspelt { name, right }),
+        if let Some((name, right)) = genesis_file::misspelt(json, &chain_config::names()) {
+            return Err(GenesisError::Misspelt { name, right });
+        }
+        match genesis_file::named_twice(json) {
+            Some(address) => Err(GenesisError::NamedTwice(address)),
             None => Ok(genesis),
         }
     }

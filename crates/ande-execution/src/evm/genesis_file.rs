@@ -1,7 +1,11 @@
 //! Genesis files as people have them: written by other clients, or with names in another case.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use alloy_genesis::Genesis;
-use serde::Deserialize as _;
+use alloy_primitives::Address;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::Value;
 
 /// Members of a genesis beside its `config`.
@@ -90,6 +94,17 @@ pub(super) fn misspelt(json: &str, config: &[&str]) -> Option<(String, String)> 
         })
     };
     members(&file, &MEMBERS).or_else(|| members(file.get("config")?, config))
+}
+
+/// An account that `alloc` has in two spellings.
+pub(super) fn named_twice(json: &str) -> Option<Address> {
+    #[derive(Deserialize)]
+    struct Names {
+        alloc: BTreeMap<String, IgnoredAny>,
+    }
+    let Names { alloc } = serde_json::from_str(json).ok()?;
+    let mut seen = BTreeSet::new();
+    alloc.keys().filter_map(|name| name.parse().ok()).find(|address| !seen.insert(*address))
 }
 
 #[cfg(test)]

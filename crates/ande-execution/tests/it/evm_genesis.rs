@@ -230,6 +230,13 @@ fn a_new_chain_does_not_begin_with_names_that_only_others_read() {
     assert_eq!(EvmGenesis::from_json(&file).unwrap().hash(), hash);
     let error = EvmGenesis::of_new_chain(&file).unwrap_err().to_string();
     assert!(error.starts_with("praguetime: other clients read it as pragueTime"), "{error}");
+
+    let mut file: serde_json::Value = serde_json::from_str(&good).unwrap();
+    for digits in ["ab", "AB"] {
+        file["alloc"][format!("0x{}", digits.repeat(20))] = serde_json::json!({ "balance": "0x1" });
+    }
+    let error = EvmGenesis::of_new_chain(&file.to_string()).unwrap_err();
+    assert!(matches!(error, GenesisError::NamedTwice(_)), "{error}");
 }
 
 proptest::proptest! {

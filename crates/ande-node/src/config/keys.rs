@@ -51,6 +51,15 @@ pub struct KeyConfig {
 
 impl Checker {
     pub(super) fn keys(&mut self, raw: RawKeys) -> KeyFiles {
+        // Every error about the file would show its name.
+        for (key, file) in
+            [("validator", &raw.validator), ("node", &raw.node), ("poster", &raw.poster)]
+        {
+            let text = file.as_ref().and_then(|file| file.to_str()).unwrap_or_default();
+            if text.parse::<alloy_primitives::B256>().is_ok() && !self.path(text.into()).exists() {
+                self.problem(format!("keys.{key} is a key: write it into a file, and name that"));
+            }
+        }
         if raw.validator.is_none() && raw.poster.is_some() {
             self.problem("keys.poster needs keys.validator: only validators post".into());
         }
@@ -108,5 +117,8 @@ mod tests {
         assert!(follower("guard = \"g\"").is_err() && follower("poster = \"p.key\"").is_err());
         let problems = check("poster_password = \"word\"").unwrap_err().to_string();
         assert!(problems.contains("without keys.poster"), "{problems}");
+        let problems =
+            check(&format!("poster = \"0x{}\"", "ab".repeat(32))).unwrap_err().to_string();
+        assert!(problems.contains("is a key") && !problems.contains("abab"), "{problems}");
     }
 }

@@ -40,8 +40,9 @@ pub(super) fn layers(
         return Err(ConfigError::Missing(file.into()));
     }
     let text = read_text(file).map_err(|source| ConfigError::Read { file: file.into(), source })?;
+    let environment = Env::prefixed("ANDE_").ignore(&NOT_CONFIG);
     let environment =
-        Env::prefixed("ANDE_").ignore(&NOT_CONFIG).filter(|key| !is_service_link(key.as_str()));
+        environment.filter(|key| !is_service_link(key.as_str()) && !is_empty(key.as_str()));
     let environment = environment.split("__");
     let retyped = retyped(environment.metadata(), environment.iter());
     let mut layers = Figment::from(Serialized::defaults(RawConfig::default()))
@@ -63,6 +64,11 @@ pub(super) fn layers(
 #[must_use]
 pub fn is_variable(name: &str) -> bool {
     name.starts_with("ANDE_") || l2_variables::is_theirs(name)
+}
+
+/// A variable that is set to nothing says nothing: scripts make one of each `${NAME}` that is not set.
+fn is_empty(key: &str) -> bool {
+    std::env::var_os(format!("ANDE_{key}")).is_some_and(|value| value.is_empty())
 }
 
 /// Whether Kubernetes or docker wrote the variable, for a service or a container called `ande`:

@@ -4,6 +4,8 @@ use ande_telemetry::{LogConfig, LogFormat};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::checker::Checker;
+
 /// What the log calls the engine library. It reports every try to reach a peer that is away.
 const ENGINE_TARGETS: &str = "arc_malachitebft";
 
@@ -23,8 +25,13 @@ impl Default for RawLog {
     }
 }
 
-impl From<RawLog> for LogConfig {
-    fn from(raw: RawLog) -> Self {
-        Self { filter: raw.filter, format: raw.format, repetitive: &[ENGINE_TARGETS] }
+impl Checker {
+    pub(super) fn log(&mut self, raw: RawLog) -> LogConfig {
+        let log =
+            LogConfig { filter: raw.filter, format: raw.format, repetitive: &[ENGINE_TARGETS] };
+        if let Err(error) = log.check() {
+            self.problem(format!("log.filter: {error}"));
+        }
+        log
     }
 }

@@ -224,7 +224,7 @@ impl NodeConfig {
             max_unposted_bytes: c.max_unposted_bytes(&raw.batcher),
             max_unposted_time: c.max_unposted_time(&raw.batcher),
             celestia: raw.celestia.and_then(|raw| data_layer::check(&mut c, raw, &domain)),
-            log: raw.log.into(),
+            log: c.log(raw.log),
             drain: c.millis("shutdown.drain_ms", raw.shutdown.drain_ms, 0, 600_000),
             chain,
             l1: if later_contract.is_some() { without_contract(&l1) } else { l1 },

@@ -89,16 +89,7 @@ impl GuardFile {
         mut file: File,
     ) -> Result<(Self, Vec<Record>, bool), GuardError> {
         let damaged = |reason: String| GuardError::Damaged { path: path.to_owned(), reason };
-        let metadata = file.metadata().map_err(io_error("inspect", path))?;
-        if metadata.mode() & 0o022 != 0 {
-            return Err(GuardError::Permissions {
-                path: path.to_owned(),
-                mode: metadata.mode() & 0o777,
-            });
-        }
-        if metadata.len() != FILE_BYTES as u64 {
-            return Err(damaged(format!("{} bytes instead of {FILE_BYTES}", metadata.len())));
-        }
+        check_metadata(path, &file.metadata().map_err(io_error("inspect", path))?)?;
         let mut bytes = Vec::with_capacity(FILE_BYTES);
         file.read_to_end(&mut bytes).map_err(io_error("read", path))?;
         let (blocks, _) = bytes.as_chunks::<BLOCK>();
@@ -173,6 +164,36 @@ impl GuardFile {
         }
         Ok(())
     }
+}
+
+/// What can be said of a guard without opening it, also beside the node that holds it.
+///
+/// # Errors
+/// Others may write it, it has not the length of one, or there is no directory for it.
+pub fn check_guard(path: &Path) -> Result<(), GuardError> {
+    match std::fs::metadata(path) {
+        Ok(metadata) => check_metadata(path, &metadata),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            std::fs::metadata(path.with_file_name(".")).map(drop).map_err(io_error("create", path))
+        }
+        // The node may be another user.
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(()),
+        Err(error) => Err(io_error("inspect", path)(error)),
+    }
+}
+
+fn check_metadata(path: &Path, metadata: &std::fs::Metadata) -> Result<(), GuardError> {
+    if metadata.mode() & 0o022 != 0 {
+        return Err(GuardError::Permissions {
+            path: path.to_owned(),
+            mode: metadata.mode() & 0o777,
+        });
+    }
+    if metadata.len() != FILE_BYTES as u64 {
+        let reason = format!("{} bytes instead of {FILE_BYTES}", metadata.len());
+        return Err(GuardError::Damaged { path: path.to_owned(), reason });
+    }
+    Ok(())
 }
 
 /// Creates a new guard that is locked and whole before it has its name. None if another process

@@ -6,5 +6,6 @@ mod rules;
 mod signer;
 
 pub use error::GuardError;
+pub use file::check_guard;
 pub use rules::HighWater;
 pub use signer::GuardedSigner;

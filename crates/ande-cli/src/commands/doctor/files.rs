@@ -8,6 +8,7 @@ use ande_node::{
     config::{KeyConfig, NodeConfig},
 };
 use ande_primitives::NodeId;
+use ande_store::{ChainReader, GuardError, check_guard};
 
 use super::finding::{Findings, whole};
 
@@ -114,9 +115,39 @@ pub(super) fn genesis(config: &NodeConfig, findings: &mut Findings) -> Option<B2
     }
 }
 
-/// A guard that is held while this node does not run: another process signs with the key.
+/// A data directory of another chain.
+pub(super) async fn stored_chain(config: &NodeConfig, genesis: B256, findings: &mut Findings) {
+    let Ok(Some(chain)) = ChainReader::find(&config.data_dir).await else { return };
+    let stored = chain.identity().genesis_hash;
+    if stored != genesis {
+        findings.fault(
+            "data-of-other-chain",
+            format!(
+                "{} has a chain that begins with {stored}, not {genesis}",
+                config.data_dir.display()
+            ),
+            "correct chain.genesis or data_dir",
+        );
+    }
+}
+
+/// A guard that the node would refuse. Or one that is held while this node does not run: another process signs with
+/// the key.
 pub(super) fn guard(config: &NodeConfig, running: bool, findings: &mut Findings) {
     let path = &config.keys.guard;
+    match config.keys.validator.as_ref().map(|_| check_guard(path)) {
+        Some(Err(error @ GuardError::Io { .. })) => findings.warning(
+            "guard-file",
+            whole(&error),
+            "correct keys.guard, or make its directory unless systemd does at the first start",
+        ),
+        Some(Err(error)) => findings.fault(
+            "guard-file",
+            whole(&error),
+            "the node does not start with this sign guard",
+        ),
+        Some(Ok(())) | None => {}
+    }
     let Ok(file) = File::open(path) else { return };
     if running {
         return;

@@ -52,6 +52,7 @@ impl Findings {
     }
 
     fn add(&mut self, check: &'static str, severity: Severity, what: String, remedy: String) {
+        let what = ande_node::without_secrets(&what);
         self.0.push(Finding { check, severity, what, remedy });
     }
 

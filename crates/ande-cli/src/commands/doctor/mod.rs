@@ -67,6 +67,9 @@ impl DoctorArgs {
     async fn examine(&self, config: &NodeConfig, findings: &mut Findings) {
         let keys = files::keys(config, findings);
         let genesis = files::genesis(config, findings);
+        if let Some(genesis) = genesis {
+            files::stored_chain(config, genesis, findings).await;
+        }
         let http = reqwest::Client::builder().timeout(self.timeout).build().unwrap_or_default();
         let status = network::running(&http, config, &keys).await;
         let running = status.is_some();

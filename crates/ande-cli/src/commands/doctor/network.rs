@@ -22,7 +22,9 @@ pub(super) async fn running(
     keys: &Identities,
 ) -> Option<NodeStatus> {
     let answer = ask_one(http, &local_url(config.ops_listen)).await;
-    answer.ok().filter(|status| status.node.signer == keys.validator)
+    // Whose key cannot be read here would else be told to stop its only node.
+    let is_unknown = config.keys.validator.is_some() && keys.validator.is_none();
+    answer.ok().filter(|status| is_unknown || status.node.signer == keys.validator)
 }
 
 /// Ports that are taken, doubled, or open to everybody.
@@ -111,11 +113,10 @@ pub(super) async fn others(http: &reqwest::Client, config: &NodeConfig, findings
         );
     }
     for url in &config.beacon_urls {
-        let asked = url.join("/eth/v1/node/version");
-        let answer = match asked {
-            Ok(asked) => http.get(asked).send().await.and_then(|it| it.error_for_status()),
-            Err(_) => continue,
-        };
+        // Providers have their key in the path, or after it.
+        let mut asked = url.clone();
+        asked.set_path(&format!("{}/eth/v1/node/version", url.path().trim_end_matches('/')));
+        let answer = http.get(asked).send().await.and_then(|it| it.error_for_status());
         if let Err(error) = answer {
             findings.fault(
                 "beacon-node",

@@ -29,7 +29,7 @@ pub(crate) enum ValidatorCommand {
     },
     /// Approve the stake and register
     #[command(after_help = "Example:\n  \
-        ande validator register --config node.toml --endpoint https://node.example:8545 --stake 1000")]
+        ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000")]
     Register {
         #[command(flatten)]
         key: OwnerKey,
@@ -60,6 +60,8 @@ pub(crate) enum ValidatorCommand {
         key: OwnerKey,
     },
     /// Come back from jail; a running node does it by itself
+    ///
+    /// The key that votes may do it too.
     Unjail {
         #[command(flatten)]
         key: OwnerKey,
@@ -84,6 +86,27 @@ pub(crate) enum ValidatorCommand {
         #[arg(long, value_name = "FILE")]
         new_key: PathBuf,
     },
+    /// Offer the validator and its stake to another owner, who takes them with `accept`
+    ///
+    /// Until then it stays yours, and a further offer replaces this one.
+    #[command(after_help = "Example:\n  \
+        ande validator offer --config node.toml 0x70997970C51812dc3A010C7d01b50e0d17dc79C8")]
+    Offer {
+        #[command(flatten)]
+        key: OwnerKey,
+        /// The next owner
+        #[arg(value_name = "ADDRESS")]
+        to: Address,
+    },
+    /// Become the owner of a validator that was offered to this key
+    #[command(after_help = "Example:\n  \
+        ande validator accept --config node.toml --keystore owner.json 3")]
+    Accept {
+        #[command(flatten)]
+        key: OwnerKey,
+        /// Id, or address of its signer or owner
+        who: String,
+    },
     /// Replace node id and endpoint; once per epoch
     Update {
         #[command(flatten)]
@@ -97,11 +120,17 @@ pub(crate) enum ValidatorCommand {
 #[derive(Debug, Args)]
 pub(crate) struct Node {
     /// Where other nodes reach this one
-    #[arg(long, value_name = "URL")]
+    #[arg(long, value_name = "URL", value_parser = endpoint)]
     endpoint: String,
     /// Id of the node; that of the configuration's node key when left out
     #[arg(long, value_name = "HEX")]
     node_id: Option<B256>,
+}
+
+/// The contract takes any text, and only one correction in an epoch.
+fn endpoint(text: &str) -> Result<String, &'static str> {
+    let url = url::Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+    url.map(|_| text.to_owned()).ok_or("other nodes need a URL such as http://node.example:8545")
 }
 
 #[derive(Debug, Args)]
@@ -168,6 +197,16 @@ impl ValidatorCommand {
                 let owner = Owner::open(chain, &key).await?;
                 let (step, epoch) = owner.rotate(&new_key).await?;
                 new_key_from_epoch = epoch;
+                (owner, vec![step])
+            }
+            Self::Offer { key, to } => {
+                let owner = Owner::open(chain, &key).await?;
+                let step = owner.offer(to).await?;
+                (owner, vec![step])
+            }
+            Self::Accept { key, who } => {
+                let owner = Owner::open(chain, &key).await?;
+                let step = owner.accept(&who).await?;
                 (owner, vec![step])
             }
             Self::Update { key, node } => {

@@ -22,7 +22,7 @@ use crate::{
     output::note,
     password::Password,
     send::{Step, cast_line, refused, send, send_for_receipt},
-    validators::RegisteredValidator,
+    validators::{RegisteredValidator, find},
 };
 
 /// How long the new key's consent to a rotation is good for.
@@ -98,7 +98,14 @@ impl Owner {
     }
 
     pub(super) async fn duty(self, duty: Duty) -> Result<(Self, Vec<Step>)> {
-        let id = self.own().await?;
+        let id = match duty {
+            Duty::Exit | Duty::Claim => self.own().await?,
+            // The contract takes these from the signer too.
+            Duty::Unjail | Duty::ConfirmPresence if let Some(id) = self.validator().await? => id,
+            Duty::Unjail | Duty::ConfirmPresence => {
+                find(&self.deployment, &self.address.to_string()).await?
+            }
+        };
         let cast = |signature: &str| self.cast(signature, &[id.to_string()]);
         let consensus = &self.deployment.consensus;
         let step = match duty {
@@ -235,6 +242,21 @@ impl Owner {
         let signature = new.sign_digest(domain.signer_key_digest(&proof))?;
         let signature = Bytes::copy_from_slice(signature.as_bytes());
         Ok((proof, signature))
+    }
+
+    /// Lets another account become the owner.
+    pub(super) async fn offer(&self, to: Address) -> Result<Step> {
+        let id = self.own().await?;
+        let cast =
+            self.cast("transferValidator(uint32,address)", &[id.to_string(), to.to_string()]);
+        self.act(self.deployment.consensus.transferValidator(id, to), cast).await
+    }
+
+    /// Becomes the owner of a validator that was offered.
+    pub(super) async fn accept(&self, who: &str) -> Result<Step> {
+        let id = find(&self.deployment, who).await?;
+        let cast = self.cast("acceptValidator(uint32)", &[id.to_string()]);
+        self.act(self.deployment.consensus.acceptValidator(id), cast).await
     }
 
     /// Replaces node id and endpoint.
