@@ -86,7 +86,7 @@ pub enum NodeError {
     Sets(String),
     /// The forks of the chain are not known.
     #[error(
-        "config.forkContractAddress of the genesis cannot be read at a final block; start again when it can"
+        "config.forkContractAddress of the genesis cannot be read at a final block; correct it, or start again when it can"
     )]
     UnreadForks(#[source] L1Error),
     /// The deployment is not this node's.
@@ -174,6 +174,15 @@ pub enum NodeError {
     ClusterChanged {
         /// Its position in the file, from 1.
         number: u32,
+    },
+    /// Other members make the chain by a cluster that this node cannot learn from its blocks.
+    #[error(
+        "node {member} has blocks of a later [[cluster]] than this node knows: copy the sections of its node.toml, \
+         and start again"
+    )]
+    UnknownCluster {
+        /// Who says so.
+        member: ande_primitives::NodeId,
     },
     /// The chain is beyond the height from which on a contract was to name its validators.
     #[error(

@@ -27,7 +27,7 @@ mod text_file;
 
 pub use ande_rpc::ERROR_CODES;
 pub use cli::{exit_codes, main, without_empty_variables};
-pub use cluster::{CLUSTER_ADDRESS, ClusterChange};
+pub use cluster::{CLUSTER_ADDRESS, ClusterChange, known_clusters};
 pub use draft_dir::DataDirError;
 pub use error::{EXIT_CODES, NodeError};
 pub use fallback::{Agreement, agreement, last_named_height, propose_fallback, sign_fallback};

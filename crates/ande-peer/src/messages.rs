@@ -4,7 +4,7 @@ use alloy_primitives::{Address, Bytes};
 use alloy_rlp::{Decodable, Encodable, Header, RlpDecodable, RlpEncodable};
 use ande_forks::ForkSchedule;
 use ande_primitives::{
-    BatchHeader, Canonical, Checkpoint, DaKind, DaPointer, DecodeError, Height,
+    BatchHeader, Canonical, Checkpoint, DaKind, DaPointer, DecodeError, Era, Height,
     MAX_TRANSACTION_BYTES, NodeId,
 };
 use serde::{Deserialize, Serialize};
@@ -42,6 +42,9 @@ pub struct Hello {
     /// Whether it understands blocks that travel in shares. The first release does not.
     #[serde(default)]
     pub takes_shares: bool,
+    /// Era of its latest block. The first release does not say it.
+    #[serde(default)]
+    pub era: Era,
 }
 
 impl Hello {

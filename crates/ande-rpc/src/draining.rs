@@ -17,7 +17,13 @@ impl Draining {
     /// Whether clients should go.
     #[must_use]
     pub fn is_on(&self) -> bool {
-        self.stops.load(Relaxed) || self.asked.load(Relaxed)
+        self.is_stopping() || self.asked.load(Relaxed)
+    }
+
+    /// Whether the node was told to stop.
+    #[must_use]
+    pub fn is_stopping(&self) -> bool {
+        self.stops.load(Relaxed)
     }
 
     /// The node is about to stop; nothing undoes it.

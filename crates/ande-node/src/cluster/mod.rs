@@ -5,19 +5,21 @@
 
 mod change;
 mod config_file;
+mod left_behind;
 mod members;
 
 use alloy_primitives::B256;
 use ande_primitives::{
     Committee, Epoch, EpochSet, Era, Height, Member, QuorumFraction, ScheduleMode, ScheduleRules,
 };
-use ande_store::{EraStart, Store};
+use ande_store::{ChainReader, EraStart, Store};
 
 pub use change::{CLUSTER_ADDRESS, ClusterChange};
+pub(crate) use left_behind::LeftBehind;
 pub(crate) use members::Members;
 
 use crate::{
-    config::{ClusterConfig, ConfigError, ConfigProblems, RawCluster},
+    config::{ClusterConfig, ConfigError, ConfigProblems, NodeConfig, RawCluster},
     error::NodeError,
 };
 
@@ -33,18 +35,33 @@ pub(crate) async fn known(
     configured: &[ClusterConfig],
     store: &Store,
 ) -> Result<Vec<ClusterConfig>, NodeError> {
-    let kept = store.meta(KEPT).await?;
+    Ok(with_kept(configured, store.meta(KEPT).await?))
+}
+
+/// The clusters that a node knows, read beside it while it may run.
+///
+/// # Errors
+/// Its data directory cannot be read.
+pub async fn known_clusters(config: &NodeConfig) -> Result<Vec<ClusterConfig>, NodeError> {
+    let kept = match ChainReader::find(&config.data_dir).await? {
+        Some(chain) => chain.meta(KEPT).await?,
+        None => None,
+    };
+    Ok(with_kept(&config.clusters, kept))
+}
+
+fn with_kept(configured: &[ClusterConfig], kept: Option<Vec<u8>>) -> Vec<ClusterConfig> {
     let kept: Option<Vec<RawCluster>> = kept.and_then(|text| serde_json::from_slice(&text).ok());
     let kept = kept.and_then(|raw| ClusterConfig::read(raw).ok()).unwrap_or_default();
     let mut clusters = configured.to_vec();
     let (mut same, later) = match kept.split_at_checked(configured.len()) {
         Some((same, later)) => (same.iter().zip(configured), later),
-        None => return Ok(clusters),
+        None => return clusters,
     };
     if same.all(|(kept, configured)| decides_alike(kept, configured)) {
         clusters.extend_from_slice(later);
     }
-    Ok(clusters)
+    clusters
 }
 
 /// Whether two clusters make the same blocks; where their nodes are is another matter.

@@ -22,7 +22,9 @@ mod surface;
 use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::B256;
-use ande_consensus::{Application as _, ConsensusSigner, EngineError, NoSigner, Transfer};
+use ande_consensus::{
+    Application as _, ConsensusSigner, EngineError, EnginePhase, NoSigner, Transfer,
+};
 use ande_execution::Payload;
 use ande_l1::L1View;
 use ande_peer::{PeerClient, PeerTimeouts};
@@ -59,6 +61,9 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Shares of blocks that wait for the consensus engine.
 const WAITING_SHARES: usize = 256;
 
+/// How long a node whose engine has halted shows that to Prometheus, which asks every five seconds.
+const LAST_SCRAPE: Duration = Duration::from_secs(6);
+
 /// Longest time between the order to stop and the end of the process.
 const STOP_LIMIT: Duration = Duration::from_secs(15);
 
@@ -79,11 +84,13 @@ pub(crate) async fn run(config: NodeConfig, sockets: &Sockets) -> Result<(), Nod
         "starting"
     );
     let listeners = Listeners::bind(&config, sockets)?;
-    let stop = shutdown.stop.clone();
+    let Shutdown { draining, stop } = shutdown.clone();
     let outcome = tokio::select! {
         outcome = assemble(config, keys, listeners, shutdown) => outcome,
-        // Stopped before the services were up: nothing is half-done.
-        () = async { stop.cancelled().await; tokio::time::sleep(STOP_LIMIT).await } => Ok(()),
+        // Stopped before the services were up: nothing is half-done. After a failure the supervisor must see one.
+        () = async { stop.cancelled().await; tokio::time::sleep(STOP_LIMIT).await } => {
+            if draining.is_stopping() { Ok(()) } else { Err(NodeError::Service("a service")) }
+        }
     };
     match &outcome {
         Ok(()) => info!("stopped"),
@@ -156,7 +163,16 @@ async fn assemble(
         let gossip = chain.ingress.clone().regossip(node.config.chain.block_time, stop.clone());
         services.spawn_steady("gossip", gossip);
     }
-    surface::start(&node, &chain, view, checkpoints, draining, listeners, &mut services)?;
+    let is_successor = listeners.are_given;
+    let close_ops = surface::start(
+        &node,
+        &chain,
+        view.clone(),
+        checkpoints,
+        draining,
+        listeners,
+        &mut services,
+    )?;
     if let Some(until) = node.config.until() {
         services.spawn("phase", phases::watch_height(node.store.clone(), until, stop.clone()));
         if node.signer.is_some() {
@@ -165,14 +181,22 @@ async fn assemble(
         }
     }
     let application = chain.chain.clone();
-    let catching_up = consensus::catching_up(&node)?;
+    let catching_up = consensus::catching_up(&node, application.clone(), is_successor)?;
+    let caught_up = CancellationToken::new();
+    if let Some(left_behind) = consensus::left_behind(&node) {
+        let caught_up = caught_up.clone();
+        let watch = async move {
+            caught_up.cancelled().await;
+            left_behind.watch().await
+        };
+        let watch = stop.clone().run_until_cancelled_owned(watch);
+        services.spawn("other members", async { watch.await.map_or(Ok(()), Err) });
+    }
     let forgetful = node.signer.clone().filter(|_| has_forgotten);
     let (store, freeze) = (node.store.clone(), node.freeze.clone());
     services.spawn("consensus engine", async move {
-        if let Some(mut sources) = catching_up {
-            let caught_up = stop.run_until_cancelled(sources.catch_up(&*application)).await;
-            caught_up.unwrap_or(Ok(()))?;
-        }
+        stop.run_until_cancelled(catching_up).await.unwrap_or(Ok(()))?;
+        caught_up.cancel();
         if let Some(signer) = forgetful {
             let next = async {
                 let start = application.start_height().await.map_err(EngineError::from)?;
@@ -198,6 +222,11 @@ async fn assemble(
     }
     // What was committed is on disk before the process ends; what is not would be replayed.
     chain.execution.close().await;
+    if matches!(view.borrow().phase, EnginePhase::Halted(_)) {
+        node.metrics.consensus_halted.set_flag(true);
+        tokio::time::sleep(LAST_SCRAPE).await;
+    }
+    close_ops.await;
     node.store.close().await;
     outcome
 }

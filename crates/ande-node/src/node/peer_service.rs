@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use alloy_primitives::Bytes;
 use ande_batcher::CheckpointService;
-use ande_consensus::{Heads, SubmitError, TransactionIngress};
+use ande_consensus::{SubmitError, TransactionIngress};
 use ande_forks::ForkOutlook;
 use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, Hello, PeerHandler, PeerRefusal};
 use ande_primitives::{BatchHeader, NodeId, Signature};
+use ande_store::Store;
 use async_trait::async_trait;
 use tokio::sync::{mpsc, watch};
 use tracing::debug;
@@ -19,7 +20,7 @@ pub(super) struct PeerService {
     /// Introduction, with what changes still to be filled in.
     pub(super) hello: Hello,
     pub(super) l1: watch::Receiver<L1View>,
-    pub(super) heads: watch::Receiver<Heads>,
+    pub(super) store: Store,
     pub(super) forks: watch::Receiver<ForkOutlook>,
     pub(super) ingress: Arc<dyn TransactionIngress>,
     /// To the consensus engine.
@@ -40,7 +41,8 @@ impl PeerHandler for PeerService {
     async fn hello(&self) -> Hello {
         let forks = self.forks.borrow().schedule.known();
         let forced = self.l1.borrow().forced.tail;
-        Hello { height: self.heads.borrow().latest, forks, forced, ..self.hello.clone() }
+        let height = self.store.latest();
+        Hello { height, era: self.store.era_of(height), forks, forced, ..self.hello.clone() }
     }
 
     async fn transactions(

@@ -73,7 +73,9 @@ pub(super) async fn close_forgotten_height(
         Some(set) => Some(set),
         None => next.await?,
     };
-    if !set.is_some_and(|set| set.quorum.is_majority() && set.committee.size() > 1) {
+    // The set of an earlier era says nothing of how many decide in that of the vote.
+    let has_others = |set: &EpochSet| set.committee.size() > 1 || set.era < high.era;
+    if !set.is_some_and(|set| set.quorum.is_majority() && has_others(&set)) {
         return Ok(());
     }
     warn!(
@@ -107,7 +109,7 @@ fn open_guard(
 #[cfg(test)]
 mod tests {
     use ande_consensus::ConsensusSigner as _;
-    use ande_primitives::{Committee, QuorumFraction};
+    use ande_primitives::{Committee, QuorumFraction, Vote};
     use ande_store::EraStart;
 
     use super::*;
@@ -194,6 +196,12 @@ mod tests {
             let again = signer.sign_vote(&vote(7, 1)).await;
             assert_eq!(again.is_ok(), votes_again, "{set:?}, {next:?}");
             signer.sign_vote(&vote(8, 0)).await.unwrap();
+            // It voted in a cluster that it no longer knows.
+            let later = |round| Vote { era: Era(1), ..vote(9, round) };
+            signer.sign_vote(&later(0)).await.unwrap();
+            close_forgotten_height(&signer, &store, ask()).await.unwrap();
+            let by_majority = set.as_ref().or(next.as_deref()).unwrap().quorum.is_majority();
+            assert_eq!(signer.sign_vote(&later(1)).await.is_err(), by_majority, "{set:?}");
         }
     }
 }

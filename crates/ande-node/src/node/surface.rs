@@ -9,6 +9,7 @@ use ande_peer::{Hello, PeerAuth};
 use ande_primitives::Height;
 use ande_rpc::{Draining, NodeInfo, RpcServices};
 use tokio::sync::watch;
+use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
 use super::{
     Node, VERSION, chain::ChainServices, follow, listeners::Listeners, peer_service::PeerService,
@@ -19,7 +20,7 @@ use crate::{
     error::NodeError,
 };
 
-/// Starts to answer on the listeners.
+/// Starts to answer on the listeners. That for operators outlives the services: the future that is given ends it.
 ///
 /// # Errors
 /// The way of transactions to validators cannot be set up.
@@ -31,7 +32,7 @@ pub(super) fn start(
     draining: Draining,
     listeners: Listeners,
     services: &mut Services,
-) -> Result<(), NodeError> {
+) -> Result<impl Future<Output = ()> + use<>, NodeError> {
     let Node { config, keys, store, stop, .. } = node;
     let ingress = follow::ingress(node, chain, services)?;
     let rpc = RpcServices {
@@ -56,7 +57,7 @@ pub(super) fn start(
         Arc::new(PeerService {
             hello: hello(node),
             l1: node.l1.clone(),
-            heads: store.heads(),
+            store: store.clone(),
             forks: chain.outlook.subscribe(),
             ingress: chain.ingress.clone(),
             shares: node.shares.clone(),
@@ -65,12 +66,16 @@ pub(super) fn start(
     )
     .merge(ande_follow::router(chain.chain.clone(), store.heads(), genesis_file(config)))
     .merge(chain.execution.reader().map(ande_follow::state_router).unwrap_or_default());
-    let ops = ande_rpc::serve_ops(listeners.ops, rpc.clone(), stop.clone());
-    services.spawn_steady("ops listener", ops.map_err(NodeError::Runtime)?);
+    let last = CancellationToken::new();
+    let ops = ande_rpc::serve_ops(listeners.ops, rpc.clone(), last.clone());
+    let ops = AbortOnDropHandle::new(tokio::spawn(ops.map_err(NodeError::Runtime)?));
     let public =
         ande_rpc::serve_public(vec![listeners.rpc, listeners.ws], rpc, peers, stop.clone());
     services.spawn_steady("public listener", public.map_err(NodeError::Runtime)?);
-    Ok(())
+    Ok(async move {
+        last.cancel();
+        drop(ops.await);
+    })
 }
 
 fn genesis_file(config: &NodeConfig) -> Option<PathBuf> {
@@ -118,5 +123,6 @@ fn hello(node: &Node) -> Hello {
         forks: ForkSchedule::default(),
         forced: 0,
         takes_shares: node.signer.is_some(),
+        era: node.era,
     }
 }

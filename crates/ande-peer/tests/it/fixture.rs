@@ -62,6 +62,7 @@ impl PeerHandler for Node {
             forks: Default::default(),
             forced: 0,
             takes_shares: false,
+            era: Default::default(),
             node_id: key(1).id(),
             name: "node-1".into(),
             signer: Some(validator().address()),

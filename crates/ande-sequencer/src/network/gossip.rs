@@ -221,6 +221,7 @@ mod tests {
                 forks: Default::default(),
                 forced: 0,
                 takes_shares: false,
+                era: Default::default(),
                 node_id: NodeKey::from_seed(&[1; 32]).id(),
                 name: "busy".into(),
                 signer: None,

@@ -145,6 +145,11 @@ impl PeerDirectory {
         }
     }
 
+    /// Fills the book with what these validators say now.
+    pub async fn hear(&self, validators: &[ValidatorInfo]) {
+        self.greet(&targets_of(&self.claims_of(validators))).await;
+    }
+
     /// Resolves when the validator list differs from `claims`.
     async fn list_changed(&self, l1: &mut watch::Receiver<L1View>, claims: &[Claim]) {
         loop {

@@ -34,6 +34,7 @@ impl PeerHandler for Greeter {
             forks: Default::default(),
             forced: 0,
             takes_shares: true,
+            era: Default::default(),
         }
     }
 

@@ -67,6 +67,7 @@ async fn one_node_becomes_three_and_their_leader_leaves() -> Result<()> {
                 cluster.cluster().nodes().iter().map(|node| node.rpc_url()).collect()
             };
             let first_config = std::fs::read(cluster.node(2)?.config_file())?;
+            let never_written = std::fs::read(cluster.node(1)?.config_file())?;
             // Nobody is asked who has no say.
             let (done, said) = change(cluster, 1, &["promote", &urls[1]]).await?;
             ensure!(!done && said.contains("is no member"), "{said}");
@@ -98,14 +99,24 @@ async fn one_node_becomes_three_and_their_leader_leaves() -> Result<()> {
             cluster.wait_included(&report.acknowledged).await?;
             agree(cluster).await?;
 
-            // On a quiet chain a change comes before the last one counts.
+            // On a quiet chain a change comes before the last one counts. The file of this member has none of them.
+            std::fs::write(cluster.node(1)?.config_file(), never_written)?;
             let joins = taken(cluster, 1, &["add", &urls[2]]).await?;
             let leads = taken(cluster, 1, &["promote", &urls[1]]).await?;
             ensure!(
                 leads > joins,
                 "the second change counts from {leads} on, the first from {joins}"
             );
-            Ok(())
+
+            // Who is removed while it is down hears of it when it is back.
+            let load = cluster.load(20).await?;
+            cluster.wait_height(1, leads, LIMIT).await?;
+            cluster.kill(0).await?;
+            let without = taken(cluster, 1, &["remove", &urls[0]]).await?;
+            cluster.wait_height(1, without + 2, LIMIT).await?;
+            cluster.restart(0)?;
+            cluster.wait_height(0, without + 3, LIMIT).await?;
+            load.finish().await.map(drop)
         })
         .await
 }

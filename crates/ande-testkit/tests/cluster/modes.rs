@@ -318,6 +318,14 @@ async fn followers_wait_for_their_single_leader_until_another_is_named() -> Resu
             let header = cluster.chain(2)?.block(height).await?.wrap_err("no block")?.header;
             ensure!(height > top && header.era.0 == 1, "height {height}, era {}", header.era);
             ensure!(header.proposer == cluster.cluster().nodes()[1].address(), "who leads?");
+
+            // It comes back all the same, and is a quorum by its own file.
+            cluster.restart(0)?;
+            let refuses = async || {
+                let log = std::fs::read_to_string(cluster.node(0)?.dir().join("node.log"))?;
+                Ok(log.contains("has blocks of a later [[cluster]]").then_some(()))
+            };
+            wait_until("the lost leader refuses to go on", LIMIT, refuses).await?;
             Ok(())
         })
         .await

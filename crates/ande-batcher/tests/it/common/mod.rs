@@ -183,6 +183,7 @@ impl PeerHandler for Handler {
             forks: Default::default(),
             forced: 0,
             takes_shares: false,
+            era: Default::default(),
             node_id: self.node_id,
             signer: Some(self.signer),
             name: "test".to_owned(),

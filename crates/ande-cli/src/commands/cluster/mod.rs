@@ -196,7 +196,13 @@ async fn newcomer(config: &NodeConfig, endpoint: Url) -> Result<ClusterMember> {
 impl Change {
     /// The configuration, and its last cluster.
     async fn read(&self) -> Result<(NodeConfig, ClusterConfig)> {
-        let config = self.config.node().await?;
+        let mut config = self.config.node().await?;
+        // Not every node can write its configuration, and not every user can read its data.
+        if !config.settles()
+            && let Ok(clusters) = ande_node::known_clusters(&config).await
+        {
+            config.clusters = clusters;
+        }
         let last = config.clusters.last().cloned().wrap_err(
             "the contract names the validators of this chain: see `ande validator register`",
         )?;
