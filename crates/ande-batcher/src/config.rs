@@ -113,6 +113,16 @@ impl BatcherConfig {
         self.fixed_place(if bytes + more > MAX_CALLDATA_BYTES { bytes + more } else { bytes })
     }
 
+    /// Whether a batch that is certified for one place must go to the other: the settlement chain would never take it
+    /// there, or the operator has said since that it has no blobs.
+    pub(crate) const fn must_leave(&self, place: DaKind, bytes: usize) -> bool {
+        match place {
+            DaKind::Calldata => bytes > MAX_CALLDATA_BYTES && self.max_blobs > 0,
+            DaKind::Blobs => bytes <= MAX_CALLDATA_BYTES && self.max_blobs == 0,
+            DaKind::Celestia => false,
+        }
+    }
+
     /// Whether batches go into blobs, or would if these were cheaper.
     #[must_use]
     pub const fn needs_blobs(&self) -> bool {

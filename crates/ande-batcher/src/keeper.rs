@@ -49,6 +49,30 @@ pub(crate) struct Keeper {
     pub(crate) pause: Pause,
 }
 
+#[derive(Clone, Copy)]
+enum Duty {
+    ReportVotes,
+    ReportCheckpoints,
+    Freeze,
+    SettleDowntime,
+    ConfirmPresence,
+    RecordRoot,
+    LookIntoJail,
+}
+
+impl Duty {
+    /// The most urgent first.
+    const ALL: [Self; 7] = [
+        Self::ReportVotes,
+        Self::ReportCheckpoints,
+        Self::Freeze,
+        Self::SettleDowntime,
+        Self::ConfirmPresence,
+        Self::RecordRoot,
+        Self::LookIntoJail,
+    ];
+}
+
 /// What is waited for.
 #[derive(Debug, Default)]
 pub(crate) struct Turns {
@@ -87,15 +111,28 @@ impl Keeper {
         self.pause.after(done, "a duty on the contract failed, trying again")
     }
 
+    /// The first duty that has something to do. One that fails, perhaps for good, holds up no other.
     async fn one_duty(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         self.advise(view).await?;
-        Ok(self.report_votes(view).await?
-            || self.report_checkpoints(view).await?
-            || self.freeze_next(view).await?
-            || self.settle_downtime(view).await?
-            || self.confirm_presence(view).await?
-            || self.record_root(view).await?
-            || self.look_into_jail(view).await?)
+        let mut failure = None;
+        for duty in Duty::ALL {
+            let done = match duty {
+                Duty::ReportVotes => self.report_votes(view).await,
+                Duty::ReportCheckpoints => self.report_checkpoints(view).await,
+                Duty::Freeze => self.freeze_next(view).await,
+                Duty::SettleDowntime => self.settle_downtime(view).await,
+                Duty::ConfirmPresence => self.confirm_presence(view).await,
+                Duty::RecordRoot => self.record_root(view).await,
+                Duty::LookIntoJail => self.look_into_jail(view).await,
+            };
+            match done {
+                Ok(false) => {}
+                Ok(true) => return failure.map_or(Ok(true), Err),
+                Err(error) if error.is_fatal() => return Err(error),
+                Err(error) => failure = failure.or(Some(error)),
+            }
+        }
+        failure.map_or(Ok(false), Err)
     }
 
     /// Brings the oldest pair of contradicting votes that the contract has not judged.

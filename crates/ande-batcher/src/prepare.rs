@@ -59,8 +59,9 @@ impl Preparer {
             return Ok(None);
         }
         let validators = set.committee.size();
-        // What is certified stays where it is.
         let kind = match (&row.qc, self.config.fixed_place_among(row.data.len(), validators)) {
+            (Some(_), Some(fixed)) if self.config.must_leave(row.da.kind, row.data.len()) => fixed,
+            // What is certified stays where it is.
             (Some(_), _) => row.da.kind,
             (None, Some(fixed)) => fixed,
             // Prices may change more often than a poster has attempts.

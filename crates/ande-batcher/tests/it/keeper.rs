@@ -72,6 +72,11 @@ impl Cluster {
 
     /// Halts the chain, and waits until all validators have said that they are there.
     async fn halt(&self) {
+        self.declare_halt().await;
+        self.until_all_are_there().await;
+    }
+
+    async fn declare_halt(&self) {
         let consensus = AndeConsensus::new(self.l1.consensus, self.l1.bank());
         eventually("the chain is halted", async || {
             self.l1.rpc("evm_increaseTime", (2 * 86_400,)).await;
@@ -80,6 +85,10 @@ impl Cluster {
         })
         .await;
         consensus.declareHalt().send().await.unwrap().get_receipt().await.unwrap();
+    }
+
+    async fn until_all_are_there(&self) {
+        let consensus = AndeConsensus::new(self.l1.consensus, self.l1.bank());
         eventually("all are there", async || {
             self.l1.mine(1).await;
             let said = consensus.PresenceConfirmed_filter().from_block(0).query().await.unwrap();
@@ -233,8 +242,12 @@ async fn a_proposer_that_misses_its_windows_is_jailed() {
     let skipped = cluster.l1.client().call(cluster.l1.consensus, &call, at).await.unwrap();
     assert_eq!(skipped, 2);
 
-    // After a halt it says that it is there, as the others do.
-    cluster.halt().await;
+    // After a halt it says that it is there, as the others do. So does one that has no set to judge downtime with.
+    cluster.nodes[2].lose_data().await;
+    cluster.declare_halt().await;
+    cluster.l1.mine(5).await;
+    cluster.restart(2).await;
+    cluster.until_all_are_there().await;
 }
 
 #[tokio::test]

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use alloy_primitives::Bytes;
-use ande_batcher::BatcherConfig;
-use ande_l1::test_support::eventually;
+use ande_batcher::{BatcherConfig, DataChoice};
+use ande_l1::test_support::{Liar, Lie, eventually};
+use ande_primitives::DaKind;
 use ande_store::BatchState;
 
 use crate::common::{Cluster, config, log, request};
@@ -35,6 +36,25 @@ async fn half_of_them_bind_themselves_to_nothing_and_with_the_next_one_posting_g
 
     shorten_batches(&mut cluster, 2).await;
     assert_eq!(cluster.until(1, BatchState::Included).await[0].header.end_height.0, 3);
+}
+
+#[tokio::test]
+async fn a_batch_that_is_certified_in_blobs_goes_to_calldata_when_there_are_none() {
+    log();
+    let mut cluster =
+        Cluster::start(1, BatcherConfig { data: DataChoice::Blobs, ..config() }).await;
+    let endpoint = Liar::start(cluster.l1.anvil.url()).await;
+    endpoint.tell(Lie::Osaka);
+    cluster.nodes[0].stop().await;
+    cluster.nodes[0].endpoint = Some(endpoint);
+    cluster.restart(0).await;
+    cluster.blocks(4).await;
+    eventually("it is certified", async || cluster.nodes[0].row(1).await?.qc).await;
+
+    cluster.nodes[0].stop().await;
+    cluster.nodes[0].config.max_blobs = 0;
+    cluster.restart(0).await;
+    assert_eq!(cluster.until(1, BatchState::Included).await[0].da.kind, DaKind::Calldata);
 }
 
 #[tokio::test]

@@ -84,6 +84,7 @@ pub fn classify(message: &str) -> Broadcast {
         "invalid chain id",
         "too many blobs",
         "rlp:",
+        "failed to decode signed transaction",
     ]) {
         Broadcast::Refused(message.to_owned())
     } else {
