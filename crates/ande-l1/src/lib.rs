@@ -27,6 +27,7 @@ mod final_state;
 mod forced;
 mod forks;
 mod heads;
+mod kept;
 mod log_span;
 mod pace;
 mod poller;

@@ -21,8 +21,9 @@ use crate::{
     BridgeView, Coordinators, L1Block, L1Client, L1Config, L1Error, L1View, Pace,
     final_state::{FinalState, PollError},
     forced::forced_tail,
+    kept::{keep, kept},
     read_config, read_tip,
-    validators::{keep_validators, kept_validators, read_validators},
+    validators::read_validators,
 };
 
 /// Everything is read again after this time even when no event asked for it.
@@ -96,8 +97,7 @@ impl Poller {
 
     /// Polls until `shutdown`; ends before only when the store failed or what is final contradicts it.
     pub(crate) async fn run(mut self, shutdown: CancellationToken) -> Result<(), StoreError> {
-        let validators = kept_validators(&self.store).await?;
-        self.view.send_modify(|view| view.validators = validators);
+        self.view.send_replace(kept(&self.store).await?);
         let mut failures = 0u32;
         loop {
             let polled = tokio::select! {
@@ -163,7 +163,8 @@ impl Poller {
         let final_block = self.final_state.highest(final_block).await?;
         // Where blocks are final at once, one may have come between the two questions.
         let latest = if final_block.number > latest.number { final_block } else { latest };
-        let mut next = self.view.borrow().clone();
+        let before = self.view.borrow().clone();
+        let mut next = before.clone();
         if !fresh {
             self.refused_span = None;
         }
@@ -194,6 +195,12 @@ impl Poller {
         next.last_ok = Some(Instant::now());
         next.endpoints = self.client.endpoints();
         next.error = None;
+        // Without the final state it is as launched as it was.
+        let is_launched = if self.final_due { before.accepted_at.is_some() } else { next.launched };
+        next.accepted_at = next.tip.map(|tip| tip.accepted_at).filter(|at| is_launched && *at != 0);
+        if let Err(error) = keep(&self.store, &before, &next).await {
+            warn!(%error, "what the settlement chain says cannot be stored for the next start");
+        }
         self.view.send_replace(next);
         Ok(())
     }
@@ -292,13 +299,7 @@ impl Poller {
         next.tip = Some(read_tip(client, coordinator, latest.hash).await?);
         next.queued = forced_tail(client, coordinator, latest).await?;
         next.last_term = Term(client.call(coordinator, &Coordinator::lastTermCall {}, at).await?);
-        let validators = read_validators(client, self.config.consensus, at).await?;
-        if validators != next.validators
-            && let Err(error) = keep_validators(&self.store, &validators).await
-        {
-            warn!(%error, "the list of validators cannot be stored");
-        }
-        next.validators = validators;
+        next.validators = read_validators(client, self.config.consensus, at).await?;
         // Parameters are fixed by the launch.
         if next.config.is_none() || !next.launched {
             next.config = Some(read_config(client, self.config.consensus).await?);

@@ -6,15 +6,12 @@ use alloy::{
 };
 use ande_contracts::AndeConsensus;
 use ande_primitives::NodeId;
-use ande_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
 use crate::{L1Client, L1Error};
 
 /// Validators asked for in one call.
 const PAGE: u32 = 64;
-/// Under which name the database has the last list.
-const KEPT: &str = "validators";
 
 /// Life cycle of a validator, as the contract names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,28 +79,6 @@ impl From<AndeConsensus::ValidatorView> for ValidatorInfo {
             status: view.status.into(),
         }
     }
-}
-
-/// Keeps the list for a start without the settlement chain: the sets do not say where the nodes are.
-///
-/// # Errors
-/// The database cannot be written, or the list is too long for it.
-pub(crate) async fn keep_validators(
-    store: &Store,
-    validators: &[ValidatorInfo],
-) -> Result<(), StoreError> {
-    let present: Vec<_> =
-        validators.iter().filter(|it| it.status != ValidatorStatus::Exited).collect();
-    store.put_meta(KEPT, serde_json::json!(present).to_string().as_bytes()).await
-}
-
-/// The list that was kept last.
-///
-/// # Errors
-/// The database cannot be read.
-pub(crate) async fn kept_validators(store: &Store) -> Result<Vec<ValidatorInfo>, StoreError> {
-    let kept = store.meta(KEPT).await?;
-    Ok(kept.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default())
 }
 
 /// All registered validators at a block, by id.

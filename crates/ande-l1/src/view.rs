@@ -78,6 +78,9 @@ pub struct L1View {
     pub bridge: Option<BridgeView>,
     /// Last accepted batch at the latest block.
     pub tip: Option<BatchTip>,
+    /// Its Unix time in seconds, also before the first read after a start; none before the first batch and while the
+    /// contract is halted.
+    pub accepted_at: Option<u64>,
     /// Last accepted batch at the final block.
     pub final_tip: Option<BatchTip>,
     /// The forced queue at the final block.

@@ -55,14 +55,16 @@ impl Settlement {
             warn!(wei = %genesis.uncovered(), "the genesis gives away ether that no deposit covers: deposit nothing of value");
         }
         let has_sets = store.last_set().await?.is_some();
+        let cursor = store.l1_cursor().await?;
+        let read_to = has_sets.then(|| cursor.map_or(0, |cursor| cursor.number));
         if !has_sets {
-            verify(&reader, config, has_sets, genesis_hash, stop).await?;
+            verify(&reader, config, None, genesis_hash, stop).await?;
         }
         let check = tokio::spawn({
             let (reader, config, stop) = (reader.clone(), config.clone(), stop.clone());
             async move {
                 if has_sets {
-                    verify(&reader, &config, has_sets, genesis_hash, &stop).await?;
+                    verify(&reader, &config, read_to, genesis_hash, &stop).await?;
                 }
                 stop.cancelled().await;
                 Ok(())
@@ -83,14 +85,15 @@ impl Settlement {
 
 /// Refuses a wrong settlement chain, wrong contracts, and times that would stop the chain at every
 /// epoch on any settlement chain. While the chain is unreachable a fresh node waits for it; one that has validator sets of
-/// this deployment goes on with them.
+/// this deployment goes on with them. That one has `read_to`, the block of its last read: endpoints that have not reached
+/// it may not know the contracts yet.
 ///
 /// # Errors
 /// What is wrong with the deployment.
 async fn verify(
     reader: &L1Reader,
     config: &NodeConfig,
-    has_sets: bool,
+    read_to: Option<u64>,
     genesis_hash: B256,
     stop: &CancellationToken,
 ) -> Result<(), NodeError> {
@@ -109,12 +112,24 @@ async fn verify(
             }
             Err(NodeError::Deployment(DeploymentError::L1(error))) if error.is_transient() => {
                 warn!(attempt, %error, "the settlement chain cannot be reached");
-                if has_sets && attempt >= ATTEMPTS_WITH_SETS {
+                if read_to.is_some() && attempt >= ATTEMPTS_WITH_SETS {
                     warn!("going on with the stored validator sets; the chain will be read later");
                     return Ok(());
                 }
             }
-            Err(error) => return Err(error),
+            Err(error) => {
+                let latest = reader.client().by_majority().latest_block().await;
+                let (Ok(latest), Some(read_to)) = (latest, read_to) else { return Err(error) };
+                if latest.number >= read_to {
+                    return Err(error);
+                }
+                warn!(
+                    latest = latest.number,
+                    read_to,
+                    "the settlement endpoints are behind; going on with the stored validator sets"
+                );
+                return Ok(());
+            }
         }
         tokio::select! {
             () = stop.cancelled() => return Ok(()),

@@ -246,7 +246,7 @@ async fn the_next_endpoint_is_used_when_one_fails() {
 
 #[tokio::test]
 async fn the_forced_queue_is_read_when_final_and_survives_restarts() {
-    let l1 = TestL1::start(Plan { min_validators: 1, ..PLAN }).await;
+    let mut l1 = TestL1::start(Plan { min_validators: 1, ..PLAN }).await;
     let dir = tempfile::tempdir().unwrap();
     let store = crate::common::store(&l1, dir.path()).await;
     let reader = Reader::start(&l1, &store, Finality::Finalized);
@@ -281,6 +281,7 @@ async fn the_forced_queue_is_read_when_final_and_survives_restarts() {
     assert_eq!(entries.iter().map(|entry| entry.index).collect::<Vec<_>>(), [40, 41]);
     assert_eq!(store.last_forced().await.unwrap().as_ref(), entries.last());
     reader.stop().await;
+    l1.anvil.stop().await;
     let reader = Reader::start(&l1, &store, Finality::Finalized);
     let view = reader.until("known entries", |view| view.forced.tail == 42).await;
     assert_eq!(view.forced.settled(Duration::from_secs(3_600)), 42, "known before the start");

@@ -106,22 +106,29 @@ impl BridgeWatch {
                 let l1 = self.l1.borrow();
                 (l1.bridge.clone(), l1.queued)
             };
-            let Some(view) = view else { continue };
             // A node that stops freezes too.
             let is_alarmed = self.alarm.freeze.is_cancelled() && !stop.is_cancelled();
-            if let Err(error) = self.look(&view, queued, is_alarmed).await {
+            if let Err(error) = self.look(view.as_ref(), queued, is_alarmed).await {
                 warn!(%error, "the bridge cannot be compared with the chain");
             }
+            let Some(view) = view else { continue };
             let open =
                 view.records.iter().filter(|it| !self.compared.contains(&(it.height, it.root)));
             self.metrics.bridge_unverified.set(open.count() as u64);
         }
     }
 
-    async fn look(&mut self, view: &BridgeView, queued: u64, is_alarmed: bool) -> Result<()> {
+    async fn look(
+        &mut self,
+        view: Option<&BridgeView>,
+        queued: u64,
+        is_alarmed: bool,
+    ) -> Result<()> {
         let head = self.evm.head().number;
         let known = self.store.last_forced().await?.map_or(0, |last| last.index + 1);
         self.compare_deposits(self.last_within(known, head).await?).await?;
+        // So far it needs only what is stored.
+        let Some(view) = view else { return Ok(()) };
         // Entries that the queue lacks may mean that the endpoints are behind, but not when these have shown a forgery.
         // The contract takes no true batch of such blocks, so one is shown before their ether can leave.
         if is_alarmed && !self.has_forged_deposit {

@@ -38,12 +38,13 @@ impl Inclusion {
     }
 }
 
-/// By the clock of the settlement chain, which goes on when it cannot be asked; none before the first
-/// batch and while the contract is halted.
+/// By the clock of the settlement chain, which goes on when it cannot be asked; by the own one before it was.
 fn since_last_batch(view: &L1View) -> Option<Duration> {
-    let accepted_at = view.tip.filter(|_| view.launched)?.accepted_at;
-    let known = Duration::from_secs(view.latest_time.saturating_sub(accepted_at));
-    (accepted_at != 0).then(|| known.saturating_add(view.age().unwrap_or_default()))
+    let now = match view.latest_time {
+        0 => Duration::from_millis(ande_clock::now_ms()),
+        time => Duration::from_secs(time).saturating_add(view.age().unwrap_or_default()),
+    };
+    Some(now.saturating_sub(Duration::from_secs(view.accepted_at?)))
 }
 
 #[cfg(test)]
@@ -51,7 +52,7 @@ mod tests {
     use std::time::Instant;
 
     use alloy_primitives::{Address, B256, U256};
-    use ande_l1::{BatchTip, ValidatorInfo, ValidatorStatus};
+    use ande_l1::{ValidatorInfo, ValidatorStatus};
 
     use super::*;
 
@@ -86,19 +87,16 @@ mod tests {
 
     #[test]
     fn transactions_are_refused_when_no_batch_was_accepted_for_too_long() {
-        let tip = BatchTip { accepted_at: 100 * HOUR, ..BatchTip::default() };
         let view = |hours: u64| L1View {
-            launched: true,
             latest_time: hours * HOUR,
-            tip: Some(tip),
+            accepted_at: Some(100 * HOUR),
             ..L1View::default()
         };
         assert!(!refused(L1View::default()), "nothing is known");
         assert!(!refused(view(112)));
         assert!(refused(view(113)));
-        assert!(!refused(L1View { launched: false, ..view(113) }), "no block comes anyway");
-        let first = BatchTip::default();
-        assert!(!refused(L1View { tip: Some(first), ..view(113) }), "no batch yet");
+        assert!(!refused(L1View { accepted_at: None, ..view(113) }), "no batch yet, or halted");
+        assert!(refused(view(0)), "only the stored time is known");
         let Some(then) = Instant::now().checked_sub(Duration::from_secs(2)) else { return };
         let mut lost = view(112);
         lost.last_ok = Some(then);

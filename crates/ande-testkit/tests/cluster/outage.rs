@@ -86,8 +86,6 @@ async fn blocks_go_on_without_the_settlement_chain_and_batches_catch_up() -> Res
             // Nodes that start meanwhile find each other by what they have stored.
             for index in [0, 1] {
                 cluster.kill(index).await?;
-            }
-            for index in [0, 1] {
                 cluster.restart(index)?;
             }
             cluster.wait_height(0, watch.height() + 5, BUSY).await?;

@@ -1,0 +1,46 @@
+//! What a node needs of the view when it starts while the settlement chain cannot be read.
+
+use ande_store::{Store, StoreError};
+use serde::de::DeserializeOwned;
+use serde_json::json;
+
+use crate::{ForcedView, L1View, ValidatorStatus};
+
+/// Names in the database. The sets do not say where the nodes are.
+const VALIDATORS: &str = "validators";
+const ACCEPTED_AT: &str = "accepted_at";
+
+/// Stores what has changed.
+///
+/// # Errors
+/// The database cannot be written, or the list of validators is too long for it.
+pub(crate) async fn keep(store: &Store, before: &L1View, now: &L1View) -> Result<(), StoreError> {
+    if now.accepted_at != before.accepted_at {
+        store.put_meta(ACCEPTED_AT, json!(now.accepted_at).to_string().as_bytes()).await?;
+    }
+    if now.validators != before.validators {
+        let present: Vec<_> =
+            now.validators.iter().filter(|it| it.status != ValidatorStatus::Exited).collect();
+        store.put_meta(VALIDATORS, json!(present).to_string().as_bytes()).await?;
+    }
+    Ok(())
+}
+
+/// The view before the first read.
+///
+/// # Errors
+/// The database cannot be read.
+pub(crate) async fn kept(store: &Store) -> Result<L1View, StoreError> {
+    let entries = store.last_forced().await?.map_or(0, |last| last.index + 1);
+    Ok(L1View {
+        validators: read(store, VALIDATORS).await?,
+        accepted_at: read(store, ACCEPTED_AT).await?,
+        forced: ForcedView::known(entries),
+        ..L1View::default()
+    })
+}
+
+async fn read<T: DeserializeOwned + Default>(store: &Store, name: &str) -> Result<T, StoreError> {
+    let text = store.meta(name).await?;
+    Ok(text.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default())
+}
