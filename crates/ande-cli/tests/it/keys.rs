@@ -102,7 +102,9 @@ fn a_keystore_of_ours_is_opened_by_cast() {
     let found = dir.cast("decrypt-keystore owner.json --keystore-dir .");
     assert!(found.contains(DIGITS), "{found}");
 
-    let made = dir.keys("new --keystore made.json --password-file password");
+    // As in a container whose files are read-only.
+    let env = [("TMPDIR", "/nowhere")];
+    let made = dir.keys_with("new --keystore made.json --password-file password", &env, "");
     let found = dir.cast("address --keystore made.json --password-file password");
     assert_eq!(made["validator"], found.trim().to_lowercase());
     let shown = dir.keys("inspect made.json --password-file password");

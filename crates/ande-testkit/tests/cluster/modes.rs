@@ -326,6 +326,15 @@ async fn followers_wait_for_their_single_leader_until_another_is_named() -> Resu
                 Ok(log.contains("has blocks of a later [[cluster]]").then_some(()))
             };
             wait_until("the lost leader refuses to go on", LIMIT, refuses).await?;
+
+            // An engine that halts is seen to, before its process ends.
+            cluster.kill(2).await?;
+            let _taken = std::net::TcpListener::bind(cluster.node(2)?.p2p())?;
+            cluster.restart(2)?;
+            let halted = async || {
+                Ok(cluster.counter(2, "ande_consensus_halted").await.ok().filter(|it| *it == 1))
+            };
+            wait_until("the metric says so", LIMIT, halted).await?;
             Ok(())
         })
         .await

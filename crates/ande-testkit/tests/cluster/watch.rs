@@ -1,6 +1,7 @@
 //! What operators see with `ande status`, `ande why-stalled` and `ande doctor`.
 
 use std::{
+    os::unix::fs::PermissionsExt,
     process::Command,
     sync::{Mutex, PoisonError},
     time::Duration,
@@ -125,6 +126,13 @@ async fn shows_a_healthy_chain(cluster: &TestCluster) -> Result<()> {
         Ok((code == 0 && ours.is_empty()).then_some(()))
     })
     .await?;
+
+    // A key that it cannot read does not make the running node a stranger.
+    let key = cluster.cluster().nodes()[0].dir().join("validator.key");
+    std::fs::set_permissions(&key, PermissionsExt::from_mode(0o640))?;
+    let (_, text) = ande(cluster, &[&words[..], &[config]].concat(), &[]).await?;
+    std::fs::set_permissions(&key, PermissionsExt::from_mode(0o600))?;
+    ensure!(text.contains("key-permissions") && !text.contains("guard-held"), "{text}");
 
     // A transaction is found wherever it is.
     let (mut wallet, rpc) = (cluster.wallet().await?, cluster.rpc(0)?);
