@@ -260,7 +260,6 @@ async fn keep(
         metrics: parts.metrics,
         takeover: config.takeover,
         turns: Turns::default(),
-        pause: Pause::default(),
     };
     let tick = tick(&config);
     let work = async {

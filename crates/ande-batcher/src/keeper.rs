@@ -46,7 +46,6 @@ pub(crate) struct Keeper {
     /// How long the members before this one in a task's order are waited for, each.
     pub(crate) takeover: Duration,
     pub(crate) turns: Turns,
-    pub(crate) pause: Pause,
 }
 
 #[derive(Clone, Copy)]
@@ -76,6 +75,8 @@ impl Duty {
 /// What is waited for.
 #[derive(Debug, Default)]
 pub(crate) struct Turns {
+    /// After failures of each duty.
+    pauses: [Pause; Duty::ALL.len()],
     freezing: Waiting,
     /// Epoch that this node froze last.
     frozen: Option<(Era, u64)>,
@@ -104,35 +105,34 @@ impl Keeper {
     /// Fatal errors only; others are logged and tried again after a pause.
     pub(crate) async fn step(&mut self) -> Result<bool, BatcherError> {
         let view = self.view.borrow().clone();
-        if self.pause.is_on() || !view.is_up() {
+        if !view.is_up() {
             return Ok(false);
         }
-        let done = self.one_duty(&view).await;
-        self.pause.after(done, "a duty on the contract failed, trying again")
-    }
-
-    /// The first duty that has something to do. One that fails, perhaps for good, holds up no other.
-    async fn one_duty(&mut self, view: &L1View) -> Result<bool, BatcherError> {
-        self.advise(view).await?;
-        let mut failure = None;
+        self.advise(&view).await;
         for duty in Duty::ALL {
-            let done = match duty {
-                Duty::ReportVotes => self.report_votes(view).await,
-                Duty::ReportCheckpoints => self.report_checkpoints(view).await,
-                Duty::Freeze => self.freeze_next(view).await,
-                Duty::SettleDowntime => self.settle_downtime(view).await,
-                Duty::ConfirmPresence => self.confirm_presence(view).await,
-                Duty::RecordRoot => self.record_root(view).await,
-                Duty::LookIntoJail => self.look_into_jail(view).await,
-            };
-            match done {
-                Ok(false) => {}
-                Ok(true) => return failure.map_or(Ok(true), Err),
-                Err(error) if error.is_fatal() => return Err(error),
-                Err(error) => failure = failure.or(Some(error)),
+            // One that fails, perhaps for good, holds up no other.
+            if self.turns.pauses[duty as usize].is_on() {
+                continue;
+            }
+            let done = self.attend(duty, &view).await;
+            let pause = &mut self.turns.pauses[duty as usize];
+            if pause.after(done, "a duty on the contract failed, trying again")? {
+                return Ok(true);
             }
         }
-        failure.map_or(Ok(false), Err)
+        Ok(false)
+    }
+
+    async fn attend(&mut self, duty: Duty, view: &L1View) -> Result<bool, BatcherError> {
+        match duty {
+            Duty::ReportVotes => self.report_votes(view).await,
+            Duty::ReportCheckpoints => self.report_checkpoints(view).await,
+            Duty::Freeze => self.freeze_next(view).await,
+            Duty::SettleDowntime => self.settle_downtime(view).await,
+            Duty::ConfirmPresence => self.confirm_presence(view).await,
+            Duty::RecordRoot => self.record_root(view).await,
+            Duty::LookIntoJail => self.look_into_jail(view).await,
+        }
     }
 
     /// Brings the oldest pair of contradicting votes that the contract has not judged.
@@ -228,13 +228,13 @@ impl Keeper {
 
     /// Says what can be done when the contract stands still: halting and relaunching give up blocks or
     /// take new sets, so people decide on them and no node does.
-    async fn advise(&mut self, view: &L1View) -> Result<(), BatcherError> {
-        let Some(tip) = view.tip else { return Ok(()) };
+    async fn advise(&mut self, view: &L1View) {
+        let Some(tip) = view.tip else { return };
         let still = view.latest_time.saturating_sub(tip.accepted_at) >= STANDSTILL;
         let looked = self.turns.standstill.is_some_and(|at| at.elapsed() < LOOK_EVERY);
         let never_launched = !view.launched && view.era == Era(0);
         if !still || looked || never_launched || self.turns.advised == Some((view.era, tip.index)) {
-            return Ok(());
+            return;
         }
         self.turns.standstill = Some(Instant::now());
         let (client, at) = (self.transactions.client(), BlockId::latest());
@@ -257,7 +257,6 @@ impl Keeper {
                 "no batch is accepted any more; anyone may end that, and no node does"
             );
         }
-        Ok(())
     }
 
     /// Freezes the set of the epoch after the next, where the contract leaves that to its users: with

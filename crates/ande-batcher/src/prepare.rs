@@ -59,8 +59,14 @@ impl Preparer {
             return Ok(None);
         }
         let validators = set.committee.size();
+        // Other data under the attempt of a certificate would be slashed.
+        let attempt = match row.qc {
+            Some(_) => attempt::next(&set.committee, row.attempt),
+            None => Some(row.attempt),
+        };
+        let moves = attempt.is_some() && self.config.must_leave(row.da.kind, row.data.len());
         let kind = match (&row.qc, self.config.fixed_place_among(row.data.len(), validators)) {
-            (Some(_), Some(fixed)) if self.config.must_leave(row.da.kind, row.data.len()) => fixed,
+            (Some(_), Some(fixed)) if moves => fixed,
             // What is certified stays where it is.
             (Some(_), _) => row.da.kind,
             (None, Some(fixed)) => fixed,
@@ -87,8 +93,10 @@ impl Preparer {
             return Ok(Some((row, bundle)));
         }
         let change = |row: &mut BatchRow| {
+            if row.qc.take().is_some() {
+                row.attempt = attempt.unwrap_or(row.attempt);
+            }
             row.da = da;
-            row.qc = None;
         };
         let row = self.ledger.update(index, row.header.content_hash(), change).await?;
         Ok(row.map(|row| (row, bundle)))

@@ -44,3 +44,29 @@ async fn read<T: DeserializeOwned + Default>(store: &Store, name: &str) -> Resul
     let text = store.meta(name).await?;
     Ok(text.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default())
 }
+
+#[cfg(test)]
+mod tests {
+    use alloy::primitives::{Address, B256};
+    use ande_store::ChainIdentity;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn the_time_of_the_last_batch_is_kept_until_a_halt() {
+        let dir = tempfile::tempdir().unwrap();
+        let identity = ChainIdentity {
+            l1_chain_id: 1,
+            consensus: Address::ZERO,
+            coordinator: Address::ZERO,
+            l2_chain_id: 2,
+            genesis_hash: B256::ZERO,
+        };
+        let store = Store::open(dir.path(), identity).await.unwrap();
+        for accepted_at in [Some(7), None] {
+            let before = kept(&store).await.unwrap();
+            keep(&store, &before, &L1View { accepted_at, ..L1View::default() }).await.unwrap();
+            assert_eq!(kept(&store).await.unwrap().accepted_at, accepted_at);
+        }
+    }
+}

@@ -196,7 +196,7 @@ impl Poller {
         next.endpoints = self.client.endpoints();
         next.error = None;
         // Without the final state it is as launched as it was.
-        let is_launched = if self.final_due { before.accepted_at.is_some() } else { next.launched };
+        let is_launched = next.launched || (self.final_due && before.accepted_at.is_some());
         next.accepted_at = next.tip.map(|tip| tip.accepted_at).filter(|at| is_launched && *at != 0);
         if let Err(error) = keep(&self.store, &before, &next).await {
             warn!(%error, "what the settlement chain says cannot be stored for the next start");

@@ -60,11 +60,6 @@ pub(crate) async fn begin(
                     return Ok(config);
                 }
             }
-            // They were there before: the endpoints are behind.
-            Err(NodeError::Deployment(DeploymentError::NoCode(address))) if known.is_some() => {
-                warn!(%address, "the settlement endpoints do not know the contract");
-                return Ok(config);
-            }
             checked => break checked?,
         }
         if stop.run_until_cancelled(tokio::time::sleep(RETRY)).await.is_none() {

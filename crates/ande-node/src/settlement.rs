@@ -97,7 +97,7 @@ async fn verify(
     genesis_hash: B256,
     stop: &CancellationToken,
 ) -> Result<(), NodeError> {
-    let mut attempt = 0u32;
+    let (mut attempt, mut was_behind) = (0u32, false);
     loop {
         attempt = attempt.saturating_add(1);
         match verify_once(reader, config, genesis_hash).await {
@@ -118,17 +118,21 @@ async fn verify(
                 }
             }
             Err(error) => {
+                let Some(read_to) = read_to else { return Err(error) };
                 let latest = reader.client().by_majority().latest_block().await;
-                let (Ok(latest), Some(read_to)) = (latest, read_to) else { return Err(error) };
-                if latest.number >= read_to {
+                let is_behind = !latest.is_ok_and(|latest| latest.number >= read_to);
+                // They may have caught up since the check.
+                if !is_behind && !std::mem::take(&mut was_behind) {
                     return Err(error);
                 }
-                warn!(
-                    latest = latest.number,
-                    read_to,
-                    "the settlement endpoints are behind; going on with the stored validator sets"
-                );
-                return Ok(());
+                if is_behind && !std::mem::replace(&mut was_behind, true) {
+                    let error = with_causes(&error);
+                    warn!(
+                        error,
+                        read_to,
+                        "the settlement endpoints are behind; going on with the stored validator sets"
+                    );
+                }
             }
         }
         tokio::select! {

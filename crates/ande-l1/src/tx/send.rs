@@ -142,6 +142,7 @@ mod tests {
         ("unexpected eip-4844 sidecar after osaka", Class::Refused),
         ("transaction priority fee below minimum required priority fee 7", Class::Underpriced),
         ("exceeds max transaction gas limit", Class::Refused),
+        ("failed to decode signed transaction", Class::Refused),
         // Erigon: txnprovider/txpool/txpoolcfg
         ("could not replace existing tx", Class::Underpriced),
         ("ALREADY_EXISTS: already known", Class::Accepted),

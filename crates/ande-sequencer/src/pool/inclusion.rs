@@ -31,7 +31,7 @@ impl Inclusion {
         }
         let since = since_last_batch(&view).filter(|since| *since > self.limit)?;
         Some(format!(
-            "the settlement chain has accepted no batch for {} hours, so what is sent now could become \
+            "as far as this node knows the settlement chain has accepted no batch for {} hours, so what is sent now could become \
              void; send it again when batches are accepted",
             since.as_secs() / 3_600
         ))

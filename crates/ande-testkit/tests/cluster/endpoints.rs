@@ -80,11 +80,12 @@ async fn nodes_with_a_lying_endpoint_among_three_go_on() -> Result<()> {
             // An endpoint that syncs anew does not know the contracts yet.
             let syncing = Liar::start(upstream).await;
             syncing.tell(Lie::Older(0));
+            let next = cluster.wait_in_sync(BUSY).await? + 3;
             read_over(cluster, 2, std::slice::from_ref(&syncing)).await?;
             let log = cluster.node(2)?.dir().join("node.log");
             let goes_on = async || Ok(fs::read_to_string(&log)?.find("endpoints are behind"));
             wait_until("the node goes on without it", BUSY, goes_on).await?;
-            cluster.wait_height(2, cluster.height().await + 1, BUSY).await
+            cluster.wait_height(2, next, BUSY).await
         })
         .await
 }
