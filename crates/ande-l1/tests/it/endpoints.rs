@@ -191,7 +191,9 @@ async fn a_frozen_endpoint_costs_no_timeout() {
     frozen.anvil.freeze();
     let ask = client.block(BlockNumberOrTag::Latest);
     let head = tokio::time::timeout(Duration::from_secs(60), ask).await.unwrap().unwrap();
+    // Its late answer would count.
+    let standing = client.endpoints()[0].standing;
     frozen.anvil.thaw();
     assert_eq!(head.unwrap().number, setup.truth(BlockNumberOrTag::Latest).await.0);
-    assert_eq!(client.endpoints()[0].standing, Standing::Silent);
+    assert_eq!(standing, Standing::Silent);
 }
