@@ -12,7 +12,7 @@ groups:
           description: "Prometheus cannot read the node's metrics: the process is gone, frozen, or its ops port is not reachable. Each missing validator uses up fault tolerance; the others go on as long as more than two thirds of the weight is there."
           runbook: docs/runbooks/AndeNodeDown.md
       - alert: AndeExecutionClientDown
-        expr: "ande:execution_client:down"
+        expr: "ande:execution_client:down == 1"
         for: 1m
         labels:
           severity: page
@@ -142,7 +142,7 @@ groups:
   - name: ande-chain
     rules:
       - alert: AndeQuorumLost
-        expr: "ande:quorum:lost"
+        expr: "ande:validators:too_few == 1"
         for: 5s
         labels:
           severity: page
@@ -160,7 +160,7 @@ groups:
           description: "As many validators are missing as the set survives."
           runbook: docs/runbooks/AndeQuorumAtRisk.md
       - alert: AndeChainStalled
-        expr: "changes(ande:chain_height:max[1m]) == 0 unless on () ande:quorum:lost unless on () (sum(ande_consensus_paused) > ande:validators:tolerated) unless on () (max(ande_consensus_waiting_for_set) == 1)"
+        expr: "changes(ande:chain_height:max[1m]) == 0 unless on () (ande:validators:too_few == 1) unless on () (sum(ande_consensus_paused) > ande:validators:tolerated) unless on () (max(ande_consensus_waiting_for_set) == 1)"
         for: 30s
         labels:
           severity: page
@@ -371,7 +371,7 @@ groups:
           description: "It is in the queue of the contract and final, and no block has consumed it. An hour after it was queued the contract refuses batches that leave it out, unless posting catches up after an outage, and a day later anybody may force it, which makes all blocks after the last batch void."
           runbook: docs/runbooks/AndeForcedLate.md
       - alert: AndeBatchLag
-        expr: "max(ande_da_waiting_seconds) > 3 * max(ande_da_interval_seconds) unless on () max_over_time(ande:quorum:lost[1m]) unless on () (max(min_over_time(ande_l1_up[1m])) == 0)"
+        expr: "max(ande_da_waiting_seconds) > 3 * max(ande_da_interval_seconds) unless on () (max_over_time(ande:validators:too_few[1m]) == 1) unless on () (max(min_over_time(ande_l1_up[1m])) == 0)"
         for: 15s
         labels:
           severity: page

@@ -17,13 +17,13 @@ groups:
       - record: ande:validators:tolerated
         expr: "max(max_over_time(ande_consensus_fault_tolerance[10m]))"
       - record: ande:execution_client:down
-        expr: "ande_execution_client_up == 0 and ande_execution_client_failures_total > 0"
+        expr: "(ande_execution_client_up == bool 0) * (ande_execution_client_failures_total > bool 0)"
       - record: ande:validators:working
-        expr: "count(ande_consensus_is_validator == 1 and ande_consensus_halted == 0 unless ande:execution_client:down) or vector(0)"
+        expr: "count(ande_consensus_is_validator == 1 and ande_consensus_halted == 0 unless ande:execution_client:down == 1) or vector(0)"
       - record: ande:validators:missing
         expr: "(ande:validators:expected - ande:validators:working) and on () (count(up{job=\"sequencer\",role!=\"follower\"}) >= ande:validators:expected)"
-      - record: ande:quorum:lost
-        expr: "ande:validators:missing > ande:validators:tolerated unless on () (delta(ande:chain_height:max[20s]) > 0)"
+      - record: ande:validators:too_few
+        expr: "(ande:validators:missing > bool ande:validators:tolerated) * (delta(ande:chain_height:max[20s]) <= bool 0 or vector(1))"
       - record: ande:batch:age_seconds
         expr: "time() - max(ande_da_last_posted_timestamp_seconds > 0)"
       - record: ande:rpc_errors:ratio5m

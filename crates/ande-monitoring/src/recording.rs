@@ -28,15 +28,15 @@ pub const RECORDINGS: &[Recording] = &[
     // Of the last minutes, so that the answer outlives the nodes that gave it.
     rule("ande:validators:expected", "max(max_over_time(ande_consensus_active_validators[10m]))"),
     rule("ande:validators:tolerated", "max(max_over_time(ande_consensus_fault_tolerance[10m]))"),
-    // Nodes without a client have neither.
+    // 1 or 0. A node without a client has no failures.
     rule(
         "ande:execution_client:down",
-        "ande_execution_client_up == 0 and ande_execution_client_failures_total > 0",
+        "(ande_execution_client_up == bool 0) * (ande_execution_client_failures_total > bool 0)",
     ),
     rule(
         "ande:validators:working",
         "count(ande_consensus_is_validator == 1 and ande_consensus_halted == 0 \
-         unless ande:execution_client:down) or vector(0)",
+         unless ande:execution_client:down == 1) or vector(0)",
     ),
     // Says something only where every validator is scraped.
     rule(
@@ -44,11 +44,11 @@ pub const RECORDINGS: &[Recording] = &[
         "(ande:validators:expected - ande:validators:working) \
          and on () (count(up{job=\"sequencer\",role!=\"follower\"}) >= ande:validators:expected)",
     ),
-    // What is tolerated counts the heaviest validators; light ones may be missing while blocks come.
+    // 1 or 0. What is tolerated counts the heaviest validators; light ones may be missing while blocks come.
     rule(
-        "ande:quorum:lost",
-        "ande:validators:missing > ande:validators:tolerated \
-         unless on () (delta(ande:chain_height:max[20s]) > 0)",
+        "ande:validators:too_few",
+        "(ande:validators:missing > bool ande:validators:tolerated) \
+         * (delta(ande:chain_height:max[20s]) <= bool 0 or vector(1))",
     ),
     rule("ande:batch:age_seconds", "time() - max(ande_da_last_posted_timestamp_seconds > 0)"),
     rule(

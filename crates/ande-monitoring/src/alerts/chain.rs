@@ -8,7 +8,7 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeQuorumLost",
         severity: Page,
-        expr: "ande:quorum:lost",
+        expr: "ande:validators:too_few == 1",
         hold: "5s",
         summary: "too few validators work: no block can be certified",
         meaning: "More validators are down, halted or outside the committee than the set survives. The \
@@ -67,7 +67,7 @@ pub(super) const ALERTS: &[Alert] = &[
         name: "AndeChainStalled",
         severity: Page,
         expr: "changes(ande:chain_height:max[1m]) == 0 \
-               unless on () ande:quorum:lost \
+               unless on () (ande:validators:too_few == 1) \
                unless on () (sum(ande_consensus_paused) > ande:validators:tolerated) \
                unless on () (max(ande_consensus_waiting_for_set) == 1)",
         hold: "30s",

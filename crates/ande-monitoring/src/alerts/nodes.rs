@@ -46,13 +46,13 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeExecutionClientDown",
         severity: Page,
-        expr: "ande:execution_client:down",
+        expr: "ande:execution_client:down == 1",
         hold: "1m",
         summary: "{{ $labels.instance }} does not vote: its execution client gives no verdicts",
         meaning: "The external execution client of this node is down, slow, or judges a block otherwise than \
                   the embedded EVM. The node follows the chain, and counts as a missing validator.",
         look: &[
-            "curl -s $OPS/status | jq .execution_client",
+            "curl -s $OPS/metrics | grep -e ande_execution_client_up -e ande_execution_client_head",
             "grep 'execution client' $LOG | tail -n 20",
         ],
         act: &[

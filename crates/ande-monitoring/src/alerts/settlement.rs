@@ -212,7 +212,7 @@ pub(super) const ALERTS: &[Alert] = &[
         name: "AndeBatchLag",
         severity: Page,
         expr: "max(ande_da_waiting_seconds) > 3 * max(ande_da_interval_seconds) \
-               unless on () max_over_time(ande:quorum:lost[1m]) \
+               unless on () (max_over_time(ande:validators:too_few[1m]) == 1) \
                unless on () (max(min_over_time(ande_l1_up[1m])) == 0)",
         hold: "15s",
         summary: "a batch waits for three times as long as one takes",
