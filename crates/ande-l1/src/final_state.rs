@@ -165,9 +165,6 @@ impl FinalState {
         let tail = forced_tail(&client, coordinator, block).await?;
         let last = self.store.last_forced().await?;
         let (mut next, mut acc) = last.map_or((0, B256::ZERO), |last| (last.index + 1, last.acc));
-        if !self.forced_checked {
-            *view = ForcedView::known(next);
-        }
         if tail < next {
             // Final entries stay; the block of an endpoint that is behind has fewer.
             debug!(tail, stored = next, "the forced queue of this final block is shorter");

@@ -122,10 +122,10 @@ async fn verify(
                 let latest = reader.client().by_majority().latest_block().await;
                 let is_behind = !latest.is_ok_and(|latest| latest.number >= read_to);
                 // They may have caught up since the check.
-                if !is_behind && !std::mem::take(&mut was_behind) {
+                if !is_behind && !was_behind {
                     return Err(error);
                 }
-                if is_behind && !std::mem::replace(&mut was_behind, true) {
+                if !was_behind {
                     let error = with_causes(&error);
                     warn!(
                         error,
@@ -133,6 +133,7 @@ async fn verify(
                         "the settlement endpoints are behind; going on with the stored validator sets"
                     );
                 }
+                was_behind = is_behind;
             }
         }
         tokio::select! {

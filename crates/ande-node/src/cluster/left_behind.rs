@@ -16,7 +16,6 @@ use crate::error::NodeError;
 const GRACE: Duration = Duration::from_secs(10);
 
 /// Compares the clusters that this node knows with what the other members say.
-#[derive(Clone)]
 pub(crate) struct LeftBehind {
     pub(crate) others: watch::Receiver<BTreeMap<NodeId, Hello>>,
     pub(crate) store: Store,

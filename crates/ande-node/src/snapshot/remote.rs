@@ -192,16 +192,11 @@ impl Remote {
         self.body(response).await
     }
 
-    async fn body(&self, mut response: reqwest::Response) -> Result<Bytes, SnapshotError> {
+    async fn body(&self, response: reqwest::Response) -> Result<Bytes, SnapshotError> {
         let failed = |reason: String| failed(&self.url, reason);
-        let mut bytes = Vec::new();
-        while let Some(part) = response.chunk().await.map_err(|error| failed(error.to_string()))? {
-            bytes.extend_from_slice(&part);
-            if bytes.len() > MAX_PIECE_BYTES {
-                return Err(failed("a piece does not end".to_owned()));
-            }
-        }
-        Ok(bytes.into())
+        let body = ande_peer::body(response, MAX_PIECE_BYTES).await;
+        let body = body.map_err(|error| failed(error.to_string()))?;
+        body.map(Bytes::from).ok_or_else(|| failed("a piece does not end".to_owned()))
     }
 }
 
