@@ -4,7 +4,7 @@ use std::{fmt, sync::Arc};
 
 use alloy_primitives::{Address as ChainAddress, B256};
 use ande_consensus::{ConsensusSigner, EngineError, StartHeight};
-use ande_primitives::Domain;
+use ande_primitives::{Domain, EpochSet};
 use bytes::Bytes;
 use malachitebft_codec::Codec as _;
 use malachitebft_core_consensus::{
@@ -19,10 +19,11 @@ use malachitebft_signing::{Signer as _, VerifierExt as _};
 use tokio::sync::mpsc;
 
 use crate::{
+    certificate::to_chain,
     codec::Codec,
     context::{Address, BlockHash, Ctx, ValidatorSet},
     height_sets::HeightSets,
-    shares::{Collector, Plan, Unsigned, Way},
+    shares::{Coding, Collector, Way},
     signing::{EngineSigner, EngineVerifier},
     wire::{CHUNK_BYTES, ProposalPart},
 };
@@ -40,6 +41,7 @@ pub struct Voter {
 struct Effects {
     signer: EngineSigner,
     verifier: EngineVerifier,
+    set: Arc<EpochSet>,
     published: Vec<Vec<u8>>,
     has_decided: bool,
 }
@@ -76,6 +78,7 @@ impl Voter {
         let effects = Effects {
             verifier: EngineVerifier::new(domain.clone(), sets.clone()),
             signer: EngineSigner::new(signer, sets, mpsc::unbounded_channel().0),
+            set: start.set.clone(),
             published: Vec::new(),
             has_decided: false,
         };
@@ -87,9 +90,30 @@ impl Voter {
         Ok(voter)
     }
 
-    /// Has the sign guard note its own block, before anybody sees it; false when the guard knows another.
-    pub async fn may_propose(&self, hash: B256) -> bool {
-        self.effects.signer.may_propose(self.start.height, ande_primitives::Round(0), hash).await
+    /// Signs its own block. Gives the proposal, and each share with who passes it on; no shares when the block goes out
+    /// whole.
+    ///
+    /// # Errors
+    /// The sign guard knows another block.
+    pub async fn propose(
+        &self,
+        hash: B256,
+        block: Bytes,
+    ) -> Result<
+        (Vec<u8>, impl Future<Output = Option<Vec<(ChainAddress, Vec<u8>)>>> + use<>),
+        EngineError,
+    > {
+        let (start, signer) = (&self.start, self.effects.signer.clone());
+        let all = start.set.committee.members().iter().map(|member| member.signer);
+        let others: Vec<_> = all.filter(|signer| *signer != self.state.address().0).collect();
+        let coding = Coding::begin(start, &others, hash, block);
+        let proposal = signer.propose(start.height, ande_primitives::Round(0), hash).await;
+        let proposal = proposal.ok_or_else(|| stopped("the sign guard refuses the block"))?;
+        let encoded = |(relay, share)| {
+            Some((relay, Codec.encode(&ProposalPart::Share(Box::new(share))).ok()?.into()))
+        };
+        let shares = async move { coding?.sign(&signer).await?.into_iter().map(encoded).collect() };
+        Ok((Codec.encode(&SignedConsensusMsg::Proposal(proposal)).map_err(stopped)?.into(), shares))
     }
 
     /// Takes the valid block of round 0, built here or received; returns the messages for the others.
@@ -113,17 +137,6 @@ impl Voter {
             validity: Validity::Valid,
         };
         self.process(Input::ProposedValue(value, ValueOrigin::Consensus)).await
-    }
-
-    /// The shares of its own block, each with who passes it on; none when the block goes out whole.
-    pub async fn split(&self, hash: B256, block: &[u8]) -> Option<Vec<(ChainAddress, Vec<u8>)>> {
-        let all = self.start.set.committee.members().iter().map(|member| member.signer);
-        let others: Vec<_> = all.filter(|signer| *signer != self.state.address().0).collect();
-        let plan = Plan::of(&self.start.set, block.len(), &others)?;
-        let unsigned = Unsigned::of(self.start.height, hash, block, &plan)?;
-        let shares = unsigned.sign(&self.effects.signer).await?.into_iter();
-        let messages = shares.map(|share| Codec.encode(&ProposalPart::Share(Box::new(share))).ok());
-        plan.relays.into_iter().zip(messages).map(|(to, it)| Some((to, it?.into()))).collect()
     }
 
     /// Takes a share; returns the bytes of the block when it completes them.
@@ -174,7 +187,7 @@ impl Voter {
 
 impl Effects {
     async fn perform(&mut self, effect: Effect<Ctx>) -> Result<Resume<Ctx>, EngineError> {
-        let Self { signer, verifier, .. } = self;
+        let Self { signer, verifier, set, .. } = self;
         Ok(match effect {
             Effect::SignVote(vote, _) => {
                 Resume::SignedVote(signer.sign_vote(vote).await.map_err(stopped)?)
@@ -200,7 +213,9 @@ impl Effects {
                 self.published.push(Codec.encode(&message).map_err(stopped)?.into());
                 Resume::Continue
             }
-            Effect::Decide(..) => {
+            Effect::Decide(decided, ..) => {
+                let certificate = to_chain(&decided, set.era, set.epoch).map_err(stopped)?;
+                verifier.check_certificate(&certificate, set).map_err(stopped)?;
                 self.has_decided = true;
                 Resume::Continue
             }

@@ -137,6 +137,19 @@ impl Certificate {
     /// # Errors
     /// The first thing that is wrong.
     pub fn verify(&self, domain: &Domain, set: &EpochSet) -> Result<u64, CertificateError> {
+        self.verify_with(domain, set, |digest, it| it.signature.recover(digest) == Ok(it.signer))
+    }
+
+    /// As [`verify`](Self::verify), for a caller who knows sooner whether a signature of a digest is its signer's.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn verify_with(
+        &self,
+        domain: &Domain,
+        set: &EpochSet,
+        is_valid: impl Fn(B256, &CommitSignature) -> bool,
+    ) -> Result<u64, CertificateError> {
         if (self.era, self.epoch) != (set.era, set.epoch) {
             return Err(CertificateError::WrongEpoch {
                 era: self.era,
@@ -163,7 +176,7 @@ impl Certificate {
                 .committee
                 .get(entry.signer)
                 .ok_or(CertificateError::NotAMember(entry.signer))?;
-            if entry.signature.recover(digest) != Ok(entry.signer) {
+            if !is_valid(digest, entry) {
                 return Err(CertificateError::BadSignature { index, signer: entry.signer });
             }
             signed = signed.saturating_add(member.weight);

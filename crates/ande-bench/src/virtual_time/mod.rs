@@ -114,14 +114,14 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn four_validators_decide_with_ten_messages_and_no_sooner_than_the_links_allow() {
+    async fn four_validators_decide_with_eleven_messages_and_no_sooner_than_the_links_allow() {
         let row = measure(4, 1, 1_000, tempfile::tempdir().unwrap().path()).await.unwrap();
         assert!(
             row.latency_ms > row.without_work_ms && row.without_work_ms > row.links_ms,
             "{row:?}"
         );
-        // Block, proposal and eight votes; each goes to three.
-        assert_eq!(row.messages, 10 * 3 / 4);
+        // Block, twice the proposal, and eight votes; each goes to three.
+        assert_eq!(row.messages, 11 * 3 / 4);
     }
 
     #[tokio::test]

@@ -14,6 +14,7 @@ use ande_consensus_bft::Voter;
 use ande_devnet::L2_CHAIN_ID;
 use ande_primitives::{Domain, NodeKey, NodeSignature, Round};
 use ande_store::GuardedSigner;
+use bytes::Bytes;
 use eyre::{ContextCompat as _, Result, ensure};
 
 use super::links::{Event, Happens, Links, Uplink};
@@ -146,7 +147,7 @@ async fn start(count: usize, cores: usize, dir: &Path) -> Result<(Vec<Validator>
 struct Network {
     all: Vec<Validator>,
     proposer: usize,
-    block: Arc<[u8]>,
+    block: Bytes,
     key: NodeKey,
     messages: Vec<Message>,
     links: Links,
@@ -178,11 +179,12 @@ impl Network {
         Ok(())
     }
 
-    /// As in a node, the block does not wait for the proposer's vote.
+    /// As in a node, proposal and block do not wait for the proposer's vote.
     async fn propose(&mut self, now: &impl Fn() -> Duration) -> Result<()> {
         let me = self.proposer;
-        ensure!(self.all[me].voter.may_propose(HASH).await, "the sign guard refuses the block");
-        if let Some(shares) = self.all[me].voter.split(HASH, &self.block).await {
+        let (proposal, shares) = self.all[me].voter.propose(HASH, self.block.clone()).await?;
+        self.send(me, None, now, Kind::Consensus, proposal);
+        if let Some(shares) = shares.await {
             for (relay, share) in shares {
                 let to = self.all.iter().position(|it| it.signer == relay).wrap_err("no relay")?;
                 self.send(me, Some(to), now, Kind::Handed, share);

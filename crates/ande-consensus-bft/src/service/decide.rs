@@ -53,8 +53,9 @@ impl Service {
         let (shared, report) = (self.shared.clone(), self.report.clone());
         self.commits.spawn(async move {
             let committed = async {
-                certificate
-                    .verify(&shared.domain, &set)
+                shared
+                    .verifier
+                    .check_certificate(&certificate, &set)
                     .map_err(|error| fatal(height, &error.to_string()))?;
                 let block = match known {
                     Some(block) => block,

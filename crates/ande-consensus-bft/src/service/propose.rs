@@ -7,6 +7,7 @@ use ande_consensus::{AppError, BuiltIn, StartHeight, Turn};
 use ande_failpoint::corrupts;
 use ande_primitives::{Block, Canonical as _, Height, Round, Signature};
 use bytes::Bytes;
+use malachitebft_core_consensus::SignedConsensusMsg;
 use malachitebft_engine::{
     host::LocallyProposedValue,
     network::NetworkMsg,
@@ -24,7 +25,8 @@ use super::{
     state::{BlockStatus, Report},
 };
 use crate::{
-    context::{BlockHash, Ctx},
+    context::Ctx,
+    shares::Coding,
     wire::{CHUNK_BYTES, Init, ProposalPart, StreamKey},
 };
 
@@ -85,31 +87,36 @@ impl Service {
                 }
             };
             let hash = block.hash();
-            // Reserved before anybody can see the block: if the guard knows another block for
-            // this slot we stay silent and prevote nil like everybody else.
-            if !shared.signer.may_propose(height, round, hash).await {
-                return;
-            }
-            let _ = report.send(Report::Built { height, block: block.clone() });
-            let value = LocallyProposedValue::new(
-                height.into(),
-                malachitebft_core_types::Round::new(round.0),
-                BlockHash(hash),
-            );
+            // The network would sign all parts for nobody.
+            let is_alone =
+                turn.start.set.committee.size() == 1 && shared.view.borrow().peers.is_empty();
+            let bytes = (!is_alone).then(|| Bytes::from(block.to_canonical()));
+            let coding = bytes.clone().and_then(|bytes| {
+                let signers: Vec<Address> = relays.iter().map(|(signer, _)| *signer).collect();
+                Coding::begin(&turn.start, &signers, hash, bytes)
+            });
+            // If the guard knows another block for this slot we stay silent and prevote nil like everybody else.
+            let Some(proposal) = shared.signer.propose(height, round, hash).await else { return };
+            let _ = report.send(Report::Built { height, block });
+            let value = LocallyProposedValue::new(height.into(), proposal.round, proposal.value);
             if reply.send(value).is_err() {
                 debug!("the round ended before our block was built");
                 return;
             }
-            // The network would sign all parts for nobody.
-            if turn.start.set.committee.size() == 1 && shared.view.borrow().peers.is_empty() {
+            let Some(bytes) = bytes else { return };
+            // Nobody votes without it. The engine's copy leaves behind the block, and after its own vote is on disk.
+            if round == Round(0) {
+                let message = SignedConsensusMsg::Proposal(proposal);
+                let _ = shared.network.cast(NetworkMsg::PublishConsensusMsg(message));
+            }
+            if let Some(coding) = coding
+                && shares::send(&shared, &relays, coding).await.is_some()
+            {
                 return;
             }
-            let (proposer, bytes) = (shared.address, Bytes::from(block.to_canonical()));
-            if shares::send(&shared, &turn.start, &relays, hash, bytes.clone()).await.is_none() {
-                let plan =
-                    StreamPlan { height, round: turn.round, pol_round: None, proposer, nonce };
-                stream(&shared, plan, hash, bytes).await;
-            }
+            let proposer = shared.address;
+            let plan = StreamPlan { height, round: turn.round, pol_round: None, proposer, nonce };
+            stream(&shared, plan, hash, bytes).await;
         });
     }
 

@@ -2,7 +2,7 @@
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
-use alloy_primitives::{Address, B256};
+use alloy_primitives::Address;
 use ande_consensus::StartHeight;
 use ande_primitives::{NodeId, Round};
 use bytes::Bytes;
@@ -14,7 +14,7 @@ use tracing::{debug, info, warn};
 use super::{Service, Shared, state::Report, streamed::StreamedBlock};
 use crate::{
     codec::Codec,
-    shares::{Collector, Enough, Manifest, Plan, Share, Unsigned, Way},
+    shares::{Coding, Collector, Enough, Manifest, Share, Way},
     wire::{Init, ProposalPart, StreamKey},
 };
 
@@ -114,20 +114,14 @@ fn publish(shared: &Shared, share: Share) {
 /// Sends our block of the first round in shares; none when it has to be streamed.
 pub(super) async fn send(
     shared: &Arc<Shared>,
-    start: &StartHeight,
     relays: &[(Address, NodeId)],
-    hash: B256,
-    bytes: Bytes,
+    coding: Coding,
 ) -> Option<()> {
-    let signers: Vec<Address> = relays.iter().map(|(signer, _)| *signer).collect();
-    let plan = Plan::of(&start.set, bytes.len(), &signers)?;
-    let height = start.height;
-    let coding = move || (Unsigned::of(height, hash, &bytes, &plan), plan);
-    let (unsigned, plan) = tokio::task::spawn_blocking(coding).await.ok()?;
-    let shares = unsigned?.sign(&shared.signer).await?;
+    let shares = coding.sign(&shared.signer).await?;
+    let Manifest { height, needed, total, .. } = shares.first()?.1.manifest;
     let (mut sending, is_late) = (JoinSet::new(), CancellationToken::new());
-    for (share, relay) in shares.into_iter().zip(&plan.relays) {
-        let (_, node) = relays.iter().find(|(signer, _)| signer == relay)?;
+    for (relay, share) in shares {
+        let (_, node) = relays.iter().find(|(signer, _)| *signer == relay)?;
         sending.spawn(hand_over(shared.clone(), *node, share, is_late.clone()));
     }
     let mut late = Instant::now() + HAND_OVER.max(shared.config.propose_timeout / 4);
@@ -137,12 +131,11 @@ pub(super) async fn send(
             Some(is_taken) = sending.join_next() => handed_over += usize::from(is_taken.unwrap_or(false)),
             () = tokio::time::sleep_until(late), if !is_late.is_cancelled() => is_late.cancel(),
         }
-        if 2 * sending.len() <= plan.relays.len() {
+        if 2 * sending.len() <= total {
             late = late.min(Instant::now() + HAND_OVER);
         }
     }
-    let (shares, needed) = (plan.relays.len(), plan.needed);
-    info!(height = height.0, shares, needed, handed_over, "block sent in shares");
+    info!(height = height.0, shares = total, needed, handed_over, "block sent in shares");
     Some(())
 }
 

@@ -2,14 +2,39 @@
 
 use std::collections::BTreeMap;
 
-use alloy_primitives::{B256, Bytes};
+use alloy_primitives::{Address, B256, Bytes};
+use ande_consensus::StartHeight;
 use ande_primitives::{Height, Signature, inclusion_proofs};
+use tokio::task::JoinHandle;
 
-use super::{MANIFEST_TAG, Manifest, Plan, Share, digest, share_bytes};
+use super::{MANIFEST_TAG, Manifest, Share, digest, plan::Plan, share_bytes};
 use crate::signing::EngineSigner;
 
+/// Shares that another thread makes, while the proposer waits for its sign guard.
+pub(crate) struct Coding(JoinHandle<(Option<Unsigned>, Plan)>);
+
+impl Coding {
+    /// For a proposer that reaches these other validators. None when the block goes out whole.
+    pub(crate) fn begin(
+        start: &StartHeight,
+        peers: &[Address],
+        block_hash: B256,
+        block: bytes::Bytes,
+    ) -> Option<Self> {
+        let (height, plan) = (start.height, Plan::of(&start.set, block.len(), peers)?);
+        let code = move || (Unsigned::of(height, block_hash, &block, &plan), plan);
+        Some(Self(tokio::task::spawn_blocking(code)))
+    }
+
+    /// Each share with who passes it on; none when the signer refuses.
+    pub(crate) async fn sign(self, signer: &EngineSigner) -> Option<Vec<(Address, Share)>> {
+        let (unsigned, plan) = self.0.await.ok()?;
+        Some(plan.relays.into_iter().zip(unsigned?.sign(signer).await?).collect())
+    }
+}
+
 /// The shares of a block, before their manifest is signed.
-pub(crate) struct Unsigned {
+pub(super) struct Unsigned {
     manifest: Manifest,
     shares: Vec<Vec<u8>>,
     proofs: Vec<Vec<B256>>,
@@ -17,7 +42,7 @@ pub(crate) struct Unsigned {
 
 impl Unsigned {
     /// Takes milliseconds.
-    pub(crate) fn of(height: Height, block_hash: B256, block: &[u8], plan: &Plan) -> Option<Self> {
+    pub(super) fn of(height: Height, block_hash: B256, block: &[u8], plan: &Plan) -> Option<Self> {
         let (needed, total) = (plan.needed, plan.relays.len());
         let size = share_bytes(block.len(), needed);
         let mut shares: Vec<Vec<u8>> = block.chunks(size).map(<[u8]>::to_vec).collect();
@@ -33,7 +58,7 @@ impl Unsigned {
     }
 
     /// The shares in order; none when the signer refuses.
-    pub(crate) async fn sign(self, signer: &EngineSigner) -> Option<Vec<Share>> {
+    pub(super) async fn sign(self, signer: &EngineSigner) -> Option<Vec<Share>> {
         let Self { mut manifest, shares, proofs } = self;
         manifest.signature = signer.sign_engine(MANIFEST_TAG, &manifest.message()).await?;
         let share = |(index, (bytes, proof)): (usize, (Vec<u8>, _))| Share {

@@ -17,9 +17,8 @@ use async_trait::async_trait;
 use sha2::{Digest as _, Sha256};
 
 pub(crate) use self::{
-    coding::{Enough, Unsigned},
+    coding::{Coding, Enough},
     collector::{Collector, Way},
-    plan::Plan,
 };
 
 /// Tag of [`Manifest`] signatures under [`Domain::engine_digest`](ande_primitives::Domain::engine_digest).

@@ -44,6 +44,7 @@ impl Plan {
         let total: u128 = dealt.iter().map(|(_, shares)| shares).sum();
         let faulty = (u128::from(committee.total_weight()) - 1) / 3;
         let needed = total.checked_sub(most_held(dealt.clone(), faulty).max(1))? as usize;
+        let needed = rounded(needed, total as usize);
         if !is_code(needed, total as usize) {
             return None;
         }
@@ -59,6 +60,12 @@ impl Plan {
         }
         Some(Self { needed: needed * times, relays })
     }
+}
+
+/// The code works on a power of two of shares. Just above one, it is twice as fast with a little more redundancy.
+fn rounded(needed: usize, total: usize) -> usize {
+    let power = (needed + 1).next_power_of_two() / 2;
+    if needed - power <= needed / 16 && is_code(power, total) { power } else { needed }
 }
 
 fn weight_of(member: &Member) -> u128 {

@@ -5,7 +5,7 @@ use ande_consensus::{Parent, StartHeight, conformance::MemorySigner};
 use ande_primitives::{Committee, EpochSet, Height, Member, QuorumFraction, Round};
 use proptest::{collection::vec, prelude::*};
 
-use super::{collector::ShareError, *};
+use super::{coding::Unsigned, collector::ShareError, plan::Plan, *};
 use crate::{
     height_sets::HeightSets,
     signing::EngineSigner,
@@ -46,6 +46,12 @@ fn with_equal_weights_the_proposer_sends_less_than_two_blocks() {
         let Plan { needed, relays } = plan(&vec![1_000; count], FULL).unwrap();
         assert!(relays.len() < 2 * needed, "{count}: {needed} of {}", relays.len());
     }
+}
+
+#[test]
+fn needed_shares_just_above_a_power_of_two_are_rounded_down() {
+    let needed = |count| plan(&vec![1_000; count], FULL).unwrap().needed;
+    assert_eq!([94, 100, 110].map(needed), [62, 64, 73]);
 }
 
 /// The property below holds also where there is no plan.

@@ -167,11 +167,14 @@ mod tests {
             let signature = ande_primitives::Signature::from_bytes(bytes);
             SignedMessage::<Ctx, _>::new(vote, EngineSignature::of_vote(signature))
         };
-        let votes: Vec<_> = (0..40).map(signed).collect();
+        let votes: Vec<_> = (0..40).map(&signed).collect();
         let verifier = EngineVerifier::new(domain(), sets.clone());
         votes.iter().for_each(|vote| verifier.hear(vote.clone()));
+        let own = signed(40);
+        assert!(verifier.is_vote_by(&own, &own.signature, key(40).address()));
+        assert_eq!(verifier.remembered(), 1, "the own vote waits for no list");
         assert!(verifier.is_vote_by(&votes[0], &votes[0].signature, key(0).address()));
-        assert_eq!(verifier.remembered(), 10, "the good ones of the first 16");
+        assert_eq!(verifier.remembered(), 1 + 10, "the good ones of the first 16");
         // Those in the first list are asked for last, and all of them twice.
         for (index, vote) in votes.iter().enumerate().rev().cycle().take(80) {
             let is_valid = verifier.is_vote_by(vote, &vote.signature, vote.signer.0);

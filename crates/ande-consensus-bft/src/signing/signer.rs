@@ -4,17 +4,19 @@ use std::sync::Arc;
 
 use alloy_primitives::B256;
 use ande_consensus::{ConsensusSigner, SignError};
-use ande_primitives::{Height, Round, Signature, Vote as ChainVote, VoteKind};
+use ande_primitives::{Height, Round, Signature, Vote as ChainVote};
 use async_trait::async_trait;
 use bytes::Bytes;
-use malachitebft_core_types::{SignedMessage, ValidatorProof, VoteExtensionScope};
+use malachitebft_core_types::{
+    Round as EngineRound, SignedMessage, ValidatorProof, VoteExtensionScope,
+};
 use malachitebft_signing::{Error, Signer};
 use tokio::sync::mpsc;
 use tracing::{error, warn};
 
 use super::{PEER_TAG, PROPOSAL_TAG, binding_message, chain_proposal, chain_vote};
 use crate::{
-    context::{Ctx, Proposal, Vote},
+    context::{Address, BlockHash, Ctx, Proposal, Vote},
     height_sets::HeightSets,
     scheme::EngineSignature,
 };
@@ -56,7 +58,7 @@ impl EngineSigner {
     }
 
     /// Signature over a vote or the EIP-712 part of a proposal, none when withheld.
-    pub(crate) async fn sign_slot(&self, vote: &ChainVote) -> Option<Signature> {
+    async fn sign_slot(&self, vote: &ChainVote) -> Option<Signature> {
         self.signer.sign_vote(vote).await.inspect_err(|error| self.on_error(error)).ok()
     }
 
@@ -65,13 +67,22 @@ impl EngineSigner {
         self.signer.sign_engine(tag, message).await.inspect_err(|error| self.on_error(error)).ok()
     }
 
-    /// Reserves the proposal slot of a round for a block before the block is shown to anybody.
-    /// False if the guard forbids it or the height was not started.
-    pub(crate) async fn may_propose(&self, height: Height, round: Round, block_hash: B256) -> bool {
-        match self.height_sets.vote(VoteKind::Proposal, height, round, block_hash) {
-            Some(vote) => self.sign_slot(&vote).await.is_some(),
-            None => false,
-        }
+    /// The proposal of a new block. It reserves the slot of its round before the block is shown to anybody. None if the
+    /// guard forbids it or the height was not started.
+    pub(crate) async fn propose(
+        &self,
+        height: Height,
+        round: Round,
+        block_hash: B256,
+    ) -> Option<SignedMessage<Ctx, Proposal>> {
+        let proposal = Proposal {
+            height: height.into(),
+            round: EngineRound::new(round.0),
+            value: BlockHash(block_hash),
+            pol_round: EngineRound::Nil,
+            proposer: Address(self.signer.address()),
+        };
+        self.sign_proposal(proposal).await.ok().filter(|signed| !signed.signature.is_withheld())
     }
 
     /// The proof that this validator's key stands behind a peer id.

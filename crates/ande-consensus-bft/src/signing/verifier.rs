@@ -7,7 +7,9 @@ use std::{
 
 use alloy_primitives::{Address as ChainAddress, B256, Signature};
 use ande_ecdsa::{Signed, recover_all};
-use ande_primitives::{Domain, MAX_COMMITTEE};
+use ande_primitives::{
+    Certificate, CertificateError, Domain, EpochSet, MAX_COMMITTEE, Signature as ChainSignature,
+};
 use async_trait::async_trait;
 use bytes::Bytes;
 use malachitebft_core_types::{
@@ -37,13 +39,20 @@ struct Claim {
     signer: ChainAddress,
 }
 
+impl Claim {
+    /// None when it is wrong whoever signed it.
+    fn of(digest: B256, signature: &ChainSignature, signer: ChainAddress) -> Option<Self> {
+        Some(Self { signed: Signed { digest, signature: signature.parts().ok()? }, signer })
+    }
+}
+
 /// Verifies by recovery: the recovered address must be the claimed one. Everything of a height
 /// that was not started is invalid.
 #[derive(Clone)]
 pub(crate) struct EngineVerifier {
     domain: Domain,
     height_sets: HeightSets,
-    /// By digest and signer. The engine checks each precommit again when it decides, and when it ends the height.
+    /// By digest and signer. A proposal is asked for several times, a precommit again in each certificate.
     valid: Arc<Mutex<HashMap<(B256, ChainAddress), Signature>>>,
     /// Not checked yet, the oldest first.
     heard: Arc<Mutex<VecDeque<SignedMessage<Ctx, Vote>>>>,
@@ -73,8 +82,20 @@ impl EngineVerifier {
         if self.is_known(&asked) {
             return true;
         }
-        let heard = self.take_heard(vote.height);
+        // The own vote was not heard, and others wait for it.
+        let is_heard = self.heard.lock().iter().any(|it| it.signature == *signature);
+        let heard = if is_heard { self.take_heard(vote.height) } else { Vec::new() };
         let others = heard.iter().filter_map(|it| self.claim(it, &it.signature, it.signer.0));
+        self.check(asked, others)
+    }
+
+    fn is_by(&self, digest: B256, signature: &ChainSignature, signer: ChainAddress) -> bool {
+        Claim::of(digest, signature, signer)
+            .is_some_and(|asked| self.is_known(&asked) || self.check(asked, std::iter::empty()))
+    }
+
+    /// Whether a claim is true. Remembers the true ones of it and the others.
+    fn check(&self, asked: Claim, others: impl Iterator<Item = Claim>) -> bool {
         let others = others.filter(|other| *other != asked && !self.is_known(other));
         let claims: Vec<Claim> = std::iter::once(asked).chain(others).collect();
         let signers = recover_all(&claims.iter().map(|claim| claim.signed).collect::<Vec<_>>());
@@ -87,10 +108,9 @@ impl EngineVerifier {
                 valid.insert((signed.digest, *signer), signed.signature);
             }
         }
-        signers.first() == Some(&Some(signer))
+        signers.first() == Some(&Some(asked.signer))
     }
 
-    /// None when it is wrong whoever signed it.
     fn claim(
         &self,
         vote: &Vote,
@@ -98,8 +118,7 @@ impl EngineVerifier {
         signer: ChainAddress,
     ) -> Option<Claim> {
         let vote = chain_vote(&self.height_sets, vote).filter(|_| signature.binding.is_none())?;
-        let (digest, signature) = (self.domain.vote_digest(&vote), signature.main.parts().ok()?);
-        Some(Claim { signed: Signed { digest, signature }, signer })
+        Claim::of(self.domain.vote_digest(&vote), &signature.main, signer)
     }
 
     fn is_known(&self, Claim { signed, signer }: &Claim) -> bool {
@@ -134,8 +153,19 @@ impl EngineVerifier {
             return false;
         };
         let message = binding_message(&vote, proposal.pol_round, proposal.proposer);
-        signature.main.recover(self.domain.vote_digest(&vote)) == Ok(signer)
-            && binding.recover(self.domain.engine_digest(PROPOSAL_TAG, &message)) == Ok(signer)
+        self.is_by(self.domain.vote_digest(&vote), &signature.main, signer)
+            && self.is_by(self.domain.engine_digest(PROPOSAL_TAG, &message), &binding, signer)
+    }
+
+    /// As [`Certificate::verify`], without recovering again the signers of votes that were checked.
+    pub(crate) fn check_certificate(
+        &self,
+        certificate: &Certificate,
+        set: &EpochSet,
+    ) -> Result<u64, CertificateError> {
+        certificate.verify_with(&self.domain, set, |digest, it| {
+            self.is_by(digest, &it.signature, it.signer)
+        })
     }
 
     pub(super) fn is_peer_proof(&self, proof: &ValidatorProof<Ctx>) -> bool {

@@ -4,6 +4,7 @@
 mod leaders;
 mod links;
 mod shares;
+mod slow_disk;
 
 use std::{sync::Arc, time::Duration};
 
