@@ -282,8 +282,8 @@ fn decode_location(hash: B256, value: &[u8]) -> Result<Location, StoreError> {
 /// Failure of the hot store, with the way out: it holds nothing that cannot be derived.
 pub(crate) fn hot(source: KvError) -> StoreError {
     StoreError::Hot {
-        advice: "stop the node and remove the directory `hot` in the data directory; it is built \
-                 anew from the chain at the next start"
+        advice: "unless disk space or open files ran out, stop the node and remove the directory `hot` in \
+                 the data directory; it is built anew from the chain at the next start"
             .into(),
         source,
     }

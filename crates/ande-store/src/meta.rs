@@ -118,9 +118,14 @@ impl Store {
     /// # Errors
     /// The database cannot be written.
     pub async fn set_paused(&self, paused: bool) -> Result<(), StoreError> {
-        put(&self.inner.writer, PAUSED, vec![u8::from(paused)]).await?;
-        self.inner.paused.send_replace(paused);
-        Ok(())
+        let inner = self.inner.clone();
+        // Disk and memory agree also when the caller stops waiting.
+        let whole = async move {
+            put(&inner.writer, PAUSED, vec![u8::from(paused)]).await?;
+            inner.paused.send_replace(paused);
+            Ok(())
+        };
+        tokio::spawn(whole).await.map_err(|_| StoreError::Closed)?
     }
 }
 

@@ -5,7 +5,7 @@ use std::{path::Path, time::Duration};
 use alloy_primitives::{Address, B256};
 use ande_primitives::{Block, Height};
 use sqlx::{
-    Row, SqlitePool,
+    Connection as _, Row, SqliteConnection, SqlitePool,
     sqlite::{
         SqliteConnectOptions, SqliteJournalMode, SqlitePoolOptions, SqliteRow, SqliteSynchronous,
     },
@@ -43,9 +43,19 @@ fn pool(connections: u32) -> SqlitePoolOptions {
 /// The one connection that writes.
 pub(crate) async fn open_writer(path: &Path) -> Result<SqlitePool, StoreError> {
     pool(1)
+        .after_release(|connection, _| Box::pin(is_usable(connection)))
         .connect_with(options(path).create_if_missing(true))
         .await
         .map_err(StoreError::sql("open the database"))
+}
+
+/// On a full disk SQLite ends a transaction by itself. The library then fails to end it, and never begins another.
+async fn is_usable(connection: &mut SqliteConnection) -> sqlx::Result<bool> {
+    if connection.is_in_transaction() {
+        // Waits for the rollback.
+        connection.ping().await?;
+    }
+    Ok(!connection.is_in_transaction())
 }
 
 /// Connections that only read.
@@ -134,4 +144,25 @@ pub(crate) fn limit_to_sql(limit: usize) -> i64 {
 /// Key of a block in its checksums.
 pub(crate) fn height_to_sql(block: &Block) -> Result<i64, StoreError> {
     to_sql("block height", block.height().0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn writing_goes_on_after_the_disk_was_full() {
+        let dir = tempfile::tempdir().unwrap();
+        let writer = open_writer(&dir.path().join("db")).await.unwrap();
+        let run = async |statement: &'static str| {
+            let mut transaction = writer.begin_with("BEGIN IMMEDIATE").await?;
+            sqlx::query(statement).execute(&mut *transaction).await?;
+            transaction.commit().await
+        };
+        run("CREATE TABLE t (data BLOB)").await.unwrap();
+        run("PRAGMA max_page_count = 10").await.unwrap();
+        let full = run("INSERT INTO t VALUES (zeroblob(1000000))").await.unwrap_err();
+        assert!(full.to_string().contains("full"), "{full}");
+        run("INSERT INTO t VALUES (zeroblob(1))").await.unwrap();
+    }
 }
