@@ -94,7 +94,7 @@ pub fn router(auth: PeerAuth, handler: Arc<dyn PeerHandler>) -> Router {
     let limits = auth.limits;
     let server = Arc::new(Server {
         me: auth.key.id(),
-        started_ms: now_ms(),
+        started: Start { ms: now_ms(), at: Instant::now() },
         peers: Mutex::default(),
         bodies: Arc::new(Semaphore::new(limits.body_bytes.div_ceil(BODY_UNIT))),
         hellos: Mutex::new(TokenBucket::new(
@@ -114,11 +114,25 @@ pub fn router(auth: PeerAuth, handler: Arc<dyn PeerHandler>) -> Router {
         .with_state(server)
 }
 
+/// When the server began.
+struct Start {
+    ms: u64,
+    at: Instant,
+}
+
+impl Start {
+    /// A clock that was ahead then and has been set back would have it in the future.
+    fn by_clock(&self, now_ms: u64) -> u64 {
+        let running = u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX);
+        self.ms.min(now_ms.saturating_sub(running))
+    }
+}
+
 struct Server {
     auth: PeerAuth,
     me: NodeId,
     /// Nonces of requests made before the start are forgotten, so those requests are refused.
-    started_ms: u64,
+    started: Start,
     handler: Arc<dyn PeerHandler>,
     peers: Mutex<HashMap<NodeId, PeerState>>,
     bodies: Arc<Semaphore>,
@@ -259,7 +273,7 @@ impl Server {
         if time_ms.abs_diff(now) > CLOCK_WINDOW_MS {
             return Err(TurnedAway(401, "the request's time is more than 30 s from this clock"));
         }
-        if time_ms < self.started_ms {
+        if time_ms < self.started.by_clock(now) {
             return Err(TurnedAway(401, "the request was made before this node started"));
         }
         // Exact when the length was announced or there is no body; unknown when chunked.
@@ -375,4 +389,16 @@ fn respond(
         .body(Body::from(body))
         // Statuses and headers are all our own constants and hex.
         .unwrap_or_else(|_| Response::new(Body::empty()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_start_moves_back_with_the_clock_and_never_forward() {
+        let start = Start { ms: 7_200_000, at: Instant::now() };
+        assert!(start.by_clock(5_000) <= 5_000);
+        assert_eq!(start.by_clock(99_000_000), 7_200_000);
+    }
 }
