@@ -205,6 +205,10 @@ async fn assemble(
             let closed = storage::close_forgotten_height(&signer, &store, next);
             stop.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
         }
+        // The engine would make a new log, and the next start would not know that one was lost.
+        if stop.is_cancelled() {
+            return Ok(());
+        }
         engine.run(application, freeze.clone()).await?;
         if freeze.is_cancelled() {
             stop.cancelled().await;

@@ -81,6 +81,25 @@ pub(crate) async fn leads(cluster: &TestCluster, leader: usize) -> Result<()> {
     leader_but(cluster, &others).await.map(|_| ())
 }
 
+/// A node that is stopped while it waits for a silent source must still know at its next start that it has lost its log.
+async fn stop_while_its_log_is_lost(
+    cluster: &mut TestCluster,
+    node: usize,
+    silent: usize,
+) -> Result<()> {
+    let dir = cluster.node(node)?.dir().to_owned();
+    let log = dir.join("data/engine/engine.wal");
+    std::fs::remove_file(&log)?;
+    let source = format!("[\"{}\"]", cluster.node(silent)?.rpc_url());
+    cluster.processes().start_node_with(node, &[("ANDE_FOLLOW__SOURCES".to_owned(), source)])?;
+    wait_until("it answers", LIMIT, async || Ok(cluster.status(node).await.ok())).await?;
+    cluster.processes().node_mut(node)?.stop().await?;
+    // On a slow machine the wait for the source may have ended first.
+    let has_closed = std::fs::read_to_string(dir.join("node.log"))?.contains("log is lost");
+    ensure!(has_closed || !log.exists(), "a new log hides the loss");
+    Ok(())
+}
+
 // A busy machine may pass over a healthy leader, so these tests ask the blocks who should have led.
 #[tokio::test]
 async fn a_raft_leader_stays_until_it_fails_and_one_of_three_decides_nothing() -> Result<()> {
@@ -113,6 +132,7 @@ async fn a_raft_leader_stays_until_it_fails_and_one_of_three_decides_nothing() -
             })
             .await?;
             ensure!(alone().await? <= stands + 1, "one of three went on");
+            stop_while_its_log_is_lost(cluster, first, second).await?;
             cluster.restart(first)?;
             cluster.restart(second)?;
             let report = load.finish().await?;
