@@ -199,7 +199,7 @@ pub enum DeploymentError {
     NoBlobs,
     /// The largest batches could not be posted.
     #[error(
-        "the coordinator takes the blobs of one transaction only; set batcher.max_blobs = 6 on all validators, or have its owner replace it by that of this release"
+        "the coordinator takes the blobs of one transaction only; set batcher.max_blobs = 6 on all validators"
     )]
     NoStaging,
     /// The chain could not be asked.

@@ -189,6 +189,9 @@ impl Poller {
             info!(latest = latest.number, "settlement chain can be read again");
         }
         next.block_time = self.block_time(&next, &latest);
+        if latest.hash != before.latest_hash {
+            next.latest_seen = Some(Instant::now());
+        }
         next.latest = latest.number;
         next.latest_hash = latest.hash;
         next.latest_time = latest.timestamp;

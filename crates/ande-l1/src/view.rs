@@ -52,6 +52,8 @@ pub struct L1View {
     pub latest_hash: B256,
     /// Its Unix time in seconds.
     pub latest_time: u64,
+    /// When this node first saw it.
+    pub latest_seen: Option<Instant>,
     /// Time between two blocks, as seen of late; none before two were.
     pub block_time: Option<Duration>,
     /// Latest final block seen.

@@ -162,8 +162,11 @@ impl TxManager {
                     continue;
                 }
                 // Pools keep transactions with blobs apart and give an account to one of them: what
-                // is open goes first, or is cancelled.
-                Some((_, slot)) if is_of_the_other_pool(&slot, request)? => {
+                // is open goes first, or is cancelled. Endpoints that take no blobs would not take that either.
+                Some((_, slot))
+                    if is_of_the_other_pool(&slot, request)?
+                        && (request.blobs.is_some() || !self.is_in_no_pool(&slot).await?) =>
+                {
                     self.clear(slot, deadline).await?;
                     continue;
                 }
@@ -275,7 +278,14 @@ impl TxManager {
         purpose: &str,
         request: &TxRequest,
     ) -> Result<Option<TxOutcome>, TxError> {
-        for row in &self.inner.store.l1_txs_for(purpose).await? {
+        let rows = self.inner.store.l1_txs_for(purpose).await?;
+        let is_dropped = |row: &L1TxRow| row.state == L1TxState::Dropped;
+        // An empty account leaves one of them at every attempt.
+        let unused = match rows.iter().any(is_dropped) {
+            true => self.inner.client.mined_nonce(self.address()).await?,
+            false => u64::MAX,
+        };
+        for row in rows.iter().filter(|row| !is_dropped(row) || row.nonce < unused) {
             if row.sender != self.address() || !same_call(row, request)? {
                 continue;
             }

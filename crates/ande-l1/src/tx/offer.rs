@@ -3,7 +3,7 @@
 use alloy::rpc::types::{TransactionInput, TransactionRequest};
 use ande_clock::now_ms;
 use ande_failpoint::failpoint;
-use ande_store::{L1TxRow, L1TxState};
+use ande_store::{L1TxRow, L1TxState, StoreError};
 use tracing::{info, warn};
 
 use super::{
@@ -68,7 +68,14 @@ impl TxManager {
         let gas = self.gas(request).await?;
         let old = self.highest_fees(&slot)?;
         let fees = self.suggested(request.blobs.is_some()).await?;
-        let fees = fees.replacing(old).check(&self.inner.config.fees)?;
+        if self.is_in_no_pool(&slot).await? {
+            // More would not help, and would be paid when the endpoints work again.
+            for row in slot.drain(..) {
+                self.inner.store.set_l1_tx_state(row.id, L1TxState::Dropped).await?;
+            }
+        }
+        let fees = if slot.is_empty() { fees } else { fees.replacing(old) };
+        let fees = fees.check(&self.inner.config.fees)?;
         let draft = Draft::new(request, nonce, gas, fees);
         slot.push(self.journal_and_offer(purpose, &draft).await?);
         Ok(slot)
@@ -142,7 +149,13 @@ impl TxManager {
             state: L1TxState::Prepared,
             created_at_ms: now_ms(),
         };
-        row.id = self.inner.store.put_l1_tx(&row).await?;
+        row.id = match self.inner.store.put_l1_tx(&row).await {
+            // An endpoint that is behind has named it.
+            Err(StoreError::NonceUsed { nonce, .. }) => {
+                return Err(L1Error::UnknownBlock(format!("that used nonce {nonce}")).into());
+            }
+            put => put?,
+        };
         failpoint("tx-after-journal").await;
         info!(
             purpose,
@@ -233,6 +246,14 @@ impl TxManager {
             Err(other) => return Err(other),
         }
         Ok(())
+    }
+
+    /// Whether nothing of an open nonce is known to be there to be replaced.
+    pub(super) async fn is_in_no_pool(&self, slot: &[L1TxRow]) -> Result<bool, TxError> {
+        match slot.last().filter(|_| slot.iter().all(|row| row.state == L1TxState::Prepared)) {
+            Some(last) => self.is_shut_out(last).await,
+            None => Ok(false),
+        }
     }
 
     /// Whether no pool has taken a transaction or named a fee, also when it is sent again now.

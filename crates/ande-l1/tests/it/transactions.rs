@@ -550,6 +550,32 @@ async fn fees_do_not_rise_while_no_pool_takes_the_transaction() {
 }
 
 #[tokio::test]
+async fn what_no_pool_has_taken_gives_its_nonce_away_at_the_usual_fees() {
+    let setup = Setup::new().await;
+    let pool = Liar::start(setup.l1.anvil.url()).await;
+    pool.tell(Lie::Syncing);
+    let manager = setup.manager_over(&pool, quick());
+    let with_blobs = |fill| nothing(Some(bundle(fill, 1, BlobForm::Eip4844)));
+    let mut offered = Vec::new();
+    for (purpose, request) in
+        [("one", with_blobs(1)), ("two", with_blobs(2)), ("call", nothing(None))]
+    {
+        let journaled = async || setup.store.l1_txs_for(purpose).await.unwrap().pop();
+        let row = tokio::select! {
+            outcome = manager.send(purpose, &request) => panic!("{outcome:?}"),
+            row = eventually("journaled", journaled) => row,
+        };
+        let envelope = TxEnvelope::decode_2718(&mut row.raw.as_ref()).unwrap();
+        offered.push((row.nonce, envelope.max_fee_per_gas()));
+    }
+    assert_eq!(offered, [offered[0]; 3]);
+    assert_eq!(setup.store.open_l1_txs(manager.address()).await.unwrap().len(), 1);
+    pool.tell(Lie::None);
+    let outcome = setup.manager_over(&pool, quick()).send("call", &nothing(None)).await.unwrap();
+    assert_eq!(outcome.nonce, 0);
+}
+
+#[tokio::test]
 async fn blobs_in_the_wrong_form_name_the_setting_and_leave_the_nonce_free() {
     let setup = Setup::new().await;
     let pool = Liar::start(setup.l1.anvil.url()).await;

@@ -38,11 +38,11 @@ impl Inclusion {
     }
 }
 
-/// By the clock of the settlement chain, which goes on when it cannot be asked; by the own one before it was.
+/// By the clock of the settlement chain, which goes on when it shows no new block; by the own one before its first.
 fn since_last_batch(view: &L1View) -> Option<Duration> {
-    let now = match view.latest_time {
-        0 => Duration::from_millis(ande_clock::now_ms()),
-        time => Duration::from_secs(time).saturating_add(view.age().unwrap_or_default()),
+    let now = match view.latest_seen {
+        None => Duration::from_millis(ande_clock::now_ms()),
+        Some(seen) => Duration::from_secs(view.latest_time).saturating_add(seen.elapsed()),
     };
     Some(now.saturating_sub(Duration::from_secs(view.accepted_at?)))
 }
@@ -89,17 +89,19 @@ mod tests {
     fn transactions_are_refused_when_no_batch_was_accepted_for_too_long() {
         let view = |hours: u64| L1View {
             latest_time: hours * HOUR,
+            latest_seen: Some(Instant::now()),
             accepted_at: Some(100 * HOUR),
             ..L1View::default()
         };
         assert!(!refused(L1View::default()), "nothing is known");
-        assert!(!refused(view(112)));
+        assert!(!refused(view(111)));
         assert!(refused(view(113)));
         assert!(!refused(L1View { accepted_at: None, ..view(113) }), "no batch yet, or halted");
-        assert!(refused(view(0)), "only the stored time is known");
+        assert!(refused(L1View { latest_seen: None, ..view(0) }), "only the stored time is known");
         let Some(then) = Instant::now().checked_sub(Duration::from_secs(2)) else { return };
-        let mut lost = view(112);
-        lost.last_ok = Some(then);
-        assert!(refused(lost), "time goes on without the settlement chain");
+        let mut still =
+            L1View { latest_seen: Some(then), last_ok: Some(Instant::now()), ..view(112) };
+        still.latest_time -= 1;
+        assert!(refused(still), "time goes on while the endpoints answer with the same block");
     }
 }
