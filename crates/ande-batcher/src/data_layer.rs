@@ -59,6 +59,9 @@ async fn put(index: u64, key: B256, data: &Bytes, layer: &dyn DataLayer, store: 
     let head = layer.height().await.map_err(failed)?;
     let begun = store.meta(BEGUN).await?.and_then(|bytes| Begun::decode(&bytes));
     if let Some(begun) = begun.filter(|begun| begun.data == key) {
+        if begun.is_in_next && head <= begun.after {
+            return Err(failed(DataLayerError::Unread(begun.after + 1)));
+        }
         match layer.find(data, begun.after, head).await {
             Ok(Some(found)) => {
                 info!(
@@ -76,9 +79,14 @@ async fn put(index: u64, key: B256, data: &Bytes, layer: &dyn DataLayer, store: 
             Err(error) => return Err(failed(error)),
         }
     }
-    store.put_meta(BEGUN, &Begun { data: key, after: head }.encode()).await?;
+    store.put_meta(BEGUN, &Begun { data: key, after: head, is_in_next: false }.encode()).await?;
     failpoint("batcher-before-put").await;
-    let pointer = layer.put(data, head).await.map_err(failed)?;
+    let pointer = layer.put(data, head).await;
+    if let Err(DataLayerError::Unread(height)) = pointer {
+        let begun = Begun { data: key, after: height.saturating_sub(1), is_in_next: true };
+        store.put_meta(BEGUN, &begun.encode()).await?;
+    }
+    let pointer = pointer.map_err(failed)?;
     info!(batch = index, height = pointer.height, bytes = data.len(), "data put on the data layer");
     failpoint("batcher-after-put").await;
     Ok(pointer)
@@ -89,21 +97,30 @@ async fn put(index: u64, key: B256, data: &Bytes, layer: &dyn DataLayer, store: 
 struct Begun {
     data: B256,
     after: u64,
+    /// The layer has said that the next block has it.
+    is_in_next: bool,
 }
 
 impl Begun {
     fn encode(self) -> Vec<u8> {
-        [self.data.as_slice(), &self.after.to_be_bytes()].concat()
+        let mark: &[u8] = if self.is_in_next { &[1] } else { &[] };
+        [self.data.as_slice(), &self.after.to_be_bytes(), mark].concat()
     }
 
     fn decode(bytes: &[u8]) -> Option<Self> {
-        let (data, after) = bytes.split_first_chunk::<32>()?;
-        Some(Self { data: data.into(), after: u64::from_be_bytes(after.try_into().ok()?) })
+        let (data, rest) = bytes.split_first_chunk::<32>()?;
+        let (after, mark) = rest.split_first_chunk()?;
+        Some(Self { data: data.into(), after: u64::from_be_bytes(*after), is_in_next: mark == [1] })
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::{
+        path::Path,
+        sync::atomic::{AtomicUsize, Ordering},
+    };
+
     use ande_store::ChainIdentity;
 
     use super::*;
@@ -136,9 +153,36 @@ mod tests {
         }
     }
 
-    #[tokio::test]
-    async fn data_is_put_again_only_when_the_layer_will_never_say_whether_it_has_it() {
-        let dir = tempfile::tempdir().unwrap();
+    /// Its node has read up to a height, and what is put gets into block 20.
+    #[derive(Debug)]
+    struct Lagging(u64, AtomicUsize);
+
+    #[async_trait::async_trait]
+    impl DataLayer for Lagging {
+        async fn height(&self) -> Result<u64, DataLayerError> {
+            Ok(self.0)
+        }
+
+        async fn find(
+            &self,
+            data: &Bytes,
+            after: u64,
+            up_to: u64,
+        ) -> Result<Option<DaPointer>, DataLayerError> {
+            Ok((after + 1..=up_to).contains(&20).then(|| DaPointer::calldata(data)))
+        }
+
+        async fn put(&self, _: &Bytes, _: u64) -> Result<DaPointer, DataLayerError> {
+            self.1.fetch_add(1, Ordering::Relaxed);
+            Err(DataLayerError::Unread(20))
+        }
+
+        async fn get(&self, pointer: &DaPointer) -> Result<Bytes, DataLayerError> {
+            Err(DataLayerError::Absent(pointer.height))
+        }
+    }
+
+    async fn store(dir: &Path) -> Store {
         let identity = ChainIdentity {
             l1_chain_id: 1,
             consensus: Default::default(),
@@ -146,7 +190,25 @@ mod tests {
             l2_chain_id: 2,
             genesis_hash: B256::ZERO,
         };
-        let (store, data) = (Store::open(dir.path(), identity).await.unwrap(), Bytes::from("data"));
+        Store::open(dir, identity).await.unwrap()
+    }
+
+    #[tokio::test]
+    async fn data_is_paid_for_once_while_the_node_of_the_layer_is_behind() {
+        let dir = tempfile::tempdir().unwrap();
+        let (store, data) = (store(dir.path()).await, Bytes::from("data"));
+        let mut layer = Lagging(0, AtomicUsize::new(0));
+        for head in [7, 7, 19, 20] {
+            layer.0 = head;
+            assert_eq!(put(1, keccak256(&data), &data, &layer, &store).await.is_ok(), head == 20);
+        }
+        assert_eq!(layer.1.into_inner(), 1);
+    }
+
+    #[tokio::test]
+    async fn data_is_put_again_only_when_the_layer_will_never_say_whether_it_has_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let (store, data) = (store(dir.path()).await, Bytes::from("data"));
         let is_put =
             async |layer: Forgetful| put(1, keccak256(&data), &data, &layer, &store).await.is_ok();
         assert!(is_put(Forgetful(DataLayerError::Unreachable)).await, "nothing was begun");
@@ -156,7 +218,7 @@ mod tests {
 
     #[test]
     fn what_was_begun_is_read_again() {
-        let begun = Begun { data: B256::repeat_byte(3), after: 77 };
+        let begun = Begun { data: B256::repeat_byte(3), after: 77, is_in_next: false };
         assert_eq!(Begun::decode(&begun.encode()), Some(begun));
         assert_eq!(Begun::decode(&begun.encode()[1..]), None);
         assert_eq!(Begun::decode(&[]), None);

@@ -1,6 +1,6 @@
 //! The batches of a deployment, read from the settlement chain alone and proved.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use alloy::eips::BlockId;
 use alloy_primitives::{Address, B256};
@@ -17,6 +17,10 @@ use crate::{
     follower::store_cursor,
     ledger::{before_first, blocks_of, claim_of, is_escape, last_tip},
 };
+
+/// How often the data of a batch is asked for: among thousands, one read of a beacon or light node times out.
+const READS: usize = 3;
+const READ_AGAIN: Duration = Duration::from_millis(500);
 
 /// Where a history is read.
 #[derive(Clone, Debug)]
@@ -157,7 +161,14 @@ impl History {
             .known
             .remove(&index)
             .ok_or_else(|| unreadable("there is no event of its acceptance"))?;
-        let AcceptedBatch { row, missing } = self.accepted.read(index, &acceptance).await?;
+        let mut read = self.accepted.read(index, &acceptance).await?;
+        for _ in 1..READS {
+            if read.missing.is_some() {
+                tokio::time::sleep(READ_AGAIN).await;
+                read = self.accepted.read(index, &acceptance).await?;
+            }
+        }
+        let AcceptedBatch { row, missing } = read;
         if let Some(reason) = missing {
             return Err(unreadable(&format!("its data cannot be read: {reason}")));
         }

@@ -24,6 +24,9 @@ const ABSENT: [&str; 4] = ["not found", "from the future", "not available", "syn
 pub(crate) fn of_submission(error: &Error, bytes: usize) -> DataLayerError {
     let text = error.to_string();
     match error {
+        Error::Call(_) if says(&text, &["gas price"]) => {
+            DataLayerError::Refused(format!("{text}; see celestia.gas_price"))
+        }
         Error::Call(_) if says(&text, &TOO_LARGE) => {
             DataLayerError::TooLarge { bytes, reason: text }
         }
@@ -75,7 +78,11 @@ mod tests {
             let error = of_submission(&call(text), 7);
             assert!(matches!(error, DataLayerError::TooLarge { bytes: 7, .. }), "{text}: {error}");
         }
-        for text in ["insufficient funds", "missing permission to invoke 'Submit' (need 'write')"] {
+        for text in [
+            "insufficient funds",
+            "estimated gas price exceeds max gas price in tx config",
+            "missing permission to invoke 'Submit' (need 'write')",
+        ] {
             let error = of_submission(&call(text), 7);
             assert!(matches!(error, DataLayerError::Refused(_)), "{text}: {error}");
         }

@@ -200,8 +200,12 @@ impl DataLayer for CelestiaLayer {
             Ok(height) => {
                 debug!(height, bytes = data.len(), "data is in a block of Celestia");
                 // The node may have read less of the chain than the one that it submitted to.
-                let unread = DataLayerError::Pending(format!("block {height} is not read yet"));
-                self.wait_for(&blob, height.saturating_sub(1), unread).await
+                let unread = DataLayerError::Unread(height);
+                let read = self.wait_for(&blob, height.saturating_sub(1), unread.clone()).await;
+                read.map_err(|error| match error {
+                    DataLayerError::Unreachable(_) => unread,
+                    error => error,
+                })
             }
             Err(error) => match failure::of_submission(&error, data.len()) {
                 failed @ (DataLayerError::Pending(_) | DataLayerError::Unreachable(_)) => {

@@ -26,6 +26,9 @@ pub enum DataLayerError {
     /// The data is in no block yet; it may still get into one.
     #[error("the data is in no block of the data layer yet: {0}")]
     Pending(String),
+    /// The data is in this block, which cannot be read here yet.
+    #[error("the data is in block {0} of the data layer, which its node does not give yet")]
+    Unread(u64),
     /// There is no such data at this place, as far as is known there now.
     #[error("the data layer has no such data at height {0}")]
     Absent(u64),
