@@ -10,7 +10,7 @@ pub const MAX_HOST_BYTES: usize = 253;
 /// A node behind the load balancer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Backend {
-    /// Name: writes go straight to the proposer where this is the name that its node has.
+    /// Its name in statistics and metrics, unless it has TLS.
     pub name: String,
     /// `host:port` of JSON-RPC over HTTP.
     pub rpc: String,
@@ -125,6 +125,10 @@ impl Endpoint {
                 if trust == Trust::Stranger && local {
                     return Err(EndpointError::Private);
                 }
+                // HAProxy asks DNS, which does not know it.
+                if local && !tls {
+                    return Ok(Self { address: format!("127.0.0.1:{port}"), tls_host: None });
+                }
                 let tls_host = tls.then(|| name.to_owned());
                 return Ok(Self { address: format!("{name}:{port}"), tls_host });
             }
@@ -192,6 +196,8 @@ mod tests {
         assert!(both.has_host_name());
         let ip = Backend::of("a", "http://[::1]:8545", None, Trust::Operator).unwrap();
         assert!(!ip.has_host_name());
+        let local = Backend::of("a", "http://localhost:8545", None, Trust::Operator).unwrap();
+        assert_eq!(local.rpc, "127.0.0.1:8545");
     }
 
     #[test]

@@ -5,8 +5,6 @@ use std::{collections::BTreeSet, net::SocketAddr};
 use crate::Backend;
 
 const TEMPLATE: &str = include_str!("../../../haproxy/haproxy.cfg.template");
-/// What the template calls the proposer while nobody knows it.
-const NOBODY: &str = "none";
 
 /// Values of the configuration template.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -88,10 +86,9 @@ impl LoadBalancer {
                 None => ("", line.trim_start()),
             };
             let wanted = match mark {
-                "node" | "front" | "follower" => {
+                "node" | "follower" => {
                     let nodes = if mark == "follower" { &self.followers } else { &self.nodes };
-                    let all = mark != "front";
-                    for node in nodes.iter().filter(|node| all || node.tls_host.is_some()) {
+                    for node in nodes {
                         let line = server(rest, node).replace("{spare}", spare);
                         text.push_str(&format!("{indent}{line}\n"));
                     }
@@ -130,9 +127,6 @@ impl LoadBalancer {
             for one in [&node.name, &node.rpc, &node.ws].into_iter().chain(hosts) {
                 word(one, "-_.:[]")?;
             }
-            if node.name == NOBODY {
-                return Err(RenderError::Word(node.name.clone()));
-            }
             // Of nodes with TLS the name and the place, which is what their server is called like.
             let called = BTreeSet::from([node.name.as_str(), node.server()]);
             if let Some(twice) = called.into_iter().find(|name| !names.insert(*name)) {
@@ -157,8 +151,7 @@ fn server(line: &str, node: &Backend) -> String {
     let tls = node.tls_host.as_ref().map_or_else(String::new, |host| {
         format!(" ssl verify required ca-file @system-ca sni str({host}) check-sni {host}")
     });
-    line.replace("{name}", &node.name)
-        .replace("{server}", node.server())
+    line.replace("{server}", node.server())
         .replace("{rpc}", &node.rpc)
         .replace("{ws}", &node.ws)
         .replace("{tls}", &tls)
@@ -197,7 +190,7 @@ mod tests {
         for i in 1..=7 {
             assert_eq!(text.matches(&format!("server node-{i} ")).count(), 4);
         }
-        assert!(text.contains("deny_status 404 if { path_beg /peer /metrics /status"));
+        assert!(text.contains("status 404 if { path_beg /peer /metrics /status"));
     }
 
     #[test]
@@ -215,7 +208,7 @@ mod tests {
 
     #[test]
     fn words_that_would_inject_configuration_are_refused() {
-        for bad in ["x\n    stats admin if TRUE", "x y", "", "x#", "$HOME", "\"x\"", "none"] {
+        for bad in ["x\n    stats admin if TRUE", "x y", "", "x#", "$HOME", "\"x\""] {
             let mut balancer = balancer(1);
             balancer.nodes[0].name = bad.into();
             assert_eq!(balancer.render(), Err(RenderError::Word(bad.into())));

@@ -4,8 +4,7 @@
 //! JSON-RPC over HTTP and WebSocket, `/tx`, `/batch`, `/healthz`, `/readyz`, `/lbz`, `/peer/v1`. The
 //! **ops** one serves operators: `/metrics`, `/status`, the health endpoints, a page, and JSON-RPC
 //! with the `debug` and `admin` namespaces. It belongs on a private address. Every answer says which
-//! node gave it (`x-ande-node`) and who proposes now (`x-ande-proposer`), so that a load balancer can
-//! bring writes straight to the proposer.
+//! node gave it (`x-ande-node`) and who proposes now (`x-ande-proposer`).
 //!
 //! | Where | What |
 //! |---|---|

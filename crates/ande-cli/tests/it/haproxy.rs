@@ -1,6 +1,7 @@
 //! The load balancer's configuration, of the real contracts on anvil and of given nodes.
 
 use std::{
+    fs::File,
     io::{Read as _, Write as _},
     net::{TcpListener, TcpStream},
     path::Path,
@@ -164,7 +165,7 @@ impl Drop for Running {
 }
 
 #[tokio::test]
-async fn what_executes_has_the_time_of_a_node_and_runs_once() {
+async fn clients_stay_with_a_node_and_what_executes_has_its_time_and_runs_once() {
     let Some(haproxy) = installed() else { return };
     let nodes = [SlowNode::start(), SlowNode::start()];
     let dir = tempfile::tempdir().unwrap();
@@ -177,7 +178,8 @@ async fn what_executes_has_the_time_of_a_node_and_runs_once() {
     let (ok, _, err) = render(&[&words[..], &binds].concat());
     assert!(ok, "{err}");
     let mut command = Command::new(haproxy);
-    command.arg("-f").arg(&file).stdout(Stdio::null()).stderr(Stdio::null());
+    let log = dir.path().join("log");
+    command.arg("-f").arg(&file).stdout(File::create(&log).unwrap()).stderr(Stdio::null());
     let _running = Running(command.spawn().unwrap());
 
     ande_tls::install();
@@ -197,6 +199,7 @@ async fn what_executes_has_the_time_of_a_node_and_runs_once() {
     let mut spare = TcpStream::connect(&rpc).unwrap();
     for body in [
         "{\"method\":\"eth_call\",\"params\":[\"slow\"]}",
+        "{\"method\":\"ots_traceTransaction\",\"params\":[\"slow\"]}",
         " [{\"method\":\"eth_chainId\"},{\"method\":\"eth_getLogs\",\"params\":[\"slow\"]}]",
     ] {
         assert_eq!(ask(body).await.unwrap().0, 200, "{body}");
@@ -215,9 +218,22 @@ async fn what_executes_has_the_time_of_a_node_and_runs_once() {
     let answer: Value = serde_json::from_str(&text).unwrap();
     assert_eq!((status, &answer["error"]["code"]), (403, &serde_json::json!(-32601)));
     assert_eq!(headers["access-control-allow-origin"], "*");
+
+    // The node that has the transactions tells the next nonce.
+    let write = "{\"method\":\"eth_sendRawTransaction\"}";
+    for body in [write, write, "{\"method\":\"eth_getTransactionCount\"}"] {
+        assert_eq!(ask(body).await.unwrap().0, 200);
+    }
+    assert_eq!(nodes.iter().filter(|node| !node.asked.lock().unwrap().is_empty()).count(), 1);
+    // The log names who floods.
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while !std::fs::read_to_string(&log).unwrap().contains(" 429 ") {
+        assert!(Instant::now() < deadline, "no refusal is logged");
+        ask(write).await.unwrap();
+    }
 }
 
-/// What an operator has in front of a node: TLS, and another answer for each host name.
+/// What an operator has in front of nodes: TLS, and an answer only for their host names.
 const FRONT: &str = "
 global
 defaults
@@ -227,8 +243,8 @@ defaults
     timeout connect 5s
 frontend fe
     bind 127.0.0.1:{port} ssl crt {dir}/both.pem
-    http-request return status 200 hdr x-ande-proposer second if { hdr(host) one.example:{port} }
-    http-request return status 201 hdr x-ande-proposer second if { hdr(host) two.example:{port} }
+    http-request return status 200 if { hdr(host) one.example:{port} }
+    http-request return status 200 if { hdr(host) two.example:{port} }
     http-request return status 404
 ";
 
@@ -278,11 +294,10 @@ async fn nodes_behind_a_front_with_several_names_serve() {
     let http = reqwest::Client::builder().no_proxy().build().unwrap();
     let write = "{\"method\":\"eth_sendRawTransaction\"}";
     let deadline = Instant::now() + Duration::from_secs(30);
-    // Writes go to the proposer, whose node has another name than its server.
     loop {
         let answer = http.post(format!("http://{rpc}")).body(write).send().await;
         let status = answer.map(|answer| answer.status().as_u16());
-        if matches!(status, Ok(201)) {
+        if matches!(status, Ok(200)) {
             break;
         }
         assert!(Instant::now() < deadline, "{status:?}");

@@ -285,7 +285,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "promtool query instant $PROM 'rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\"}[5m])'",
         ],
         act: &[
-            "The load balancer's log names clients and status. One client: leave it to the limit. All clients: raise the limits.",
+            "The load balancer's log names the client of one in a hundred requests above the limits. One client: leave it to the limit. All clients: raise the limits.",
         ],
         hides: &[],
         case: Case {
