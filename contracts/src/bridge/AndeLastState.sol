@@ -2,6 +2,7 @@
 pragma solidity ^0.8.28;
 
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";
+import {Memory} from "@openzeppelin/contracts/utils/Memory.sol";
 import {RLP} from "@openzeppelin/contracts/utils/RLP.sol";
 import {TrieProof} from "@openzeppelin/contracts/utils/cryptography/TrieProof.sol";
 
@@ -32,14 +33,18 @@ contract AndeLastState {
 
     receive() external payable {}
 
-    /// @notice Pays the caller its balance on the rollup.
+    /// @notice Pays the caller its balance on the rollup, unless it was a contract there.
     /// @param accountProof As `eth_getProof` gives it for that block.
     function claimBalance(bytes[] calldata accountProof) external {
         bytes32 key = keccak256(abi.encodePacked(msg.sender));
         // Everybody has the courier's key, and nothing covers its ether.
         require(msg.sender != COURIER && _isFirst(key), Unauthorized(msg.sender));
         bytes memory account = TrieProof.traverse(STATE_ROOT, bytes.concat(key), accountProof);
-        _pay(msg.sender, RLP.readUint256(RLP.decodeList(account)[1]));
+        Memory.Slice[] memory fields = RLP.decodeList(account);
+        // A deployer can put other code at a contract's address here. An account with a key may have delegated there.
+        // slither-disable-next-line tx-origin
+        require(RLP.readBytes32(fields[3]) == keccak256("") || msg.sender == tx.origin, Unauthorized(msg.sender));
+        _pay(msg.sender, RLP.readUint256(fields[1]));
     }
 
     /// @notice Anyone lets a message act that the bridge has not, or a refund.

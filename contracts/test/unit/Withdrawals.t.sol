@@ -238,10 +238,12 @@ contract WithdrawalsTest is BridgeFixture {
     }
 
     /// @dev The only node of a state with one account.
-    function _stateOf(address who) private view returns (bytes[] memory proof) {
+    function _stateOf(address who, bytes memory code) private view returns (bytes[] memory proof) {
+        bytes[] memory fields = new bytes[](4);
+        (fields[0], fields[1]) = (RLP.encode(uint256(1)), RLP.encode(who.balance));
+        (fields[2], fields[3]) = (RLP.encode(keccak256(hex"80")), RLP.encode(keccak256(code)));
         bytes[] memory pair = new bytes[](2);
-        (pair[0], pair[1]) = (RLP.encode(uint256(1)), RLP.encode(who.balance));
-        pair[1] = RLP.encode(RLP.encode(pair));
+        pair[1] = RLP.encode(RLP.encode(fields));
         pair[0] = RLP.encode(bytes.concat(hex"20", keccak256(abi.encodePacked(who))));
         proof = new bytes[](1);
         proof[0] = RLP.encode(pair);
@@ -263,7 +265,7 @@ contract WithdrawalsTest is BridgeFixture {
         bridge.pause();
         bytes memory payload = abi.encode("", abi.encodePacked(OUTSIDE), 5e18);
         Message memory refund = Message(0, address(tokenGate), address(tokenBridge), 0, payload);
-        bytes[] memory account = _stateOf(INSIDE);
+        bytes[] memory account = _stateOf(INSIDE, "");
         AndeLastState last = new AndeLastState(bridge, keccak256(account[0]), gate.root(), refund.leaf());
         bridge.setSuccessor(address(last));
         pass(70 days);
@@ -275,6 +277,22 @@ contract WithdrawalsTest is BridgeFixture {
         last.claim(refund, none);
         assertEq(token.balanceOf(OUTSIDE), 5e18, "tokens");
         assertEq(address(last).balance + address(bridge).balance + USER.balance, 0, "nothing left or stolen");
+    }
+
+    /// R121.
+    function test_lastState_paysAnAccountWithCode_onlyWhenItSendsTheTransaction() external {
+        bytes[] memory account = _stateOf(INSIDE, hex"ef0100");
+        AndeLastState last = new AndeLastState(bridge, keccak256(account[0]), 0, 0);
+        bridge.setSuccessor(address(last));
+        pass(60 days);
+        VM.prank(INSIDE, USER);
+        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, INSIDE));
+        last.claimBalance(account);
+        uint256 before = INSIDE.balance;
+        VM.prank(INSIDE, INSIDE);
+        last.claimBalance(account);
+        assertEq(INSIDE.balance, 2 * before, "paid");
+        assertTrue(before > 0, "it had ether");
     }
 
     function _paysEachOnce(AndeLastState last, bytes[] memory account) private {
