@@ -410,7 +410,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "promtool query instant $PROM 'ande_l1_validators'",
         ],
         act: &[
-            "If it is yours, repair the node: it leaves jail by itself. A tombstoned key is lost for validation: see AndeEquivocation.",
+            "If it is yours, repair the node: it leaves jail by itself. Contracts of version 0.1 need `ande validator unjail` from its owner. A tombstoned key is lost for validation: see AndeEquivocation.",
         ],
         hides: &[],
         case: Case {

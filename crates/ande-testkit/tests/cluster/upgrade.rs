@@ -3,6 +3,7 @@
 use std::{
     fs,
     path::PathBuf,
+    process::Command,
     time::{Duration, Instant},
 };
 
@@ -39,6 +40,23 @@ pub(crate) async fn released_cluster() -> Result<TestCluster> {
     TestCluster::start_in(dir, plan).await
 }
 
+/// Node 0 runs the released program again, as the operator's guide says.
+async fn go_back(cluster: &mut TestCluster, released: PathBuf) -> Result<()> {
+    let node = cluster.processes().node_mut(0)?;
+    node.stop().await?;
+    let mut resync = Command::new(&released);
+    resync.arg("--config").arg(node.config_file()).arg("resync");
+    let done = tokio::task::spawn_blocking(move || resync.output()).await??;
+    ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
+    cluster.processes().use_program(Some(released));
+    cluster.restart(0)?;
+    wait_back(cluster, 0).await?;
+    ensure!(cluster.status(0).await?["forks"].is_null());
+    cluster.say("node 0 has gone back to the released program, with its data directory");
+    cluster.processes().use_program(None);
+    Ok(())
+}
+
 #[tokio::test]
 async fn a_released_chain_is_upgraded_and_crosses_two_forks_under_load() -> Result<()> {
     let is_released = released_node().is_some();
@@ -57,6 +75,10 @@ async fn a_released_chain_is_upgraded_and_crosses_two_forks_under_load() -> Resu
             cluster.say(&format!(
                 "all nodes run this program; the released one before: {is_released}"
             ));
+
+            if let Some(released) = released_node() {
+                go_back(cluster, released).await?;
+            }
 
             let prague = now() + began.elapsed().as_secs() * 3 / 2 + 10;
             let osaka = prague + 4;
