@@ -220,10 +220,35 @@ fn run(cli: Cli) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use clap::error::ErrorKind;
+
     use super::*;
 
     #[test]
     fn the_command_line_is_consistent() {
         Cli::command().debug_assert();
+    }
+
+    /// The command lines in the help of a command and of those below it.
+    fn examples(command: &clap::Command) -> Vec<String> {
+        let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        let lines = help.lines().filter(|line| line.starts_with("  ande "));
+        let below = command.get_subcommands().flat_map(examples);
+        lines.map(str::to_owned).chain(below).collect()
+    }
+
+    #[test]
+    fn every_example_of_the_help_is_a_command_line() {
+        let all = examples(&Cli::command());
+        assert!(all.len() > 50, "{all:?}");
+        let refusal = |line: &String| {
+            let words = shlex::split(line).unwrap().into_iter();
+            let words =
+                words.take_while(|word| !["|", "||", "&&", ">", "<"].contains(&word.as_str()));
+            let error = Cli::try_parse_from(words).err()?;
+            // Long values are shortened.
+            (error.kind() != ErrorKind::ValueValidation).then(|| format!("{line}: {error}"))
+        };
+        assert_eq!(all.iter().filter_map(refusal).collect::<Vec<_>>(), [""; 0]);
     }
 }

@@ -38,3 +38,19 @@ binding!(last_state, AndeLastState, "abi/AndeLastState.json");
 binding!(rewards, AndeRewards, "abi/AndeRewards.json");
 binding!(token_bridge, AndeTokenBridge, "abi/AndeTokenBridge.json");
 binding!(token_gate, AndeTokenGate, "abi/AndeTokenGate.json");
+
+#[cfg(test)]
+mod tests {
+    use alloy::{primitives::Address, sol_types::SolConstructor as _};
+
+    use crate::RunningChainCoordinator::{BYTECODE, constructorCall};
+
+    /// The limit of EIP-3860 counts the arguments, and `forge build --sizes` does not.
+    #[test]
+    fn the_largest_contract_can_be_deployed() {
+        let arguments =
+            constructorCall { consensus_: Address::ZERO, firstHeight_: 0, firstEra_: 0 };
+        let bytes = BYTECODE.len() + arguments.abi_encode().len();
+        assert!(bytes <= 49_152, "{bytes}");
+    }
+}

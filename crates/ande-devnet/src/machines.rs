@@ -103,7 +103,7 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
     for (machine, its) in machines.iter().zip(&listeners) {
         let listen = |port: u16| format!("{}:{port}", its.bind);
         let text = ConfigFile {
-            header: "Written by `ande init cluster`, at every run of it.",
+            header: "Written by `ande init cluster`, at every run of it. The file before is kept as node.toml.old.",
             name: &machine.name,
             data_dir: "data",
             genesis: GENESIS_FILE,
@@ -116,7 +116,11 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
             ops: &format!("127.0.0.1:{}", its.ops),
         }
         .text(&chain, &settings);
-        fs::write(machine.dir.join(CONFIG_FILE), text)?;
+        let file = machine.dir.join(CONFIG_FILE);
+        if fs::read(&file).is_ok_and(|before| before != text.as_bytes()) {
+            fs::rename(&file, file.with_added_extension("old"))?;
+        }
+        fs::write(file, text)?;
         fs::write(machine.dir.join(GENESIS_FILE), &genesis)?;
     }
     Ok(machines)

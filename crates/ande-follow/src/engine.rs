@@ -109,6 +109,12 @@ impl FollowEngine {
             valid_round: None,
             proposer: start.proposer(round),
         };
+        let failed = |reason: &str| {
+            let height = start.height;
+            EngineError::Stopped(format!(
+                "block {height} is certified and does not execute here: {reason}"
+            ))
+        };
         loop {
             match app.adopt(start, &candidate).await {
                 Verdict::Valid => return Ok(commit),
@@ -119,12 +125,12 @@ impl FollowEngine {
                     );
                     tokio::time::sleep(RETRY).await;
                 }
-                Verdict::Invalid(reason) | Verdict::Damaged(reason) => {
-                    return Err(EngineError::Stopped(format!(
-                        "block {} is certified and does not execute here: {reason}",
-                        start.height
+                Verdict::Invalid(reason) => {
+                    return Err(failed(&format!(
+                        "{reason}; have the validators a fork that this program or its genesis file lacks?"
                     )));
                 }
+                Verdict::Damaged(reason) => return Err(failed(&reason)),
             }
         }
     }

@@ -8,6 +8,7 @@ use std::{
 
 use ande_primitives::with_causes;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::{
     config::{self, NodeConfig, Overrides},
@@ -101,10 +102,11 @@ pub fn main() -> ExitCode {
 
 fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
     let config = config::load(&cli.config, &cli.overrides)?;
-    say(&config::remarks());
+    say(&probe::remarks(&config));
     if cli.check_config {
         return check_only(&config);
     }
+    raise_open_files();
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let started = AtomicUsize::new(0);
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -126,6 +128,16 @@ fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
     });
     runtime.shutdown_timeout(std::time::Duration::from_secs(5));
     result
+}
+
+/// Shells begin with 1,024, of which clients could leave none to the database.
+fn raise_open_files() {
+    let limit = getrlimit(Resource::Nofile);
+    if limit.current != limit.maximum
+        && let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit })
+    {
+        say(&[format!("the limit of open files cannot be raised: {error}; see `ande doctor`")]);
+    }
 }
 
 #[allow(clippy::print_stdout, reason = "the answer belongs on standard output")]

@@ -1,8 +1,8 @@
 //! Why a node does not run, and the exit code that says so.
 
-use std::{net::SocketAddr, path::PathBuf};
+use std::{io::ErrorKind, net::SocketAddr, path::PathBuf};
 
-use ande_consensus::EngineError;
+use ande_consensus::{EngineError, SignError};
 use ande_execution::{ExecutionError, GenesisError, state::StateError};
 use ande_l1::{DeploymentError, L1Error, ReaderError, TimingError};
 use ande_primitives::{Era, Height};
@@ -60,7 +60,7 @@ pub enum NodeError {
     Guard(#[from] GuardError),
     /// The sign guard could not be written.
     #[error("the sign guard cannot be written")]
-    Sign(#[source] ande_consensus::SignError),
+    Sign(#[source] SignError),
     /// The async runtime.
     #[error("the runtime cannot start")]
     Runtime(#[source] std::io::Error),
@@ -279,8 +279,13 @@ pub enum NodeError {
 impl NodeError {
     /// The exit code for a supervisor: 77 and 78 are not worth a restart.
     #[must_use]
-    pub const fn exit_code(&self) -> u8 {
+    pub fn exit_code(&self) -> u8 {
         match self {
+            Self::Guard(GuardError::Io { source, .. }) | Self::Sign(SignError::Guard(source))
+                if source.kind() == ErrorKind::StorageFull =>
+            {
+                1
+            }
             Self::Config(_)
             | Self::Deployment(_)
             | Self::Timing(_)

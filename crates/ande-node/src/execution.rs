@@ -49,9 +49,7 @@ impl Genesis {
             return Err(wrong(error.into()));
         }
         let text = read_text(path).map_err(|error| wrong(error.into()))?;
-        let has_begun = config.data_dir.join(STATE_DIR).exists();
-        let read = if has_begun { EvmGenesis::from_json } else { EvmGenesis::of_new_chain };
-        let genesis = read(&text).map_err(|error| wrong(error.into()))?;
+        let genesis = EvmGenesis::from_json(&text).map_err(|error| wrong(error.into()))?;
         let (found, expected) = (genesis.chain_id(), config.chain.l2_chain_id);
         if found != expected {
             return Err(wrong(GenesisFault::Chain { found, expected }));

@@ -76,6 +76,14 @@ pub enum KeyFileError {
         /// The file.
         path: PathBuf,
     },
+    /// A keystore that does not open with a password whose spaces other programs drop.
+    #[error(
+        "keystore {path} does not open, and the password begins or ends with white space: is that a part of it?"
+    )]
+    PaddedPassword {
+        /// The file.
+        path: PathBuf,
+    },
     /// A keystore that does not open.
     #[error("keystore {path} does not open: it is damaged or has another password")]
     Keystore {

@@ -44,7 +44,10 @@ pub fn read_keystore(path: &Path, password: &str) -> Result<ValidatorKey, KeyFil
     let dir = scratch().map_err(unread)?;
     let copy = dir.path().join(DRAFT);
     std::fs::write(&copy, text).map_err(unread)?;
-    let failed = |source| KeyFileError::Keystore { path: path.into(), source };
+    let failed = |source| match password.trim() == password {
+        true => KeyFileError::Keystore { path: path.into(), source },
+        false => KeyFileError::PaddedPassword { path: path.into() },
+    };
     let bytes = Zeroizing::new(eth_keystore::decrypt_key(copy, password).map_err(failed)?);
     let bytes: &[u8; KEY_BYTES] = bytes.as_slice().try_into().map_err(|_| {
         let expected = "expected a keystore with a key of 32 bytes";
@@ -193,6 +196,8 @@ mod tests {
         let key = read_keystore(&path, "testpassword").unwrap();
         assert_eq!(hex::encode(key.signing_key().to_bytes()), KEY);
         let error = read_keystore(&path, "testpassword ").unwrap_err();
+        assert!(error.to_string().contains("white space"), "{error}");
+        let error = read_keystore(&path, "Testpassword").unwrap_err();
         assert!(error.to_string().contains("another password"), "{error}");
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o640)).unwrap();
         let error = read_keystore(&path, "testpassword").unwrap_err();

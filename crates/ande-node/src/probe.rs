@@ -1,11 +1,18 @@
 //! Checks of a node before it runs, for tools.
 
 use alloy_primitives::B256;
+use ande_execution::{EvmGenesis, MAX_GENESIS_BYTES};
 use ande_l1::L1Reader;
 
 use crate::{
-    config::NodeConfig, data_layer, error::NodeError, execution::Genesis, keyfile::read_jwt_secret,
+    config::{self, ExecutorConfig, NodeConfig},
+    data_layer,
+    error::NodeError,
+    execution::Genesis,
+    keyfile::read_jwt_secret,
     settlement,
+    text_file::read_text,
+    without_secrets,
 };
 
 /// Hash of block 0 of the configured chain.
@@ -14,6 +21,22 @@ use crate::{
 /// A file that is no genesis of this chain.
 pub fn genesis_hash(config: &NodeConfig) -> Result<B256, NodeError> {
     Ok(Genesis::read(config)?.payload().hash())
+}
+
+/// What configuration, environment and genesis file probably do not mean. It is no error, since nodes may run with it.
+#[must_use]
+pub fn remarks(config: &NodeConfig) -> Vec<String> {
+    let mut remarks = [config::remarks(), config.remarks.clone()].concat();
+    if let ExecutorConfig::Evm { genesis, .. } = &config.chain.executor
+        && genesis.metadata().is_ok_and(|file| file.len() <= MAX_GENESIS_BYTES as u64)
+        && let Some(doubt) = read_text(genesis).ok().and_then(|text| EvmGenesis::doubt(&text))
+    {
+        remarks.push(format!(
+            "{}: {doubt}. A chain that has begun must keep the block 0 that it has",
+            genesis.display()
+        ));
+    }
+    remarks.iter().map(|remark| without_secrets(remark)).collect()
 }
 
 /// Asks the settlement chain once what a node asks at its start: chain, contracts, times.

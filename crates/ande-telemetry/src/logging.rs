@@ -32,6 +32,8 @@ pub struct LogConfig {
     /// Beginnings of targets whose warnings and errors are shown once in ten minutes, if they say
     /// the same.
     pub repetitive: &'static [&'static str],
+    /// Words of those of their lines that are not shown at all.
+    pub harmless: &'static [&'static str],
 }
 
 impl LogConfig {
@@ -44,7 +46,7 @@ impl LogConfig {
 
 impl Default for LogConfig {
     fn default() -> Self {
-        Self { filter: "info".to_owned(), format: LogFormat::Text, repetitive: &[] }
+        Self { filter: "info".to_owned(), format: LogFormat::Text, repetitive: &[], harmless: &[] }
     }
 }
 
@@ -54,7 +56,9 @@ impl Default for LogConfig {
 /// A malformed filter, or a subscriber that is already installed.
 pub fn init_tracing(config: &LogConfig) -> Result<(), TelemetryError> {
     let filter = parse_filter(&config.filter)?;
-    let registry = tracing_subscriber::registry().with(filter).with(Repeats::of(config.repetitive));
+    let registry = tracing_subscriber::registry()
+        .with(filter)
+        .with(Repeats::of(config.repetitive, config.harmless));
     let installed = match config.format {
         LogFormat::Text => {
             let colour = std::io::stderr().is_terminal();

@@ -3,7 +3,7 @@
 use std::{
     collections::HashMap,
     fmt::{self, Write as _},
-    hash::{DefaultHasher, Hasher as _},
+    hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
     sync::{Mutex, PoisonError},
     time::{Duration, Instant},
 };
@@ -23,13 +23,14 @@ const MAX_LINES: usize = 1_024;
 #[derive(Debug)]
 pub(crate) struct Repeats {
     targets: &'static [&'static str],
+    harmless: &'static [&'static str],
     shown: Mutex<HashMap<u64, Instant>>,
 }
 
 impl Repeats {
-    /// Of all targets that begin with one of these.
-    pub(crate) fn of(targets: &'static [&'static str]) -> Self {
-        Self { targets, shown: Mutex::default() }
+    /// Of all targets that begin with one of these. Their lines with `harmless` words are never shown.
+    pub(crate) fn of(targets: &'static [&'static str], harmless: &'static [&'static str]) -> Self {
+        Self { targets, harmless, shown: Mutex::default() }
     }
 
     fn is_new(&self, line: u64, now: Instant) -> bool {
@@ -57,25 +58,20 @@ impl<S: Subscriber> Layer<S> for Repeats {
         }
         let mut line = Line::default();
         event.record(&mut line);
-        self.is_new(line.0.finish(), Instant::now())
+        let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one(&line.0);
+        !self.harmless.iter().any(|words| line.0.contains(words))
+            && self.is_new(hash, Instant::now())
     }
 }
 
-/// Hash of what an event says.
+/// What an event says.
 #[derive(Default)]
-struct Line(DefaultHasher);
-
-impl fmt::Write for Line {
-    fn write_str(&mut self, text: &str) -> fmt::Result {
-        self.0.write(text.as_bytes());
-        Ok(())
-    }
-}
+struct Line(String);
 
 impl Visit for Line {
     fn record_debug(&mut self, field: &Field, value: &dyn fmt::Debug) {
-        // Writing into a hash does not fail.
-        let _ = write!(self, "{}={value:?} ", field.name());
+        // Writing into a string does not fail.
+        let _ = write!(self.0, "{}={value:?} ", field.name());
     }
 }
 
@@ -121,7 +117,7 @@ mod tests {
     fn a_line_of_a_watched_target_is_shown_once() {
         let log = Log::default();
         let subscriber = tracing_subscriber::registry()
-            .with(Repeats::of(&["noisy"]))
+            .with(Repeats::of(&["noisy"], &["alone"]))
             .with(tracing_subscriber::fmt::layer().with_writer(log.clone()));
         tracing::subscriber::with_default(subscriber, || {
             for _ in 0..3 {
@@ -129,6 +125,7 @@ mod tests {
                     tracing::error!(target: "noisy_network", "cannot dial {peer}");
                     tracing::warn!(target: "noisy_network", peer, "gone");
                 }
+                tracing::error!(target: "noisy_network", "it is alone");
                 tracing::info!(target: "noisy_network", "a step");
                 tracing::error!(target: "ours", "it fails again");
             }
@@ -136,12 +133,12 @@ mod tests {
         let text = String::from_utf8(log.bytes().clone()).unwrap();
         let count = |words: &str| text.matches(words).count();
         assert_eq!([count("dial one"), count("dial two"), count("gone")], [1, 1, 2], "{text}");
-        assert_eq!([count("a step"), count("it fails again")], [3, 3], "{text}");
+        assert_eq!([count("a step"), count("it fails again"), count("alone")], [3, 3, 0], "{text}");
     }
 
     #[test]
     fn a_line_comes_back_and_what_is_not_remembered_is_shown() {
-        let repeats = Repeats::of(&[]);
+        let repeats = Repeats::of(&[], &[]);
         let start = Instant::now();
         assert!(repeats.is_new(1, start));
         assert!(!repeats.is_new(1, start + SILENCE / 2));

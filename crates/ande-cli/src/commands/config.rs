@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::{
     config_file::ConfigFile,
-    output::{Output, table},
+    output::{Output, note, table},
 };
 
 #[derive(Debug, Subcommand)]
@@ -17,7 +17,7 @@ pub(crate) enum ConfigCommand {
     /// Of endpoints only scheme, host and port are shown: the rest may be a secret.
     #[command(after_help = "Example:\n  ande config show --config node.toml")]
     Show(ConfigFile),
-    /// Say everything that is wrong with the values; `ande doctor` looks at the world too
+    /// Say everything that is wrong with the values; `ande doctor` reads the keys and looks at the world too
     #[command(after_help = "Example:\n  ande config check --config node.toml")]
     Check(ConfigFile),
 }
@@ -27,8 +27,11 @@ impl ConfigCommand {
         match self {
             Self::Show(file) => output.show(&config::explain(&file.path)?, |all| lines(all)),
             Self::Check(file) => {
-                ande_node::genesis_hash(&config::load(&file.path, &Overrides::default())?)?;
-                let answer = json!({ "usable": true });
+                let config = config::load(&file.path, &Overrides::default())?;
+                ande_node::genesis_hash(&config)?;
+                let remarks = ande_node::remarks(&config);
+                remarks.iter().for_each(|remark| note(remark));
+                let answer = json!({ "usable": true, "remarks": remarks });
                 output.show(&answer, |_| "the configuration is usable\n".to_owned())
             }
         }

@@ -68,7 +68,8 @@ impl NodeArgs {
             }
             note("the configured node does not answer; asking the validators of the contract");
         }
-        let deployment = chain.open().await.wrap_err("name nodes with --node")?;
+        let deployment =
+            chain.open().await.wrap_err("without --node the nodes are those of the contract")?;
         let validators = validators::list(&deployment).await?.into_iter();
         let there = validators.filter(|it| !matches!(it.status, "tombstoned" | "exited"));
         let endpoints: BTreeSet<String> = there.map(|validator| validator.endpoint).collect();
@@ -89,7 +90,11 @@ impl NodeArgs {
     }
 }
 
-async fn ask_all(http: &reqwest::Client, urls: impl IntoIterator<Item = String>) -> Vec<Asked> {
+/// Asks all at once.
+pub(crate) async fn ask_all(
+    http: &reqwest::Client,
+    urls: impl IntoIterator<Item = String>,
+) -> Vec<Asked> {
     join_all(urls.into_iter().map(|url| async move {
         let document = ask(http, &url).await;
         let answer = document.clone().and_then(read);

@@ -20,6 +20,7 @@ const NO_METHOD: i64 = -32601;
 
 /// Which node is told.
 #[derive(Debug, Args)]
+#[command(mut_arg("path", |config| config.required(false)))]
 pub(crate) struct OpsArgs {
     /// Ops endpoint of the node; that of the configuration when left out
     #[arg(long, value_name = "URL", required_unless_present = "path")]

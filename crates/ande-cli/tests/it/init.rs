@@ -55,8 +55,38 @@ fn a_node_that_does_not_answer_is_not_healthy() {
     let closed = format!("http://127.0.0.1:{}", ande_ports::reserve().unwrap());
     let (ok, _, err) = ande(&["healthcheck", "--url", &closed]);
     assert!(!ok && err.contains("does not answer"), "{err}");
+    let (ok, out, err) = ande(&["status", "--node", &closed]);
+    assert!(!ok && out.contains("none of 1 nodes answers"), "{out}{err}");
     let (ok, _, err) = ande(&["init", "contracts", "--dir", "/nonexistent", "--l1-rpc", &closed]);
     assert!(!ok && err.contains("ande init testnet"), "{err}");
+}
+
+#[test]
+fn edits_are_remarked_on_and_kept_and_the_first_release_gets_no_change() {
+    let root = tempfile::tempdir().unwrap();
+    let old = crate::doctor::server("", r#"{"result":{"ready":true}}"#);
+    let own = format!("http://127.0.0.1:{}", ande_ports::reserve().unwrap());
+    let dir = root.path().to_str().unwrap();
+    let make = || assert!(ande(&["init", "cluster", "--dir", dir, "--mode", "raft", &own, &old]).0);
+    make();
+    let file = root.path().join("node-1/node.toml");
+    let config = file.to_str().unwrap();
+    let (ok, _, err) = ande(&["cluster", "promote", "--config", config, "--dry-run", &old]);
+    assert!(!ok && err.contains("runs the first release"), "{err}");
+
+    assert_eq!(ande(&["config", "check", "--config", config]).2, "");
+    let edit = |file: &Path, from: &str, to: &str| {
+        let text = std::fs::read_to_string(file).unwrap().replace(from, to);
+        std::fs::write(file, &text).unwrap();
+        text
+    };
+    edit(&file.with_file_name("genesis.json"), "\"alloc\"", "\"allocs\"");
+    let edited = edit(&file, "\"data\"", "\"~/data\"");
+    let (ok, _, err) = ande(&["config", "check", "--config", config]);
+    assert!(ok && err.contains("allocs is not read") && err.contains("full path"), "{err}");
+    edit(&file.with_file_name("genesis.json"), "\"allocs\"", "\"alloc\"");
+    make();
+    assert_eq!(std::fs::read_to_string(file.with_added_extension("old")).unwrap(), edited);
 }
 
 #[test]

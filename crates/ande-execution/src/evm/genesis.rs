@@ -60,17 +60,15 @@ pub enum GenesisError {
         /// Key of the fork that builds on it.
         later: &'static str,
     },
-    /// A name in another case, which other clients read.
-    #[error(
-        "{name}: other clients read it as {right}, this one not at all; write {right}, or leave it out"
-    )]
+    /// A mistyped name.
+    #[error("{name} is not read, and so has no effect; write {right}, or leave it out")]
     Misspelt {
         /// The name in the file.
         name: String,
         /// The right one.
         right: String,
     },
-    /// An account in two spellings, of which only one would count.
+    /// An account of which only one entry would count.
     #[error("alloc has {0} twice; make one entry of them")]
     NamedTwice(Address),
     /// A field of the header with a value that it cannot have.
@@ -140,17 +138,18 @@ impl EvmGenesis {
     /// Reads a genesis file for a chain that has not begun.
     ///
     /// # Errors
-    /// As [`from_json`](Self::from_json), and when geth would read more in the file: it does not mind
-    /// the case of letters. Or an account is there twice. A chain that runs with such a file goes on with it.
+    /// As [`from_json`](Self::from_json), and a [doubt](Self::doubt).
     pub fn of_new_chain(json: &str) -> Result<Self, GenesisError> {
         let genesis = Self::from_json(json)?;
-        if let Some((name, right)) = genesis_file::misspelt(json, &chain_config::names()) {
-            return Err(GenesisError::Misspelt { name, right });
-        }
-        match genesis_file::named_twice(json) {
-            Some(address) => Err(GenesisError::NamedTwice(address)),
-            None => Ok(genesis),
-        }
+        Self::doubt(json).map_or(Ok(genesis), Err)
+    }
+
+    /// What a file says in vain: a mistyped name, or an account twice. A chain that runs with it goes on with it.
+    #[must_use]
+    pub fn doubt(json: &str) -> Option<GenesisError> {
+        genesis_file::misspelt(json, &chain_config::names())
+            .map(|(name, right)| GenesisError::Misspelt { name, right })
+            .or_else(|| genesis_file::named_twice(json).map(GenesisError::NamedTwice))
     }
 
     /// The forks that the file names.

@@ -1,11 +1,13 @@
-//! Genesis files as people have them: written by other clients, or with names in another case.
+//! Genesis files as people have them: written by other clients, or with mistyped names.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{collections::BTreeSet, fmt};
 
 use alloy_genesis::Genesis;
 use alloy_primitives::Address;
-use serde::Deserialize;
-use serde::de::IgnoredAny;
+use serde::{
+    Deserialize, Deserializer,
+    de::{IgnoredAny, MapAccess, Visitor},
+};
 use serde_json::Value;
 
 /// Members of a genesis beside its `config`.
@@ -83,28 +85,69 @@ fn text_length(json: &str) -> usize {
     json.len()
 }
 
-/// A member that geth reads as another one, because it does not mind the case of letters, while here
-/// it says nothing: the name in the file and the right one.
-pub(super) fn misspelt(json: &str, config: &[&str]) -> Option<(String, String)> {
-    let file: Value = serde_json::from_str(&with_long_numbers_as_texts(json)).ok()?;
-    let members = |value: &Value, known: &[&str]| {
-        value.as_object()?.keys().find_map(|name| {
-            let right = known.iter().find(|right| right.eq_ignore_ascii_case(name))?;
-            (right != name).then(|| (name.clone(), (*right).to_owned()))
-        })
-    };
-    members(&file, &MEMBERS).or_else(|| members(file.get("config")?, config))
+/// The names of an object as they are written, also twice.
+#[derive(Default)]
+struct Names(Vec<String>);
+
+impl<'de> Deserialize<'de> for Names {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(Self::default())
+    }
 }
 
-/// An account that `alloc` has in two spellings.
-pub(super) fn named_twice(json: &str) -> Option<Address> {
-    #[derive(Deserialize)]
-    struct Names {
-        alloc: BTreeMap<String, IgnoredAny>,
+impl<'de> Visitor<'de> for Names {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
     }
-    let Names { alloc } = serde_json::from_str(json).ok()?;
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut map: A) -> Result<Self, A::Error> {
+        while let Some((name, IgnoredAny)) = map.next_entry()? {
+            self.0.push(name);
+        }
+        Ok(self)
+    }
+}
+
+/// The names within the members of a file.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Inner {
+    config: Names,
+    alloc: Names,
+}
+
+/// A member that says nothing here and looks like one that does: the name in the file and the right one. Other unknown
+/// members are those of other clients.
+pub(super) fn misspelt(json: &str, config: &[&str]) -> Option<(String, String)> {
+    let (top, inner): (Names, Inner) =
+        serde_json::from_str(json).ok().zip(serde_json::from_str(json).ok())?;
+    let find = |Names(names): &Names, own: &[&str], among: &[&str], place: &str| {
+        names.iter().filter(|name| !own.contains(&name.as_str())).find_map(|name| {
+            let right = among.iter().find(|right| is_like(name, right))?;
+            Some((name.clone(), format!("{right}{place}")))
+        })
+    };
+    find(&top, &MEMBERS, &MEMBERS, "")
+        .or_else(|| find(&inner.config, config, config, ""))
+        .or_else(|| find(&top, &MEMBERS, config, " inside config"))
+}
+
+/// Whether a name differs from another in case, underscores or one letter, or is most of it.
+fn is_like(name: &str, right: &str) -> bool {
+    let [name, right] = [name, right].map(|it| it.replace(['_', '-'], "").to_lowercase());
+    let is_most = name.len() >= 7 && right.starts_with(&name);
+    // Forks are numbered.
+    let [one, other] = [&name, &right].map(|it| it.matches(char::is_numeric));
+    is_most || one.eq(other) && strsim::osa_distance(&name, &right) <= 1
+}
+
+/// An account that `alloc` has twice, in any spellings.
+pub(super) fn named_twice(json: &str) -> Option<Address> {
+    let Inner { alloc: Names(alloc), .. } = serde_json::from_str(json).ok()?;
     let mut seen = BTreeSet::new();
-    alloc.keys().filter_map(|name| name.parse().ok()).find(|address| !seen.insert(*address))
+    alloc.iter().filter_map(|name| name.parse().ok()).find(|address| !seen.insert(*address))
 }
 
 #[cfg(test)]

@@ -214,10 +214,10 @@ fn files_of_other_clients_are_read() {
 }
 
 #[test]
-fn a_new_chain_does_not_begin_with_names_that_only_others_read() {
+fn a_new_chain_does_not_begin_with_mistyped_names() {
     let good = genesis_json();
     let hash = EvmGenesis::of_new_chain(&good).unwrap().hash();
-    for (right, wrong) in [("extraData", "extradata"), ("alloc", "Alloc"), ("nonce", "NONCE")] {
+    for (right, wrong) in [("extraData", "extradata"), ("alloc", "allocs"), ("nonce", "NONCE")] {
         let file = good.replacen(&format!("\"{right}\""), &format!("\"{wrong}\""), 1);
         // A chain that runs with it goes on.
         if EvmGenesis::from_json(&file).is_ok() {
@@ -229,7 +229,25 @@ fn a_new_chain_does_not_begin_with_names_that_only_others_read() {
     let file = good.replacen("\"cancunTime\": 0", "\"cancunTime\": 0, \"praguetime\": 0", 1);
     assert_eq!(EvmGenesis::from_json(&file).unwrap().hash(), hash);
     let error = EvmGenesis::of_new_chain(&file).unwrap_err().to_string();
-    assert!(error.starts_with("praguetime: other clients read it as pragueTime"), "{error}");
+    assert!(error.starts_with("praguetime is not read") && error.contains("pragueTime"), "{error}");
+    let doubt = |top: &str, config: &str| {
+        let json = format!(r#"{{"{top}": 1, "config": {{"{config}": 1}}}}"#);
+        let Some(GenesisError::Misspelt { right, .. }) = EvmGenesis::doubt(&json) else {
+            return None;
+        };
+        Some(right)
+    };
+    for (top, config, right) in [
+        ("nonce", "osakTime", Some("osakaTime")),
+        ("nonce", "osaka_time", Some("osakaTime")),
+        ("nonce", "forkContract", Some("forkContractAddress")),
+        ("baseFee", "chainId", Some("baseFeePerGas")),
+        ("osakaTime", "chainId", Some("osakaTime inside config")),
+        ("comment", "eip160Block", None),
+        ("stateRoot", "eip150Hash", None),
+    ] {
+        assert_eq!(doubt(top, config).as_deref(), right, "{top}, {config}");
+    }
 
     let mut file: serde_json::Value = serde_json::from_str(&good).unwrap();
     for digits in ["ab", "AB"] {
@@ -237,6 +255,8 @@ fn a_new_chain_does_not_begin_with_names_that_only_others_read() {
     }
     let error = EvmGenesis::of_new_chain(&file.to_string()).unwrap_err();
     assert!(matches!(error, GenesisError::NamedTwice(_)), "{error}");
+    let same = file.to_string().replace(&"AB".repeat(20), &"ab".repeat(20));
+    assert_eq!(EvmGenesis::doubt(&same), Some(error));
 }
 
 proptest::proptest! {

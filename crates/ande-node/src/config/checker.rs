@@ -18,6 +18,8 @@ pub struct ConfigProblems(pub Vec<String>);
 /// that the check goes on.
 pub(crate) struct Checker {
     problems: Vec<String>,
+    /// What is probably a mistake, and was always taken.
+    pub(super) remarks: Vec<String>,
     /// Where relative paths start.
     base: PathBuf,
     /// Bytes of memory that the process may use, where that is known.
@@ -26,7 +28,7 @@ pub(crate) struct Checker {
 
 impl Checker {
     pub(crate) fn new(base: &Path, memory: Option<u64>) -> Self {
-        Self { problems: Vec::new(), base: base.into(), memory }
+        Self { problems: Vec::new(), remarks: Vec::new(), base: base.into(), memory }
     }
 
     /// What was checked, unless something is wrong with it.
@@ -81,8 +83,27 @@ impl Checker {
     }
 
     /// A path as the node uses it: relative ones start at the configuration file.
-    pub(crate) fn path(&self, path: PathBuf) -> PathBuf {
-        self.base.join(path)
+    pub(crate) fn path(&mut self, path: PathBuf) -> PathBuf {
+        let whole = self.base.join(&path);
+        // One word may be a password that stands in the place of its file.
+        if path.to_string_lossy().starts_with(['~', '$']) && path.components().count() > 1 {
+            let (path, whole) = (path.display(), whole.display());
+            self.remarks
+                .push(format!("no shell reads \"{path}\", it means {whole}; write the full path"));
+        }
+        whole
+    }
+
+    /// An address other than zero. Letters of both cases are a checksum (EIP-55).
+    pub(super) fn address(&mut self, key: &str, text: &str) -> Option<Address> {
+        let address = text.parse::<Address>().ok().filter(|address| !address.is_zero())?;
+        let digits = &text[text.len() - 2 * Address::len_bytes()..];
+        let is_mixed = digits.contains(char::is_uppercase) && digits.contains(char::is_lowercase);
+        if is_mixed && !address.to_string().ends_with(digits) {
+            self.remarks
+                .push(format!("{key} = \"{text}\" has a wrong checksum; is a digit mistyped?"));
+        }
+        Some(address)
     }
 
     pub(super) fn required_path(&mut self, key: &str, path: Option<PathBuf>) -> PathBuf {
@@ -99,15 +120,11 @@ impl Checker {
 
     pub(super) fn contract(&mut self, key: &str, value: Option<String>) -> Address {
         let value = self.required(key, value);
-        match value.parse::<Address>() {
-            Ok(address) if !address.is_zero() => address,
-            Ok(_) | Err(_) => {
-                if !value.is_empty() {
-                    self.problem(format!("{key} = \"{value}\" is not a contract address"));
-                }
-                Address::ZERO
-            }
+        let address = self.address(key, &value);
+        if address.is_none() && !value.is_empty() {
+            self.problem(format!("{key} = \"{value}\" is not a contract address"));
         }
+        address.unwrap_or_default()
     }
 
     pub(crate) fn url(&mut self, key: &str, text: &str, example: &str) -> Option<Url> {
@@ -149,4 +166,38 @@ pub(crate) fn checked<T>(
     let mut checker = Checker::new(Path::new("/etc/ande"), memory);
     let value = check(&mut checker);
     checker.finish(value)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::log::RawLog;
+
+    fn remarks<T>(check: impl FnOnce(&mut Checker) -> T) -> String {
+        let all = checked(None, |checker| {
+            check(checker);
+            checker.remarks.join("\n")
+        });
+        all.unwrap()
+    }
+
+    #[test]
+    fn likely_mistakes_are_remarked_on_and_taken() {
+        let path = |text: &str| remarks(|it| it.path(text.into()));
+        assert!(
+            path("~/data").contains("/etc/ande/~/data") && path("$HOME/x").contains("full path")
+        );
+        assert_eq!(path("data~"), "");
+
+        let right = "0x5FbDB2315678afecb367f032d93F642f64180aa3";
+        let address = |text: &str| remarks(|it| it.address("key", text).unwrap());
+        assert!(address(&right.replace("678", "679")).contains("checksum"));
+        assert_eq!([right, &right[2..], &right.to_lowercase()].map(address), ["", "", ""]);
+
+        let log = |filter: &str| {
+            remarks(|it| it.log(RawLog { filter: filter.into(), ..RawLog::default() }))
+        };
+        assert!(log("warning").contains("no level") && log("inof,hyper=warn").contains("inof"));
+        assert_eq!(["WARN", "info,sqlx", "ande", "ande=info,sqlx"].map(log), ["", "", "", ""]);
+    }
 }

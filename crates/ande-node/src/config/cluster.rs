@@ -303,6 +303,10 @@ impl Checker {
             if !seen.insert(member.signer.into_word()) || !seen.insert(member.node_id.0) {
                 self.problem(format!("{key}: {} has a key of another member", member.endpoint));
             }
+            if members.iter().any(|other: &ClusterMember| other.endpoint == member.endpoint) {
+                self.remarks
+                    .push(format!("{key}: two members have the endpoint {}", member.endpoint));
+            }
             members.push(member);
         }
         let era = raw.fallback.as_ref().map_or(era, |fallback| Era(fallback.era));
@@ -334,7 +338,7 @@ impl Checker {
     }
 
     fn member(&mut self, key: &str, raw: &RawMember) -> Option<ClusterMember> {
-        let signer = raw.signer.parse::<Address>().ok().filter(|signer| !signer.is_zero());
+        let signer = self.address(&format!("{key}: signer"), &raw.signer);
         let node_id = raw.node_id.parse::<B256>().ok().filter(|id| !id.is_zero());
         let endpoint = http_url(&raw.endpoint);
         for (name, value, good) in [

@@ -39,7 +39,8 @@ pub struct RawL1 {
     /// Most that transactions to the settlement chain offer, wei per gas. They offer twice the base fee and the tip, and more when they
     /// are late. Above this the node waits, and posts nothing.
     pub max_fee_wei: u64,
-    /// The same as `max_fee_wei` for blob gas, of which they offer at least a gwei.
+    /// The same as `max_fee_wei` for blob gas. They offer at least a gwei, and each replacement of a
+    /// transaction with blobs doubles that, also when only its gas was too cheap.
     pub max_blob_fee_wei: u64,
     /// Beacon nodes that blobs of batches are read from, tried in order; without any the endpoints
     /// themselves are asked, which only development chains answer.
@@ -181,6 +182,12 @@ impl Checker {
             self.problem(format!(
                 "l1.max_blob_fee_wei is below the {MIN_BLOB_FEE} wei that the node offers at least: it could post no blobs"
             ));
+        } else if fees.max_blob_fee < 16 * MIN_BLOB_FEE {
+            self.remarks.push(
+                "l1.max_blob_fee_wei is below 16 gwei: a batch in blobs can be replaced at most three times, and then \
+                 waits until gas is cheap again"
+                    .to_owned(),
+            );
         }
         fees
     }

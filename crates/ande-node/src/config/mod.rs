@@ -75,7 +75,7 @@ pub enum ConfigError {
         source: std::io::Error,
     },
     /// A layer does not parse or has an unknown key.
-    #[error("configuration: {0}")]
+    #[error("configuration: {}", .0.to_string().replace("key \"default.", "key \""))]
     Parse(Box<figment::Error>),
     /// Values that do not make a node.
     #[error(transparent)]

@@ -115,6 +115,8 @@ impl Default for RawConfig {
 pub struct NodeConfig {
     /// The file it was read from.
     pub file: PathBuf,
+    /// What is probably a mistake in it.
+    pub(crate) remarks: Vec<String>,
     /// Who decides.
     pub mode: Mode,
     /// Who makes the chain from which height on; empty where a contract names the validators.
@@ -232,6 +234,7 @@ impl NodeConfig {
             after_contract,
             timeouts,
             fee_recipient: c.fee_recipient(&raw.consensus),
+            remarks: std::mem::take(&mut c.remarks),
         };
         c.finish(config)
     }

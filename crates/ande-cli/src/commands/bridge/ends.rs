@@ -1,8 +1,10 @@
 //! Both ends of the bridge, found from a node of the rollup.
 
 use alloy::{
+    contract::Error as CallError,
     primitives::{Address, B256, Bytes, U256},
     providers::{DynProvider, Provider as _, ProviderBuilder},
+    sol_types::SolValue as _,
 };
 use ande_contracts::{
     AndeBridge::AndeBridgeInstance,
@@ -93,11 +95,33 @@ pub(super) struct Withdrawal {
     /// What the day limit has left over for its recipient.
     #[serde(default)]
     pub(super) owed: U256,
+    /// The same of a token's own limit.
+    #[serde(default)]
+    pub(super) owed_tokens: Option<OwedTokens>,
+}
+
+/// What the day limit of a token has left over.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct OwedTokens {
+    /// The token's bridge.
+    pub(super) by: Address,
+    pub(super) to: Address,
+    pub(super) amount: U256,
+}
+
+impl OwedTokens {
+    pub(super) fn words(&self) -> String {
+        let Self { by, to, amount } = self;
+        format!(
+            "claimed; {amount} smallest units are above the day's limit of the token. After midnight UTC: cast send {by} 'collect(address)' {to}"
+        )
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Addressed {
     pub(super) to: Address,
+    payload: Bytes,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -117,7 +141,10 @@ impl Withdrawal {
             State::Posted => "waits for its root to be recorded".to_owned(),
             State::Recorded => format!("can be claimed at {}", date(self.ready_at.unwrap_or(0))),
             State::Ready => "can be claimed".to_owned(),
-            State::Claimed => claimed_ether(self.owed),
+            State::Claimed => self
+                .owed_tokens
+                .as_ref()
+                .map_or_else(|| claimed_ether(self.owed), OwedTokens::words),
         }
     }
 }
@@ -155,7 +182,24 @@ impl Ends {
         if self.bridge.claimed(number).call().await? {
             found.state = State::Claimed;
             found.owed = self.bridge.owed(found.message.to).call().await?;
+            found.owed_tokens = self.owed_tokens(&found.message).await?;
         }
         Ok(found)
+    }
+
+    /// None for a message that is not of a token pair.
+    async fn owed_tokens(&self, message: &Addressed) -> Result<Option<OwedTokens>> {
+        let transfer = <(Bytes, Bytes, U256)>::abi_decode_params(&message.payload).ok();
+        let Some(to) = transfer.and_then(|(_, to, _)| Address::try_from(&to[..]).ok()) else {
+            return Ok(None);
+        };
+        // Both kinds of bridges have this function.
+        match AndeBridgeInstance::new(message.to, self.bridge.provider()).owed(to).call().await {
+            Ok(amount) => {
+                Ok((!amount.is_zero()).then_some(OwedTokens { by: message.to, to, amount }))
+            }
+            Err(CallError::TransportError(error)) if !error.is_error_resp() => Err(error.into()),
+            Err(_) => Ok(None),
+        }
     }
 }

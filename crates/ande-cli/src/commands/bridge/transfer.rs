@@ -6,16 +6,17 @@ use alloy::{
     contract::RawCallBuilder,
     primitives::{Address, B256, Bytes, U256},
     providers::{DynProvider, Provider as _},
-    rpc::types::TransactionReceipt,
+    rpc::types::{TransactionReceipt, TransactionRequest},
     signers::local::PrivateKeySigner,
     sol_types::{SolCall as _, SolEvent},
 };
 use ande_contracts::{AndeBridge, AndeGate};
+use ande_forks::date;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use serde::Serialize;
 
-use super::ends::{Deposit, Endpoints, Ends, State, Withdrawal, claimed_ether};
+use super::ends::{Deposit, Endpoints, Ends, OwedTokens, State, Withdrawal, claimed_ether};
 use crate::{
     amount::parse_tokens,
     deployment::signer,
@@ -58,7 +59,8 @@ pub(super) struct TransferArgs {
     /// Who gets it on the other chain [default: the same account]
     #[arg(long, value_name = "ADDRESS")]
     to: Option<Address>,
-    /// Send although the receiver is a contract on this chain and none on the other
+    /// Send although the ether may be lost: the receiver is a contract on this chain only or refuses it, or the bridge
+    /// has a successor
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -159,6 +161,7 @@ impl Sender {
         if said.is_some() && found.state == State::Claimed && found.owed.is_zero() {
             // Anybody may claim for its recipient.
             (done.number, done.state) = (Some(number), found.words());
+            done.is_short = found.owed_tokens.is_some();
             return Ok(());
         }
         let (bridge, input) = (*ends.bridge.address(), next_input(ends, number, &found).await?);
@@ -192,9 +195,7 @@ fn held_back(receipt: &TransactionReceipt, bridge: Address) -> Option<String> {
     let (payer, AndeBridge::Paid { to, owed, .. }) = (short.address, short.data);
     Some(match payer == bridge {
         true => claimed_ether(owed),
-        false => format!(
-            "claimed; {owed} smallest units are above the day's limit of the token. After midnight UTC: cast send {payer} 'collect(address)' {to}"
-        ),
+        false => OwedTokens { by: payer, to, amount: owed }.words(),
     })
 }
 
@@ -223,7 +224,7 @@ impl TransferArgs {
         &self,
         own: Option<Address>,
         here: &DynProvider,
-        there: &DynProvider,
+        (there, payer): (&DynProvider, Address),
     ) -> Result<Address> {
         let to = self.to.or(own).wrap_err("say who gets it: --to")?;
         // Not the code of a delegated account, which has a key.
@@ -234,6 +235,14 @@ impl TransferArgs {
             self.force || !is_lost,
             "{to} is a contract on this chain only, so nobody may get the ether on the other; --force sends it anyway"
         );
+        let payment = TransactionRequest::default().from(payer).to(to).value(self.amount);
+        let is_refused = there.call(payment).await.is_err_and(|error| {
+            error.as_error_resp().is_some_and(|error| error.message.contains("revert"))
+        });
+        ensure!(
+            self.force || !is_refused,
+            "{to} refuses ether on the other chain, and nobody else could get it; --force sends it anyway"
+        );
         Ok(to)
     }
 
@@ -241,7 +250,13 @@ impl TransferArgs {
         let (ends, key) = self.sender.open().await?;
         let own = key.as_ref().map(PrivateKeySigner::address);
         let Ends { bridge, gate } = &ends;
-        let to = self.receiver(own, bridge.provider(), gate.provider()).await?;
+        let to = self.receiver(own, bridge.provider(), (gate.provider(), *gate.address())).await?;
+        let moves_at = bridge.movesAt().call().await?;
+        ensure!(
+            self.force || moves_at == 0,
+            "a successor takes the bridge over at {}, and may not pay what is deposited now; --force sends it anyway",
+            date(moves_at)
+        );
         let value = self.amount.saturating_add(bridge.fee().call().await?);
         let cast = cast_line(
             *bridge.address(),
@@ -274,7 +289,8 @@ impl TransferArgs {
         let (ends, key) = self.sender.open().await?;
         let own = key.as_ref().map(PrivateKeySigner::address);
         let Ends { bridge, gate } = &ends;
-        let to = self.receiver(own, gate.provider(), bridge.provider()).await?;
+        let to =
+            self.receiver(own, gate.provider(), (bridge.provider(), *bridge.address())).await?;
         let held = bridge.provider().get_balance(*bridge.address()).await?;
         ensure!(
             self.amount <= held,

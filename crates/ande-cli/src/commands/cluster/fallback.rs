@@ -9,6 +9,7 @@ use alloy::{
 };
 use ande_contracts::AndeConsensus;
 use ande_devnet::parse_duration;
+use ande_execution::GATE;
 use ande_l1::{L1Config, L1Reader};
 use ande_node::{
     Agreement, agreement,
@@ -22,14 +23,11 @@ use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use super::{newcomer, rpc};
+use super::{ANSWER, newcomer, rpc};
 use crate::{
     config_file::ConfigFile,
     output::{Output, note},
 };
-
-/// Longest wait for a node.
-const ANSWER: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
@@ -94,6 +92,13 @@ impl Propose {
             "no contract makes this chain: see `ande cluster add` and `remove`"
         );
         ensure!(!self.file.exists(), "{} is there already", self.file.display());
+        let rollup = ProviderBuilder::new().connect_http(rpc(&config)?);
+        if rollup.get_code_at(GATE).await.is_ok_and(|gate| !gate.is_empty()) {
+            note(
+                "this ends the bridge: deposits and withdrawals still take ether, and never arrive. Have the guardian \
+                 pause it now, and see docs/guardian.md",
+            );
+        }
         // What one of them has is certified.
         let mut latest = height(&rpc(&config)?).await?;
         let mut members = Vec::with_capacity(self.nodes.len());

@@ -4,6 +4,7 @@ mod fallback;
 mod settle;
 
 use std::{
+    collections::BTreeSet,
     path::PathBuf,
     time::{Duration, Instant},
 };
@@ -33,10 +34,12 @@ use self::{
 use crate::{
     config_file::{ConfigFile, local_url},
     deployment::signer,
-    nodes::ask_one,
+    nodes::{Asked, ask_all, ask_one},
     output::Output,
 };
 
+/// Longest wait for a node.
+const ANSWER: Duration = Duration::from_secs(10);
 /// Pause between two looks at the configuration.
 const POLL: Duration = Duration::from_millis(50);
 /// Time in which a node starts again and finds the others.
@@ -174,9 +177,23 @@ fn position(members: &[ClusterMember], who: &str) -> Result<usize> {
     })
 }
 
+/// The first release takes a change for an ordinary transaction. A majority of such nodes would go on with a chain of
+/// its own.
+async fn all_read_changes(members: impl Iterator<Item = &ClusterMember>) -> Result<()> {
+    let http = reqwest::Client::builder().timeout(ANSWER).build()?;
+    let endpoints: BTreeSet<String> = members.map(|it| it.endpoint.to_string()).collect();
+    for Asked { url, document, .. } in ask_all(&http, endpoints).await {
+        ensure!(
+            document.is_none_or(|status| status.get("forks").is_some()),
+            "{url} runs the first release, which would not follow the change: upgrade all members first"
+        );
+    }
+    Ok(())
+}
+
 /// The node at an endpoint, which has to be one of this chain.
 async fn newcomer(config: &NodeConfig, endpoint: Url) -> Result<ClusterMember> {
-    let http = reqwest::Client::builder().timeout(Duration::from_secs(5)).build()?;
+    let http = reqwest::Client::builder().timeout(ANSWER).build()?;
     let status = match ask_one(&http, endpoint.as_str()).await {
         Ok(status) => status,
         Err(error) => bail!("{endpoint} does not say who it is: {error}; start the node first"),
@@ -212,6 +229,7 @@ impl Change {
     /// Has the chain take these members after a time under load, and waits until all know it.
     async fn make(&self, members: Vec<ClusterMember>, delay: Duration) -> Result<Cluster> {
         let (config, last) = self.read().await?;
+        all_read_changes(last.members.iter().chain(&members)).await?;
         let mode = self.mode.unwrap_or(last.mode);
         let provider = ProviderBuilder::new().connect_http(rpc(&config)?);
         let latest = provider.get_block_number().await;

@@ -83,7 +83,9 @@ fn key_file(error: &KeyFileError, make: &str, findings: &mut Findings) {
         KeyFileError::Permissions { path, .. } => {
             ("key-permissions", format!("run: chmod 600 {}", path.display()))
         }
-        KeyFileError::NoPassword { .. } | KeyFileError::Keystore { .. } => (
+        KeyFileError::NoPassword { .. }
+        | KeyFileError::Keystore { .. }
+        | KeyFileError::PaddedPassword { .. } => (
             "key-password",
             "write the password into a file of mode 0600, and let keys.validator_password or \
              keys.poster_password name it; `ande keys inspect` tells whether it opens the keystore"

@@ -6,8 +6,8 @@ use ande_node::config::NodeConfig;
 
 use super::finding::{Findings, whole};
 
-/// Files that a node has open beside its clients' connections: database, state, peers.
-const OWN_FILES: u64 = 512;
+/// Files that a node has open beside its clients' connections: up to 900 each of state and index, database, peers.
+const OWN_FILES: u64 = 2_300;
 
 /// The data directory and the space it has.
 pub(super) fn disk(config: &NodeConfig, min_free_mib: u64, findings: &mut Findings) {
@@ -45,13 +45,14 @@ pub(super) fn disk(config: &NodeConfig, min_free_mib: u64, findings: &mut Findin
 /// Files that may be open at one time: here, which need not be where the service runs.
 pub(super) fn open_files(config: &NodeConfig, findings: &mut Findings) {
     let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile);
-    let Some(soft) = limit.current else { return };
+    // A node raises its limit to this.
+    let Some(hard) = limit.maximum else { return };
     let wanted = OWN_FILES.saturating_add(config.rpc.limits.connections as u64);
-    if soft < wanted {
+    if hard < wanted {
         findings.warning(
             "open-files",
             format!(
-                "this user may open {soft} files; {} connections and the node's own take {wanted}",
+                "this user may open {hard} files; {} connections and the node's own take {wanted}",
                 config.rpc.limits.connections
             ),
             "raise the limit (LimitNOFILE=, ulimit -n) or lower rpc.connections",

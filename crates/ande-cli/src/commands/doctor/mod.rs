@@ -99,7 +99,12 @@ impl DoctorArgs {
 fn load(file: &Path, findings: &mut Findings) -> Option<NodeConfig> {
     let name = file.display();
     match config::load(file, &Overrides::default()) {
-        Ok(config) => return Some(config),
+        Ok(config) => {
+            for remark in ande_node::remarks(&config) {
+                findings.warning("config-doubtful", remark, "correct it, unless it is meant");
+            }
+            return Some(config);
+        }
         Err(error @ (ConfigError::Missing(_) | ConfigError::Read { .. })) => findings.fault(
             "config-missing",
             whole(&error),

@@ -130,6 +130,8 @@ async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
     };
     for (command, words) in [
         ("claim 0 --key my.key", "is claimed"),
+        ("status --withdrawal 2", "claimed\n"),
+        ("status --withdrawal 3", "above the day's limit of the token"),
         ("claim 99 --key my.key", "no withdrawal 99"),
         ("deposit 1 --to $CONSENSUS --key my.key", "a contract on this chain only"),
         ("deposit 1", "say who pays"),
@@ -142,6 +144,8 @@ async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
     // That contract of the rollup refuses a call without data.
     let refused = format!("deposit 0.1 --to {BEACON_ROOTS_ADDRESS} --key my.key --wait");
     let said = ande_bridge(&refused).await?;
+    ensure!(said.contains("refuses ether") && said.contains("exit code 1"), "{said}");
+    let said = ande_bridge(&format!("{refused} --force")).await?;
     ensure!(said.contains("its recipient refused it") && said.contains("exit code 3"), "{said}");
     Ok(())
 }
@@ -196,6 +200,8 @@ async fn guardians_night(
     let height = cluster.rpc(0)?.height().await?;
     reader.variables.insert("HEIGHT".into(), height.to_string());
     reader.run(&succeeding).await?;
+    let late = "ande bridge deposit 1 --key my.key --node $L2 --l1-rpc $L1 || true";
+    ensure!(reader.run(late).await?.contains("a successor takes the bridge over"));
     cluster.pass_on_l1(HOUR * 24 * 59).await?;
     refused("paused").await?;
     cluster.pass_on_l1(HOUR * 24 * 12).await?;
