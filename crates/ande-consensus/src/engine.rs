@@ -25,7 +25,7 @@ pub enum EngineError {
 /// Decides the order of blocks. Owns its network and its log.
 #[async_trait]
 pub trait OrderingEngine: Send + 'static {
-    /// What the engine sees. A hint for RPC, metrics, forwarding and the load balancer; nothing is
+    /// What the engine sees. A hint for RPC, metrics and forwarding; nothing is
     /// decided from it.
     fn view(&self) -> watch::Receiver<View>;
 

@@ -25,7 +25,7 @@ pub enum EnginePhase {
     Halted(String),
 }
 
-/// A hint for people, metrics, forwarding and the load balancer.
+/// A hint for people, metrics and forwarding.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct View {
     /// What it is doing.

@@ -33,7 +33,6 @@ const FOREIGN: &[Foreign] = foreign! {
     "haproxy_frontend_current_sessions" ["proxy"];
     "haproxy_frontend_http_requests_total" ["proxy"];
     "haproxy_frontend_http_responses_total" ["proxy", "code"];
-    "haproxy_frontend_requests_denied_total" ["proxy"];
     "haproxy_backend_active_servers" ["proxy"];
     "haproxy_backend_backup_servers" ["proxy"];
     "haproxy_backend_http_requests_total" ["proxy"];

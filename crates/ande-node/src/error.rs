@@ -19,7 +19,7 @@ const EXIT_CONFIG: u8 = 78;
 /// What each exit code of a node means.
 pub const EXIT_CODES: [(u8, &str); 4] = [
     (0, "stopped as asked"),
-    (1, "failed while running"),
+    (1, "failed while running, or the disk is full"),
     (EXIT_KEY, "key or sign guard refused"),
     (EXIT_CONFIG, "configuration or deployment is wrong"),
 ];

@@ -26,7 +26,7 @@ pub(crate) enum HaproxyCommand {
     /// strangers chose, those are left out that are no plain host and port, that another validator
     /// registered before, or that are addresses of this machine or its network; standard error says
     /// which and why. With followers all clients go to them, and to the others only while no follower
-    /// serves. A client stays with one node, for reads and transactions.
+    /// serves. A client's HTTP requests stay with one node.
     #[command(after_help = "Examples:\n  \
         ande haproxy render --node node-1=http://10.0.0.1:8545 --node node-2=http://10.0.0.2:8545,ws://10.0.0.2:8546\n  \
         ande haproxy render --l1-rpc http://127.0.0.1:18545 --consensus 0x5FbD... --out /etc/haproxy/haproxy.cfg\n  \

@@ -33,7 +33,7 @@ pub(crate) enum InitCommand {
     /// Make configuration and keys of nodes that order without a settlement chain
     ///
     /// One directory for each node, the most wanted leader first; copy each to its machine. Doing it
-    /// again writes configuration again and leaves keys as they are.
+    /// again leaves keys as they are, and saves a node.toml that differs as node.toml.old.
     #[command(after_help = "Examples:\n  \
         ande init cluster --mode raft --genesis genesis.json http://10.0.0.1:8545 \
         http://10.0.0.2:8545 http://10.0.0.3:8545\n  \

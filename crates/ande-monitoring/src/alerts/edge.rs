@@ -259,7 +259,7 @@ pub(super) const ALERTS: &[Alert] = &[
         meaning: "At `maxconn` further clients wait in the queue of the operating system.",
         look: &["promtool query instant $PROM 'haproxy_frontend_current_sessions'"],
         act: &[
-            "Raise `maxconn` in the global section, or find the client that opens so many connections.",
+            "Raise `maxconn` in the global section, or find the client that opens so many connections. WebSockets have a limit of their own, in `be_ws`.",
         ],
         hides: &[],
         case: Case {
@@ -285,7 +285,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "promtool query instant $PROM 'rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\"}[5m])'",
         ],
         act: &[
-            "The load balancer's log names the client of one in a hundred requests above the limits. One client: leave it to the limit. All clients: raise the limits.",
+            "The load balancer logs 1 % of the requests above the limits, with the client's address. One client: leave it to the limit. All clients: raise the limits.",
         ],
         hides: &[],
         case: Case {

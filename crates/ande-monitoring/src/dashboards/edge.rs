@@ -252,8 +252,8 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     "reqps",
                     &[
                         q(
-                            "rate(haproxy_frontend_requests_denied_total{proxy=\"fe_rpc\"}[$__rate_interval])",
-                            "denied",
+                            "rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\", code=\"4xx\"}[$__rate_interval])",
+                            "refused",
                         ),
                         q(
                             "rate(haproxy_frontend_http_requests_total{proxy=\"fe_rpc\"}[$__rate_interval])",

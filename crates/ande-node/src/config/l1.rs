@@ -39,8 +39,8 @@ pub struct RawL1 {
     /// Most that transactions to the settlement chain offer, wei per gas. They offer twice the base fee and the tip, and more when they
     /// are late. Above this the node waits, and posts nothing.
     pub max_fee_wei: u64,
-    /// The same as `max_fee_wei` for blob gas. They offer at least a gwei, and each replacement of a
-    /// transaction with blobs doubles that, also when only its gas was too cheap.
+    /// The same as `max_fee_wei` for blob gas. The offer starts at a gwei or more, and doubles with each
+    /// replacement, even when only the fee for gas was too low.
     pub max_blob_fee_wei: u64,
     /// Beacon nodes that blobs of batches are read from, tried in order; without any the endpoints
     /// themselves are asked, which only development chains answer.
