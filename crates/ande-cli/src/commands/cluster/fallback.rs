@@ -93,7 +93,8 @@ impl Propose {
         );
         ensure!(!self.file.exists(), "{} is there already", self.file.display());
         let rollup = ProviderBuilder::new().connect_http(rpc(&config)?);
-        if rollup.get_code_at(GATE).await.is_ok_and(|gate| !gate.is_empty()) {
+        let gate = tokio::time::timeout(ANSWER, rollup.get_code_at(GATE).into_future()).await;
+        if matches!(gate, Ok(Ok(code)) if !code.is_empty()) {
             note(
                 "this ends the bridge: deposits and withdrawals still take ether, and never arrive. Have the guardian \
                  pause it now, and see docs/guardian.md",
