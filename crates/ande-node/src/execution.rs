@@ -43,12 +43,7 @@ impl Genesis {
             return Ok(Self::None(NoneGenesis::new(config.chain.l2_chain_id)));
         };
         let wrong = |source: GenesisFault| NodeError::Genesis { path: path.clone(), source };
-        let size = std::fs::metadata(path).map_err(|error| wrong(error.into()))?.len();
-        if size > MAX_GENESIS_BYTES as u64 {
-            let error = std::io::Error::other(format!("{size} bytes are too many"));
-            return Err(wrong(error.into()));
-        }
-        let text = read_text(path).map_err(|error| wrong(error.into()))?;
+        let text = Self::text(path).map_err(|error| wrong(error.into()))?;
         let genesis = EvmGenesis::from_json(&text).map_err(|error| wrong(error.into()))?;
         let (found, expected) = (genesis.chain_id(), config.chain.l2_chain_id);
         if found != expected {
@@ -61,6 +56,18 @@ impl Genesis {
             return Err(wrong(GenesisFault::Bridge(link.l1_chain_id)));
         }
         Ok(Self::Evm(Box::new(genesis), kept.clone()))
+    }
+
+    /// The text of a genesis file.
+    ///
+    /// # Errors
+    /// It cannot be read, or is too long.
+    pub(crate) fn text(path: &std::path::Path) -> std::io::Result<zeroize::Zeroizing<String>> {
+        let size = std::fs::metadata(path)?.len();
+        if size > MAX_GENESIS_BYTES as u64 {
+            return Err(std::io::Error::other(format!("{size} bytes are too many")));
+        }
+        read_text(path)
     }
 
     /// Block 0.

@@ -1,7 +1,7 @@
 //! Checks of a node before it runs, for tools.
 
 use alloy_primitives::B256;
-use ande_execution::{EvmGenesis, MAX_GENESIS_BYTES};
+use ande_execution::EvmGenesis;
 use ande_l1::L1Reader;
 
 use crate::{
@@ -10,9 +10,7 @@ use crate::{
     error::NodeError,
     execution::Genesis,
     keyfile::read_jwt_secret,
-    settlement,
-    text_file::read_text,
-    without_secrets,
+    settlement, without_secrets,
 };
 
 /// Hash of block 0 of the configured chain.
@@ -28,8 +26,7 @@ pub fn genesis_hash(config: &NodeConfig) -> Result<B256, NodeError> {
 pub fn remarks(config: &NodeConfig) -> Vec<String> {
     let mut remarks = [config::remarks(), config.remarks.clone()].concat();
     if let ExecutorConfig::Evm { genesis, .. } = &config.chain.executor
-        && genesis.metadata().is_ok_and(|file| file.len() <= MAX_GENESIS_BYTES as u64)
-        && let Some(doubt) = read_text(genesis).ok().and_then(|text| EvmGenesis::doubt(&text))
+        && let Some(doubt) = Genesis::text(genesis).ok().and_then(|text| EvmGenesis::doubt(&text))
     {
         remarks.push(format!(
             "{}: {doubt}. A chain that has begun must keep the block 0 that it has",

@@ -147,9 +147,7 @@ impl EvmGenesis {
     /// What a file says in vain: a mistyped name, or an account twice. A chain that runs with it goes on with it.
     #[must_use]
     pub fn doubt(json: &str) -> Option<GenesisError> {
-        genesis_file::misspelt(json, &chain_config::names())
-            .map(|(name, right)| GenesisError::Misspelt { name, right })
-            .or_else(|| genesis_file::named_twice(json).map(GenesisError::NamedTwice))
+        genesis_file::doubt(json, &chain_config::names())
     }
 
     /// The forks that the file names.

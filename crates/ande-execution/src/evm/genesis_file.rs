@@ -10,6 +10,8 @@ use serde::{
 };
 use serde_json::Value;
 
+use super::genesis::GenesisError;
+
 /// Members of a genesis beside its `config`.
 const MEMBERS: [&str; 16] = [
     "config",
@@ -118,20 +120,24 @@ struct Inner {
     alloc: Names,
 }
 
-/// A member that says nothing here and looks like one that does: the name in the file and the right one. Other unknown
-/// members are those of other clients.
-pub(super) fn misspelt(json: &str, config: &[&str]) -> Option<(String, String)> {
+/// The first name that a file has in vain. `config` are the names that are read there.
+pub(super) fn doubt(json: &str, config: &[&str]) -> Option<GenesisError> {
     let (top, inner): (Names, Inner) =
         serde_json::from_str(json).ok().zip(serde_json::from_str(json).ok())?;
+    misspelt(&top, &inner, config).or_else(|| named_twice(&inner.alloc))
+}
+
+/// A member that says nothing here and looks like one that does. Other unknown members are those of other clients.
+fn misspelt(top: &Names, inner: &Inner, config: &[&str]) -> Option<GenesisError> {
     let find = |Names(names): &Names, own: &[&str], among: &[&str], place: &str| {
         names.iter().filter(|name| !own.contains(&name.as_str())).find_map(|name| {
             let right = among.iter().find(|right| is_like(name, right))?;
-            Some((name.clone(), format!("{right}{place}")))
+            Some(GenesisError::Misspelt { name: name.clone(), right: format!("{right}{place}") })
         })
     };
-    find(&top, &MEMBERS, &MEMBERS, "")
+    find(top, &MEMBERS, &MEMBERS, "")
         .or_else(|| find(&inner.config, config, config, ""))
-        .or_else(|| find(&top, &MEMBERS, config, " inside config"))
+        .or_else(|| find(top, &MEMBERS, config, " inside config"))
 }
 
 /// Whether a name differs from another in case, underscores or one letter, or is most of it.
@@ -144,10 +150,10 @@ fn is_like(name: &str, right: &str) -> bool {
 }
 
 /// An account that `alloc` has twice, in any spellings.
-pub(super) fn named_twice(json: &str) -> Option<Address> {
-    let Inner { alloc: Names(alloc), .. } = serde_json::from_str(json).ok()?;
-    let mut seen = BTreeSet::new();
-    alloc.iter().filter_map(|name| name.parse().ok()).find(|address| !seen.insert(*address))
+fn named_twice(Names(alloc): &Names) -> Option<GenesisError> {
+    let mut seen = BTreeSet::<Address>::new();
+    let mut addresses = alloc.iter().filter_map(|name| name.parse().ok());
+    addresses.find(|address| !seen.insert(*address)).map(GenesisError::NamedTwice)
 }
 
 #[cfg(test)]

@@ -217,7 +217,9 @@ fn files_of_other_clients_are_read() {
 fn a_new_chain_does_not_begin_with_mistyped_names() {
     let good = genesis_json();
     let hash = EvmGenesis::of_new_chain(&good).unwrap().hash();
-    for (right, wrong) in [("extraData", "extradata"), ("alloc", "allocs"), ("nonce", "NONCE")] {
+    for (right, wrong) in
+        [("extraData", "extradata"), ("alloc", "Alloc"), ("alloc", "allocs"), ("nonce", "NONCE")]
+    {
         let file = good.replacen(&format!("\"{right}\""), &format!("\"{wrong}\""), 1);
         // A chain that runs with it goes on.
         if EvmGenesis::from_json(&file).is_ok() {
