@@ -190,7 +190,7 @@ mod tests {
         for i in 1..=7 {
             assert_eq!(text.matches(&format!("server node-{i} ")).count(), 4);
         }
-        assert!(text.contains("status 404 if { path_beg /peer /metrics /status"));
+        assert!(text.contains("return status 404 if { path_beg /peer /metrics /status"));
     }
 
     #[test]

@@ -62,7 +62,7 @@ impl Plan {
     }
 }
 
-/// The code works on a power of two of shares. Just above one, it is twice as fast with a little more redundancy.
+/// The code works on a power of two of shares. Just above one, a little more redundancy halves their number.
 fn rounded(needed: usize, total: usize) -> usize {
     let power = (needed + 1).next_power_of_two() / 2;
     if needed - power <= needed / 16 && is_code(power, total) { power } else { needed }

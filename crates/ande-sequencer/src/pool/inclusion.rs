@@ -89,19 +89,18 @@ mod tests {
     fn transactions_are_refused_when_no_batch_was_accepted_for_too_long() {
         let view = |hours: u64| L1View {
             latest_time: hours * HOUR,
-            latest_seen: Some(Instant::now()),
+            // No time passes in this test.
+            latest_seen: Some(Instant::now() + Duration::from_secs(HOUR)),
             accepted_at: Some(100 * HOUR),
             ..L1View::default()
         };
         assert!(!refused(L1View::default()), "nothing is known");
-        assert!(!refused(view(111)));
+        assert!(!refused(view(112)));
         assert!(refused(view(113)));
         assert!(!refused(L1View { accepted_at: None, ..view(113) }), "no batch yet, or halted");
         assert!(refused(L1View { latest_seen: None, ..view(0) }), "only the stored time is known");
         let Some(then) = Instant::now().checked_sub(Duration::from_secs(2)) else { return };
-        let mut still =
-            L1View { latest_seen: Some(then), last_ok: Some(Instant::now()), ..view(112) };
-        still.latest_time -= 1;
+        let still = L1View { latest_seen: Some(then), last_ok: Some(Instant::now()), ..view(112) };
         assert!(refused(still), "time goes on while the endpoints answer with the same block");
     }
 }
