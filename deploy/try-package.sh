@@ -35,7 +35,13 @@ ip link set lo up
 run() { env -i HOME=/tmp PATH=/usr/sbin:/usr/bin chroot "$root" "$@"; }
 run /usr/bin/ande --version
 run /usr/bin/ande-node --version
-run /usr/bin/ande devnet --dir /tmp/devnet --mode raft --exit-after 20s --load 5 | tee "$ANDE_TRY_DIR/devnet.log"
+run /usr/bin/ande devnet --dir /tmp/devnet --mode raft --exit-after 20s --load 5 2>&1 | tee "$ANDE_TRY_DIR/devnet.log"
+# The command starts again what has ended, and only counts what was refused.
+if grep -q ' ended with ' "$ANDE_TRY_DIR/devnet.log" ||
+    ! grep -Eq 'load: [1-9][0-9]* acknowledged, 0 refused, 0 unanswered' "$ANDE_TRY_DIR/devnet.log"; then
+    echo "try-package: a node has ended, or did not take the load" >&2
+    exit 1
+fi
 for file in usr/lib/systemd/system/ande-node.service usr/share/man/man1/ande.1.gz \
     usr/share/bash-completion/completions/ande usr/share/doc/ande/copyright; do
     [ -s "$root/$file" ] || { echo "try-package: the package has no $file" >&2; exit 1; }

@@ -87,8 +87,8 @@ echo "all $(docker ps -q | wc -l) services are healthy $((SECONDS - begin)) s af
 # A machine dies without a word, and its node comes back at another address while the others still have the
 # dead connections. Without its votes there are no blocks: another node is paused.
 rpc() { curl -sf -H 'content-type: application/json' -d "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"$2\",\"params\":[]}" "$1"; }
-height() { echo $(($(rpc http://127.0.0.1 eth_blockNumber | jq -r .result))); }
-higher_than() { (($(height) > $1)); }
+height() { local hex; hex=$(rpc http://127.0.0.1 eth_blockNumber | jq -er .result) && [ -n "$hex" ] && echo $((hex)); }
+higher_than() { local now; now=$(height) && ((now > $1)); }
 address() { docker inspect --format '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$1"; }
 node=$(try ps -q node-4)
 network=$(docker inspect --format '{{range $name, $_ := .NetworkSettings.Networks}}{{$name}}{{end}}' "$node")
@@ -103,7 +103,8 @@ docker start "$node" >/dev/null
 begin=$SECONDS
 try pause node-3 >"$work/pause.log" 2>&1 || fail "pause: $(cat "$work/pause.log")"
 [ "$(address "$node")" != "$before" ] || fail "the engine gave node-4 its old address again"
-until_true 120 "blocks come with the votes of a node that moved" higher_than $(($(height) + 2))
+until_true 60 "the load balancer tells the height" height
+until_true 120 "blocks come with the votes of a node that moved" higher_than $(($(cat "$work/last") + 2))
 echo "a node that moved to another address votes after $((SECONDS - begin)) s"
 try unpause node-3 >"$work/pause.log" 2>&1 || fail "unpause: $(cat "$work/pause.log")"
 docker rm -f neighbour >/dev/null

@@ -76,7 +76,12 @@ pub(crate) fn run(profile: Profile) -> Result<()> {
     )?;
     let times = steps::times();
     fs::write(target_dir().join("checks.txt"), &times)?;
-    println!("{times}==> all checks passed in {}", seconds(start.elapsed()));
+    let (took, left_out) = (seconds(start.elapsed()), steps::left_out());
+    if left_out.is_empty() {
+        println!("{times}==> all checks passed in {took}");
+    } else {
+        println!("{times}==> passed in {took}, but not all was checked:\n    {}", left_out.join("\n    "));
+    }
     Ok(())
 }
 

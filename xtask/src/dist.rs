@@ -8,7 +8,7 @@ use std::{
 
 use eyre::{Context as _, Result, ensure, eyre};
 
-use crate::steps::{cargo, root, step, succeeds, target_dir, timed};
+use crate::steps::{cargo, leave_out, root, step, succeeds, target_dir, timed};
 
 const UNIT: &str = "deploy/systemd/ande-node.service";
 const PROGRAMS: [&str; 2] = ["ande-node", "ande"];
@@ -81,7 +81,7 @@ pub(crate) fn check() -> Result<()> {
     if !succeeds("unshare", &["--mount", "--net", "--pid", "--fork", "true"])
         || !succeeds("dpkg-deb", &["--version"])
     {
-        println!("    without namespaces or dpkg the package is not tried");
+        leave_out("without namespaces or dpkg the package is not tried");
         return Ok(());
     }
     let out = root().join(target_dir()).join("dist-check");
@@ -93,7 +93,7 @@ pub(crate) fn check() -> Result<()> {
         Command::new(root().join("deploy/try-package.sh")).arg(&package),
     )?;
     if !succeeds("systemd-nspawn", &["--version"]) {
-        println!("    without systemd-nspawn the unit is not started");
+        leave_out("without systemd-nspawn the unit is not started");
         return Ok(());
     }
     step(

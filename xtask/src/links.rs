@@ -17,6 +17,7 @@ pub(crate) fn check() -> Result<()> {
         .current_dir(&root)
         .output()
         .wrap_err("git")?;
+    ensure!(output.status.success(), "git: {}", String::from_utf8_lossy(&output.stderr));
     let mut broken = Vec::new();
     for page in String::from_utf8_lossy(&output.stdout).lines() {
         let text = fs::read_to_string(root.join(page)).wrap_err_with(|| page.to_owned())?;

@@ -13,6 +13,8 @@ use eyre::{Context as _, Result, bail, ensure, eyre};
 
 /// What was done so far, and how long it took.
 static DONE: Mutex<Vec<(String, Duration)>> = Mutex::new(Vec::new());
+/// Checks that this machine cannot run, each with the reason.
+static LEFT_OUT: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 /// Root of the repository.
 pub(crate) fn root() -> PathBuf {
@@ -137,6 +139,17 @@ pub(crate) fn times() -> String {
     let mut done = DONE.lock().unwrap_or_else(PoisonError::into_inner).clone();
     done.sort_by_key(|(_, took)| std::cmp::Reverse(*took));
     done.iter().map(|(what, took)| format!("{:>12}  {what}\n", seconds(*took))).collect()
+}
+
+/// Says that a check is not made, and why.
+pub(crate) fn leave_out(what: &str) {
+    println!("    {what}");
+    LEFT_OUT.lock().unwrap_or_else(PoisonError::into_inner).push(what.to_owned());
+}
+
+/// What [`leave_out`] was told.
+pub(crate) fn left_out() -> Vec<String> {
+    LEFT_OUT.lock().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
 /// Whether a program can be run with these arguments and succeeds.

@@ -4,7 +4,7 @@ use std::{path::Path, process::Command};
 
 use eyre::Result;
 
-use crate::steps::{root, step, succeeds, target_dir};
+use crate::steps::{leave_out, root, step, succeeds, target_dir};
 
 /// Where packages put what runs a testnet besides the programs of this repository.
 const NEEDED: [&str; 6] = [
@@ -31,6 +31,6 @@ pub(crate) fn check() -> Result<()> {
         }
         None => "this user may not make namespaces".to_owned(),
     };
-    println!("    {reason}: the testnet with docker compose is left out");
+    leave_out(&format!("{reason}: the testnet with docker compose is left out"));
     Ok(())
 }

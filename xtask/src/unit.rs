@@ -4,7 +4,7 @@ use std::process::Command;
 
 use eyre::{Context as _, Result, ensure};
 
-use crate::steps::root;
+use crate::steps::{leave_out, root};
 
 const UNIT: &str = "deploy/systemd/ande-node.service";
 /// Where a package puts the binary.
@@ -18,7 +18,7 @@ const EXPOSURE: &str = "15";
 /// Unknown or contradicting settings; an exposure above the limit.
 pub(crate) fn check() -> Result<()> {
     if Command::new("systemd-analyze").arg("--version").output().is_err() {
-        println!("    systemd-analyze is not installed: the systemd unit is not checked");
+        leave_out("systemd-analyze is not installed: the systemd unit is not checked");
         return Ok(());
     }
     let file = root().join(UNIT);

@@ -13,7 +13,7 @@ use std::{
 };
 
 use alloy::primitives::B256;
-use eyre::{Result, eyre};
+use eyre::{Result, ensure, eyre};
 use tokio::{sync::Semaphore, task::JoinHandle};
 
 use crate::{
@@ -68,6 +68,20 @@ pub struct LoadReport {
     pub refused: Vec<(B256, String)>,
     /// Transactions that nobody answered in time; they may be in the chain.
     pub unanswered: Vec<B256>,
+}
+
+impl LoadReport {
+    /// Itself, if there was load and nodes took all of it.
+    ///
+    /// # Errors
+    /// Names the first transaction that none took.
+    pub fn all_taken(self) -> Result<Self> {
+        let Self { acknowledged, refused, unanswered } = &self;
+        ensure!(refused.is_empty(), "{} refused, first {:?}", refused.len(), refused[0]);
+        ensure!(unanswered.is_empty(), "{} unanswered, first {}", unanswered.len(), unanswered[0]);
+        ensure!(!acknowledged.is_empty(), "nothing was sent");
+        Ok(self)
+    }
 }
 
 #[derive(Debug, Default)]

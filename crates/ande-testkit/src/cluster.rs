@@ -2,11 +2,13 @@
 
 use std::{
     fs::File,
+    os::unix::process::ExitStatusExt as _,
     time::{Duration, Instant},
 };
 
 use ande_devnet::{Cluster, Node, Rpc};
-use eyre::{ContextCompat as _, Result};
+use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
+use rustix::process::Signal;
 use tempfile::TempDir;
 
 use crate::{ChainApi, Plan};
@@ -196,6 +198,48 @@ impl TestCluster {
     /// When it cannot be killed.
     pub async fn kill(&mut self, index: usize) -> Result<()> {
         self.cluster.node_mut(index)?.kill().await
+    }
+
+    /// SIGTERM, on which a node that runs must end in order.
+    ///
+    /// # Errors
+    /// When it fails on the way, or has to be killed.
+    pub async fn stop(&mut self, index: usize) -> Result<()> {
+        let node = self.cluster.node_mut(index)?;
+        if !node.is_running() {
+            return Ok(());
+        }
+        node.stop().await?;
+        let process = node.process().wrap_err("not started")?;
+        let end = process.try_wait().wrap_err("it still runs")?;
+        // The signal itself ends a program that has only just begun.
+        let is_orderly = end.success() || end.signal() == Some(Signal::TERM.as_raw());
+        ensure!(is_orderly, "SIGTERM gave {end}:\n{}", process.log_tail(LOG_LINES));
+        Ok(())
+    }
+
+    /// Starts a node that aborts at a failpoint, with more environment, and waits until it did.
+    ///
+    /// # Errors
+    /// When it ends in another way, or not within the limit.
+    pub async fn die_at(
+        &mut self,
+        index: usize,
+        point: &str,
+        env: &[(&str, &str)],
+        limit: Duration,
+    ) -> Result<()> {
+        let armed = format!("{point}:abort");
+        let env = env.iter().copied().chain([("ANDE_FAILPOINT", &*armed)]);
+        let env: Vec<_> = env.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        self.cluster.start_node_with(index, &env)?;
+        let process = self.cluster.node_mut(index)?.process().wrap_err("not started")?;
+        let end = process.wait(limit).await.wrap_err_with(|| {
+            format!("at {point}; is the node built with --features ande-node/failpoints?")
+        })?;
+        let has_aborted = end.signal() == Some(Signal::ABORT.as_raw());
+        ensure!(has_aborted, "{end} before {point}:\n{}", process.log_tail(LOG_LINES));
+        Ok(())
     }
 
     /// Starts a node again.

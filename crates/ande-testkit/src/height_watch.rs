@@ -80,10 +80,10 @@ impl Gaps {
         self.0.sort_unstable();
     }
 
-    /// The largest.
+    /// The middle one.
     #[must_use]
-    pub fn max(&self) -> Duration {
-        self.0.last().copied().unwrap_or_default()
+    pub fn median(&self) -> Duration {
+        self.0.get(self.0.len() / 2).copied().unwrap_or_default()
     }
 }
 
@@ -95,7 +95,7 @@ impl core::fmt::Display for Gaps {
             "{} gaps: min {} ms, median {} ms, max {} ms",
             self.0.len(),
             ms(self.0.first()),
-            ms(self.0.get(self.0.len() / 2)),
+            self.median().as_millis(),
             ms(self.0.last()),
         )
     }

@@ -142,7 +142,7 @@ async fn a_cluster_that_never_makes_a_block_is_replaced() -> Result<()> {
             .await?;
             ensure!(cluster.observe(0).await?.height() == first - 1, "one of two went on");
 
-            cluster.processes().node_mut(0)?.stop().await?;
+            cluster.stop(0).await?;
             let file = cluster.cluster().nodes()[0].config_file();
             let text = std::fs::read_to_string(&file)?;
             let last = text.rfind("[[cluster]]").wrap_err("no section")?;

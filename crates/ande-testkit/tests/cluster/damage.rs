@@ -57,7 +57,7 @@ async fn node_with_a_wrong_state_stops_voting_and_is_repaired() -> Result<()> {
             ensure!(log.contains("the state was made again"), "{log}");
             cluster.restart(VICTIM)?;
 
-            let report = load.finish().await?;
+            let report = load.finish().await?.all_taken()?;
             cluster.wait_in_sync(Duration::from_secs(30)).await?;
             cluster.check_invariants(&report.acknowledged).await.map(|_| ())
         })

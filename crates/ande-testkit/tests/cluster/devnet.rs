@@ -74,7 +74,7 @@ async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
     let dir = tempfile::tempdir()?;
     let offset = offset()?.to_string();
     let args = ["--validators", "1", "--block-time", "200ms", "--port-offset", &offset];
-    let mut last = 0;
+    let (mut last, mut first_block) = (0, None);
     for _ in 0..2 {
         let network = Devnet::start(dir.path(), &args).await?;
         let node = network.nodes()?.remove(0);
@@ -82,6 +82,8 @@ async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
             Ok(node.height().await.ok().filter(|height| *height > last))
         })
         .await?;
+        let block = node.block(1_u64).await?.wrap_err("no block 1")?.hash;
+        ensure!(*first_block.get_or_insert(block) == block, "another chain has begun");
         network.stop().await?;
         ensure!(node.height().await.is_err(), "its node still runs");
     }

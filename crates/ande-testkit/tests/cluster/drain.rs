@@ -10,12 +10,13 @@ use serde_json::Value;
 
 /// Limit of what a busy machine does late.
 const BUSY: Duration = Duration::from_secs(120);
+const WRITES: &str = r#"ande_rpc_requests_total{method="eth_sendRawTransaction"}"#;
 
-/// Runs `ande drain` for node 0; its exit code and answer.
-async fn drain(cluster: &TestCluster, more: &[&str]) -> Result<(i32, Value)> {
+/// Runs `ande drain` for a node; its exit code and answer.
+async fn drain(cluster: &TestCluster, index: usize, more: &[&str]) -> Result<(i32, Value)> {
     let mut command = Command::new(cli_binary()?);
     command.args(["drain", "--json", "--config"]);
-    command.arg(cluster.cluster().nodes()[0].config_file()).args(more);
+    command.arg(cluster.cluster().nodes()[index].config_file()).args(more);
     command.env_remove("ANDE_CONFIG");
     let output = tokio::task::spawn_blocking(move || command.output()).await??;
     let code = output.status.code().wrap_err("ended by a signal")?;
@@ -24,9 +25,9 @@ async fn drain(cluster: &TestCluster, more: &[&str]) -> Result<(i32, Value)> {
     Ok((code, answer))
 }
 
-/// What node 0 says to load balancers.
-async fn lbz(cluster: &TestCluster) -> Option<u16> {
-    let url = format!("{}/lbz", cluster.cluster().nodes()[0].rpc_url());
+/// What a node says to load balancers.
+async fn lbz(cluster: &TestCluster, index: usize) -> Option<u16> {
+    let url = format!("{}/lbz", cluster.cluster().nodes()[index].rpc_url());
     cluster.get(url).await.ok().map(|answer| answer.status().as_u16())
 }
 
@@ -40,41 +41,47 @@ async fn a_drained_node_is_left_by_its_clients() -> Result<()> {
             let url = cluster.cluster().nodes()[0].ws_url();
             let socket = ProviderBuilder::new().connect_ws(WsConnect::new(url)).await?;
             let heads = socket.subscribe_blocks().await?;
-            let (code, answer) = drain(cluster, &["--timeout", "1s"]).await?;
+            let (code, answer) = drain(cluster, 0, &["--timeout", "1s"]).await?;
             ensure!(code == 3 && answer["drained"] == false, "{code}: {answer}");
             ensure!(answer["subscriptions"] == 1, "{answer}");
-            ensure!(lbz(cluster).await == Some(404), "it did not leave");
+            ensure!(lbz(cluster, 0).await == Some(404), "it did not leave");
             // Whoever changes his mind needs no restart.
-            let (code, answer) = drain(cluster, &["--undo"]).await?;
+            let (code, answer) = drain(cluster, 0, &["--undo"]).await?;
             ensure!(code == 0 && answer["draining"] == false, "{code}: {answer}");
-            ensure!(lbz(cluster).await == Some(200), "it is not back");
+            ensure!(lbz(cluster, 0).await == Some(200), "it is not back");
             drop(heads);
             drop(socket);
 
             // Clients of the load balancer are served by the others meanwhile.
+            let Some(url) = cluster.cluster().lb_rpc() else {
+                cluster.say("HAProxy is not installed: left out");
+                return Ok(());
+            };
             let load = Load::start(LoadPlan {
                 wallets: cluster.cluster().wallets(LOAD_SENDERS).await?,
-                endpoints: match cluster.cluster().lb_rpc() {
-                    Some(url) => vec![url],
-                    None => {
-                        cluster.say("HAProxy is not installed: the load goes to another node");
-                        vec![cluster.cluster().nodes()[1].rpc_url()]
-                    }
-                },
+                endpoints: vec![url],
                 per_second: 20,
                 answer_limit: BUSY,
-                give_up: BUSY,
+                give_up: Duration::ZERO,
             })?;
-            let (code, answer) = drain(cluster, &["--timeout", "100s"]).await?;
-            ensure!(code == 0 && answer["drained"] == true, "{code}: {answer}");
-            cluster.processes().node_mut(0)?.stop().await?;
-            cluster.restart(0)?;
-            wait_until("the node is back in the load balancer", BUSY, async || {
-                Ok((lbz(cluster).await == Some(200)).then_some(()))
+            let serving = wait_until("a node has the load", BUSY, async || {
+                for index in 0..cluster.size() {
+                    if cluster.counter(index, WRITES).await.is_ok_and(|writes| writes >= 20) {
+                        return Ok(Some(index));
+                    }
+                }
+                Ok(None)
             })
             .await?;
-            let report = load.finish().await?;
-            ensure!(report.refused.is_empty() && report.unanswered.is_empty(), "{report:?}");
+            let (code, answer) = drain(cluster, serving, &["--timeout", "100s"]).await?;
+            ensure!(code == 0 && answer["drained"] == true, "{code}: {answer}");
+            cluster.stop(serving).await?;
+            cluster.restart(serving)?;
+            wait_until("the node is back in the load balancer", BUSY, async || {
+                Ok((lbz(cluster, serving).await == Some(200)).then_some(()))
+            })
+            .await?;
+            let report = load.finish().await?.all_taken()?;
             cluster.check_invariants(&report.acknowledged).await.map(|_| ())
         })
         .await

@@ -50,7 +50,7 @@ async fn chain_goes_on_from_an_escape_batch_with_what_it_consumed() -> Result<()
             let load = cluster.load(10).await?;
             let fault = [("ANDE_FAILPOINT".to_owned(), "build-without-forced:corrupt".to_owned())];
             for censor in 0..cluster.size() {
-                cluster.processes().node_mut(censor)?.stop().await?;
+                cluster.stop(censor).await?;
                 cluster.processes().start_node_with(censor, &fault)?;
                 let height = cluster.height().await;
                 cluster.wait_height(censor, height, LIMIT).await?;
@@ -81,7 +81,7 @@ async fn chain_goes_on_from_an_escape_batch_with_what_it_consumed() -> Result<()
 
             // Those who censored can do so no more: the first block of the era has the entry.
             for censor in 0..cluster.size() {
-                cluster.processes().node_mut(censor)?.stop().await?;
+                cluster.stop(censor).await?;
                 cluster.restart(censor)?;
             }
             let first = tip.endHeight + 1;

@@ -130,7 +130,7 @@ async fn proposers_that_leave_due_transactions_out_are_passed_over() -> Result<(
             let load = cluster.load(5).await?;
             let fault = [("ANDE_FAILPOINT".to_owned(), "build-without-forced:corrupt".to_owned())];
             for censor in (0..cluster.size()).filter(|index| *index != HONEST) {
-                cluster.processes().node_mut(censor)?.stop().await?;
+                cluster.stop(censor).await?;
                 cluster.processes().start_node_with(censor, &fault)?;
                 let height = cluster.height().await;
                 cluster.wait_height(censor, height, LIMIT).await?;

@@ -127,7 +127,7 @@ async fn no_fork_splits_the_chain_whoever_is_not_ready() -> Result<()> {
 
             // The settlement chain alone gives the blocks of all three rules.
             wait_final(cluster, top).await?;
-            cluster.processes().node_mut(LATE)?.stop().await?;
+            cluster.stop(LATE).await?;
             lose_data(cluster, LATE)?;
             ensure!(restored(cluster, LATE).await?["height"].as_u64() >= Some(top));
             cluster.restart(LATE)?;
@@ -145,7 +145,7 @@ async fn two_of_four_stop_at_a_time_of_the_genesis(cluster: &mut TestCluster) ->
     ensure!(process.log_since_start().contains("config.pragueTime is 1 "));
 
     // Without these two no block is made, however long they take to start.
-    cluster.processes().node_mut(1)?.stop().await?;
+    cluster.stop(1).await?;
     let time = now() + 5;
     let prague = json!({ "pragueTime": time });
     for node in [0, 1] {
@@ -219,7 +219,7 @@ async fn one_of_four_stops_alone(
     configure(cluster, LATE, contract.clone()).await?;
     wait_fork(cluster, 0..4, "osaka").await?;
     // Without its vote there would be no quorum now.
-    cluster.processes().node_mut(1)?.stop().await?;
+    cluster.stop(1).await?;
     cluster.wait_height(LATE, cluster.height().await + 3, BUSY).await?;
     cluster.say("node-4 votes again");
     cluster.restart(1)

@@ -19,7 +19,7 @@ async fn former_follower(cluster: &mut TestCluster) -> Result<usize> {
     let node = cluster.processes().add_follower(&[])?;
     cluster.processes().start_node(node)?;
     cluster.wait_height(node, cluster.height().await, Duration::from_secs(30)).await?;
-    cluster.processes().node_mut(node)?.stop().await?;
+    cluster.stop(node).await?;
     cluster.processes().give_keys(node)?;
     Ok(node)
 }
@@ -135,7 +135,7 @@ async fn chain_halts_without_a_third_of_the_weight_and_resumes_with_it() -> Resu
         .await?
         .observed(async |cluster| {
             let load = cluster.load(20).await?;
-            cluster.processes().node_mut(0)?.stop().await?;
+            cluster.stop(0).await?;
             // Whatever was in flight is decided within a block time or two.
             let before =
                 wait_until("the height stands still", Duration::from_secs(15), async || {

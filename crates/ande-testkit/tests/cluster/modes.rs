@@ -93,7 +93,7 @@ async fn stop_while_its_log_is_lost(
     let source = format!("[\"{}\"]", cluster.node(silent)?.rpc_url());
     cluster.processes().start_node_with(node, &[("ANDE_FOLLOW__SOURCES".to_owned(), source)])?;
     wait_until("it answers", LIMIT, async || Ok(cluster.status(node).await.ok())).await?;
-    cluster.processes().node_mut(node)?.stop().await?;
+    cluster.stop(node).await?;
     // On a slow machine the wait for the source may have ended first.
     let has_closed = std::fs::read_to_string(dir.join("node.log"))?.contains("log is lost");
     ensure!(has_closed || !log.exists(), "a new log hides the loss");
@@ -210,7 +210,7 @@ async fn nobody_waits_for_a_leader_that_is_gone() -> Result<()> {
                     "asked" => hand_over(cluster, leader, witness).await?,
                     "frozen" => cluster.freeze(leader, true)?,
                     "killed" => cluster.kill(leader).await?,
-                    _ => cluster.processes().node_mut(leader)?.stop().await?,
+                    _ => cluster.stop(leader).await?,
                 }
                 let next = leader_but(cluster, &[leader]).await?;
                 cluster.say(&format!("node {leader} {fault}, node {next} leads"));
@@ -324,7 +324,7 @@ async fn followers_wait_for_their_single_leader_until_another_is_named() -> Resu
             // block that is left.
             let top = cluster.wait_in_sync(LIMIT).await?;
             for index in 0..cluster.size() {
-                cluster.processes().node_mut(index)?.stop().await?;
+                cluster.stop(index).await?;
             }
             for index in [1, 2] {
                 name_members(cluster, index, top + 1, &[1, 2])?;
@@ -371,7 +371,7 @@ async fn a_lost_majority_is_replaced_in_a_height_that_has_begun() -> Result<()> 
             let (first, second) = (wallet.next_transfer()?, wallet.next_transfer()?);
             cluster.wait_in_sync(LIMIT).await?;
             cluster.kill(0).await?;
-            cluster.processes().node_mut(2)?.stop().await?;
+            cluster.stop(2).await?;
             cluster.submit(&cluster.rpc(1)?, &second).await?;
             cluster.kill(1).await?;
             cluster.restart(2)?;
@@ -382,7 +382,7 @@ async fn a_lost_majority_is_replaced_in_a_height_that_has_begun() -> Result<()> 
             let guard =
                 cluster.cluster().nodes()[2].config_file().with_file_name("validator.key.guard");
             for members in [&[0, 2][..], &[2]] {
-                cluster.processes().node_mut(2)?.stop().await?;
+                cluster.stop(2).await?;
                 let before = std::fs::read(&guard)?;
                 for index in [1, 2] {
                     name_members(cluster, index, open, members)?;
@@ -415,7 +415,7 @@ async fn members_change_at_a_height_while_the_chain_runs() -> Result<()> {
             let first = cluster.height().await + 40;
             let after = [newcomer, 1, 2];
             for index in [0, 1, 2, newcomer] {
-                cluster.processes().node_mut(index)?.stop().await?;
+                cluster.stop(index).await?;
                 name_members(cluster, index, first, &after)?;
                 cluster.restart(index)?;
                 let top = cluster.height().await;

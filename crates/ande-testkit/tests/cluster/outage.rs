@@ -95,7 +95,7 @@ async fn blocks_go_on_without_the_settlement_chain_and_batches_catch_up() -> Res
                 start.elapsed().as_secs_f64(),
                 gap.as_millis()
             ));
-            let report = load.finish().await?;
+            let report = load.finish().await?.all_taken()?;
             let top = cluster.wait_in_sync(BUSY).await?;
             let back = Instant::now();
             let last = cluster.wait_batched(top, BUSY).await?;

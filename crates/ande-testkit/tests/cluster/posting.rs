@@ -5,7 +5,7 @@ use std::time::Duration;
 use ande_devnet::wait_until;
 use ande_failpoint::SETTLEMENT;
 use ande_testkit::{Plan, TestCluster};
-use eyre::{Result, WrapErr as _, ensure};
+use eyre::{Result, ensure};
 
 const POSTER_TURN: Duration = Duration::from_secs(90);
 
@@ -25,17 +25,8 @@ async fn poster_killed_at_every_step_posts_every_batch_exactly_once() -> Result<
             let load = cluster.load(20).await?;
             for (step, name) in SETTLEMENT.iter().enumerate() {
                 let victim = step % cluster.size();
-                cluster.processes().node_mut(victim)?.stop().await?;
-                let point = vec![("ANDE_FAILPOINT".to_owned(), format!("{name}:abort"))];
-                cluster.processes().start_node_with(victim, &point)?;
-                let process = cluster.processes();
-                wait_until("the poster dies", POSTER_TURN, async || {
-                    Ok((!process.node_mut(victim)?.is_running()).then_some(()))
-                })
-                .await
-                .wrap_err_with(|| {
-                    format!("at {name}; is the node built with --features ande-node/failpoints?")
-                })?;
+                cluster.stop(victim).await?;
+                cluster.die_at(victim, name, &[], POSTER_TURN).await?;
                 let before = cluster.cluster().tip().await?.batchIndex;
                 cluster.restart(victim)?;
                 // Posting goes on: the batch it died over and one more.
@@ -52,7 +43,7 @@ async fn poster_killed_at_every_step_posts_every_batch_exactly_once() -> Result<
                 let height = cluster.height().await;
                 cluster.wait_height(victim, height, Duration::from_secs(20)).await?;
             }
-            let report = load.finish().await?;
+            let report = load.finish().await?.all_taken()?;
             let top = cluster.wait_in_sync(Duration::from_secs(20)).await?;
             cluster.wait_batched(top, Duration::from_secs(30)).await?;
             let batches = cluster.check_batches().await?;

@@ -41,10 +41,10 @@ async fn proposer_killed_ten_times_under_load_loses_and_forks_nothing() -> Resul
             gaps.push(gap);
             outages.push((cluster.cluster().nodes()[victim].address(), before, top));
         }
-        let report = load.finish().await?;
+        let report = load.finish().await?.all_taken()?;
         drop(watch);
-        ensure!(report.refused.is_empty(), "refused: {:?}", report.refused.first());
-        ensure!(report.unanswered.is_empty(), "{} unanswered", report.unanswered.len());
+        // One that dies in the middle of its turn may cost the timeout.
+        ensure!(gaps.median() < PATIENT_TIMEOUT, "dead proposers are waited for: {gaps}");
         let top = cluster.wait_in_sync(Duration::from_secs(20)).await?;
         // What was acknowledged last is in a block a moment later.
         let last = report.acknowledged.last().wrap_err("no load")?.hash;

@@ -105,15 +105,8 @@ impl Traffic {
     pub(crate) async fn finish(self, cluster: &TestCluster) -> Result<()> {
         let (seconds, sent) = (self.start.elapsed().as_secs_f64(), self.load.counts().sent);
         let (reads, failed) = self.reads.finish().await?;
-        let report = self.load.finish().await?;
+        let report = self.load.finish().await?.all_taken()?;
         ensure!(failed.is_empty(), "{} reads failed: {:?}", failed.len(), failed.first());
-        ensure!(
-            report.unanswered.is_empty(),
-            "{} transactions failed, the first {}",
-            report.unanswered.len(),
-            report.unanswered[0]
-        );
-        ensure!(report.refused.is_empty(), "refused: {:?}", report.refused.first());
         cluster.wait_in_sync(BACK).await?;
         cluster.check_invariants(&report.acknowledged).await?;
         cluster.say(&format!(
@@ -153,7 +146,7 @@ async fn clients_of_the_load_balancer_notice_no_fault_of_a_node() -> Result<()> 
                 cluster.restart(victim)?;
                 wait_back(cluster, victim).await?;
 
-                cluster.processes().node_mut(victim)?.stop().await?;
+                cluster.stop(victim).await?;
                 others_go_on(cluster, victim).await?;
                 cluster.restart(victim)?;
                 wait_back(cluster, victim).await?;
@@ -191,7 +184,7 @@ async fn a_rolling_restart_fails_no_request_and_costs_a_round_each() -> Result<(
             let Some(traffic) = Traffic::start(cluster).await? else { return Ok(()) };
             for victim in 0..cluster.size() {
                 let from = cluster.height().await;
-                cluster.processes().node_mut(victim)?.stop().await?;
+                cluster.stop(victim).await?;
                 cluster.restart(victim)?;
                 wait_back(cluster, victim).await?;
                 cluster.wait_in_sync(BACK).await?;

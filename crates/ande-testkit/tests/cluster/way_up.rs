@@ -172,7 +172,7 @@ async fn fall_back(cluster: &mut TestCluster, members: Range<usize>) -> Result<u
             std::fs::copy(&signed, dir.join("fallback.toml"))?;
         }
         run(append, &variables, dir).await?;
-        cluster.processes().node_mut(node)?.stop().await?;
+        cluster.stop(node).await?;
         cluster.restart(node)?;
         cluster.wait_height(node, cluster.height().await + 1, LIMIT).await?;
     }
@@ -225,7 +225,7 @@ async fn settle(cluster: &mut TestCluster) -> Result<u64> {
     cluster.processes().has_contracts(variables["CONSENSUS"].parse()?).await?;
     cluster.processes().anvil().mine_in_intervals().await?;
     for node in 0..cluster.size() {
-        cluster.processes().node_mut(node)?.stop().await?;
+        cluster.stop(node).await?;
         cluster.restart(node)?;
         cluster.wait_height(node, cluster.height().await + 1, LIMIT).await?;
     }
@@ -300,8 +300,7 @@ async fn one_chain_goes_from_one_sequencer_to_everybody_and_back() -> Result<()>
             cluster.wait_height(2, first + 10, LIMIT).await?;
             cluster.wait_batched(first + 5, LIMIT).await?;
             ensure!(cluster.observe(0).await?.mode() == "raft", "another mode");
-            let report = load.finish().await?;
-            ensure!(report.unanswered.is_empty() && report.refused.is_empty(), "{report:?}");
+            let report = load.finish().await?.all_taken()?;
             cluster.wait_in_sync(LIMIT).await?;
             cluster.check_invariants(&report.acknowledged).await?;
             rebuild(cluster, 2).await?;

@@ -78,7 +78,7 @@ async fn value_goes_both_ways_and_a_forged_root_takes_none_of_it() -> Result<()>
             if !can_run(cluster) {
                 return Ok(());
             }
-            cluster.processes().node_mut(1)?.stop().await?;
+            cluster.stop(1).await?;
             let tips = [("ANDE_CONSENSUS__FEE_RECIPIENT".to_owned(), TIPS.to_string())];
             cluster.processes().start_node_with(1, &tips)?;
             let (mut reader, monitoring) =

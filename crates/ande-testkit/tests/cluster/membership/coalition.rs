@@ -45,7 +45,7 @@ async fn a_coalition_that_votes_others_down_gains_no_weight() -> Result<()> {
             let consensus = cluster.consensus()?;
             let fault = [("ANDE_FAILPOINT".to_owned(), "judge-lighter:corrupt".to_owned())];
             for index in COALITION {
-                cluster.processes().node_mut(index)?.stop().await?;
+                cluster.stop(index).await?;
                 cluster.processes().start_node_with(index, &fault)?;
             }
             // The first epoch in which the coalition votes from the beginning.
@@ -69,7 +69,7 @@ async fn a_coalition_that_votes_others_down_gains_no_weight() -> Result<()> {
 
             // When it stops, everybody proposes again.
             for index in COALITION {
-                cluster.processes().node_mut(index)?.stop().await?;
+                cluster.stop(index).await?;
                 cluster.restart(index)?;
             }
             wait_until("nobody is in jail", BUSY, async || {

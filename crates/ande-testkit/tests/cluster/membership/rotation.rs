@@ -29,7 +29,7 @@ async fn a_validator_that_the_chain_waits_for_goes_on_with_a_new_key() -> Result
             cluster.wait_batched(first - 1, BUSY).await?;
             ensure!(cluster.height().await == first - 1, "the old key went on");
 
-            cluster.processes().node_mut(0)?.stop().await?;
+            cluster.stop(0).await?;
             let files = [("VALIDATOR", key.clone()), ("GUARD", key.with_added_extension("guard"))];
             let keys = files.map(|(name, file)| (format!("ANDE_KEYS__{name}"), file.display().to_string()));
             cluster.processes().start_node_with(0, &keys)?;
