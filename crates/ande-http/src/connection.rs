@@ -14,7 +14,7 @@ use tokio::{
     time::Sleep,
 };
 
-use crate::{Unsent, header_timeout::Arrivals};
+use crate::{Hangup, Unsent, header_timeout::Arrivals};
 
 /// How long a client may take no byte of its answers, which wait in memory.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
@@ -32,6 +32,7 @@ pub(crate) struct Connection<S> {
     _slot: OwnedSemaphorePermit,
     pub(crate) arrivals: Arrivals,
     pub(crate) unsent: Unsent,
+    pub(crate) hangup: Hangup,
     /// While an answer waits for the client to take it: until when.
     blocked: Option<Pin<Box<Sleep>>>,
     /// Who wanted to read meanwhile.
@@ -43,8 +44,8 @@ pub(crate) struct Connection<S> {
 impl<S> Connection<S> {
     pub(crate) fn new(stream: S, slot: OwnedSemaphorePermit, open: Gauge, unsent: Unsent) -> Self {
         open.inc();
-        let (arrivals, blocked, reader, failure) = Default::default();
-        Self { stream, open, _slot: slot, arrivals, unsent, blocked, reader, failure }
+        let (arrivals, hangup, blocked, reader, failure) = Default::default();
+        Self { stream, open, _slot: slot, arrivals, unsent, hangup, blocked, reader, failure }
     }
 
     /// Notes whether a write had to wait, and fails it when that takes too long.
@@ -89,6 +90,9 @@ impl<S: AsyncRead + Unpin> AsyncRead for Connection<S> {
     ) -> Poll<io::Result<()>> {
         if let Some(failure) = self.failure {
             return Poll::Ready(Err(failure.into()));
+        }
+        if self.hangup.is_wanted(cx.waker()) {
+            return Poll::Ready(Err(io::ErrorKind::ConnectionAborted.into()));
         }
         if self.blocked.is_some() || self.unsent.bytes() > BACKLOG {
             self.reader = Some(cx.waker().clone());

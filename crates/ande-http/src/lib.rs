@@ -2,8 +2,10 @@
 
 mod budget;
 mod connection;
+mod hangup;
 mod header_timeout;
 mod server;
 
 pub use budget::{Admitted, AnswerBudget, Room, Unsent};
+pub use hangup::Hangup;
 pub use server::{Answer, Server};

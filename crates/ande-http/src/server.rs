@@ -34,7 +34,8 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// Who answers the requests of a server.
 pub trait Answer: Send + Sync + 'static {
-    /// A request for an upgrade has the [`Unsent`](crate::Unsent) of its connection among its extensions.
+    /// A request for an upgrade has the [`Unsent`](crate::Unsent) and the [`Hangup`](crate::Hangup) of its connection
+    /// among its extensions.
     fn answer(&self, request: Request) -> impl Future<Output = Response> + Send;
 }
 
@@ -106,11 +107,13 @@ impl<A: Answer> Server<A> {
 
     async fn serve(self: Arc<Self>, connection: Connection<TcpStream>) {
         let was_used = Arc::new(AtomicBool::new(false));
-        let (server, used, unsent) = (self.clone(), was_used.clone(), connection.unsent.clone());
+        let (server, used) = (self.clone(), was_used.clone());
+        let (unsent, hangup) = (connection.unsent.clone(), connection.hangup.clone());
         let answer = hyper::service::service_fn(move |mut request: hyper::Request<Incoming>| {
             used.store(true, Ordering::Relaxed);
             if request.headers().contains_key(header::UPGRADE) {
                 request.extensions_mut().insert(unsent.clone());
+                request.extensions_mut().insert(hangup.clone());
             }
             let server = server.clone();
             async move { Ok::<_, Infallible>(server.front.answer(request.map(Body::new)).await) }

@@ -199,6 +199,7 @@ async fn clients_stay_with_a_node_and_what_executes_has_its_time_and_runs_once()
     let mut spare = TcpStream::connect(&rpc).unwrap();
     for body in [
         "{\"method\":\"eth_call\",\"params\":[\"slow\"]}",
+        "{\"method\":\"eth_newFilter\",\"params\":[\"slow\"]}",
         "{\"method\":\"ots_traceTransaction\",\"params\":[\"slow\"]}",
         " [{\"method\":\"eth_chainId\"},{\"method\":\"eth_getLogs\",\"params\":[\"slow\"]}]",
     ] {
@@ -218,6 +219,8 @@ async fn clients_stay_with_a_node_and_what_executes_has_its_time_and_runs_once()
     let answer: Value = serde_json::from_str(&text).unwrap();
     assert_eq!((status, &answer["error"]["code"]), (403, &serde_json::json!(-32601)));
     assert_eq!(headers["access-control-allow-origin"], "*");
+    let around = http.post(format!("http://{ws}")).body("{\"method\":\"admin_drain\"}");
+    assert_eq!(around.send().await.unwrap().status().as_u16(), 426);
 
     // The node that has the transactions tells the next nonce.
     let write = "{\"method\":\"eth_sendRawTransaction\"}";

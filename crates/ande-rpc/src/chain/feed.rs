@@ -38,15 +38,16 @@ impl Fresh {
     }
 
     /// Logs that the filter matches, in order.
-    pub(crate) fn logs(&self, filter: &LogFilter) -> Vec<Log> {
-        let Some(receipts) = &self.receipts else { return Vec::new() };
+    pub(crate) fn logs(&self, filter: &LogFilter) -> impl Iterator<Item = Log> + Send {
         let header = &self.sealed.header;
         let (from, to) = (filter.get_from_block(), filter.get_to_block());
         let is_within = (from.unwrap_or(0)..=to.unwrap_or(u64::MAX)).contains(&header.number);
-        if !is_within || !filter.matches_bloom(header.logs_bloom) {
-            return Vec::new();
-        }
-        matching_logs(filter, &self.sealed, &self.hashes, receipts)
+        let may_match = is_within && filter.matches_bloom(header.logs_bloom);
+        let receipts = self.receipts.as_deref().filter(|_| may_match);
+        receipts
+            .map(|it| matching_logs(filter, &self.sealed, &self.hashes, it))
+            .into_iter()
+            .flatten()
     }
 }
 

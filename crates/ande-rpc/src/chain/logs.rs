@@ -32,31 +32,27 @@ impl LogFilter {
     }
 }
 
-/// The logs of one block that match addresses and topics.
+/// The logs of one block that match addresses and topics. Each is copied only when it is taken.
 pub(crate) fn matching_logs(
     filter: &LogFilter,
     sealed: &Sealed,
     hashes: &[B256],
     receipts: &BlockReceipts,
-) -> Vec<Log> {
-    let mut logs = Vec::new();
-    let mut log_index = 0;
-    for (index, (executed, hash)) in receipts.receipts.iter().zip(hashes).enumerate() {
-        for log in &executed.receipt.logs {
-            if filter.matches(log) {
-                logs.push(Log {
-                    inner: log.clone(),
-                    block_hash: Some(sealed.hash),
-                    block_number: Some(sealed.header.number),
-                    block_timestamp: Some(sealed.header.timestamp),
-                    transaction_hash: Some(*hash),
-                    transaction_index: Some(index as u64),
-                    log_index: Some(log_index),
-                    removed: false,
-                });
-            }
-            log_index += 1;
-        }
-    }
-    logs
+) -> impl Iterator<Item = Log> + Send {
+    let transactions = receipts.receipts.iter().zip(hashes).zip(0..);
+    let logs = transactions.flat_map(|((executed, hash), index)| {
+        executed.receipt.logs.iter().map(move |log| (log, *hash, index))
+    });
+    logs.zip(0..).filter(|((log, ..), _)| filter.matches(log)).map(
+        |((log, hash, index), log_index)| Log {
+            inner: log.clone(),
+            block_hash: Some(sealed.hash),
+            block_number: Some(sealed.header.number),
+            block_timestamp: Some(sealed.header.timestamp),
+            transaction_hash: Some(hash),
+            transaction_index: Some(index),
+            log_index: Some(log_index),
+            removed: false,
+        },
+    )
 }

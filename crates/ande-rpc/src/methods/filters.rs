@@ -11,12 +11,12 @@ use alloy::{
     rpc::types::{FilterBlockOption, FilterChanges, Log, Transaction},
 };
 use alloy_primitives::B256;
-use jsonrpsee::types::Params;
+use jsonrpsee::types::Request;
 use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::sync::broadcast::{Receiver, error::TryRecvError};
 
-use super::{args::Args, logs};
+use super::{FILTER_CHANGES, args::Args, logs};
 use crate::{
     RpcError,
     chain::{LogFilter, eth_transaction},
@@ -45,11 +45,36 @@ struct Entry {
     places: usize,
 }
 
-/// How far a filter had told.
+/// How far filters had told before their polls. Unless the answers are [sent](Self::sent), their blocks or logs are told
+/// again. Pending transactions are not kept for that.
 #[derive(Debug)]
-pub(crate) struct Mark {
-    id: String,
-    next: u64,
+pub(crate) struct Marks<'a> {
+    filters: &'a Filters,
+    next: Vec<(String, u64)>,
+}
+
+impl Marks<'_> {
+    /// Marks the filter, if this call is a poll of one.
+    pub(crate) fn before(&mut self, call: &Request<'_>) {
+        if call.method == FILTER_CHANGES
+            && let Ok(id) = Args::parse(&call.params(), 1).and_then(|args| FilterId::of(&args))
+            && let Ok(next) = self.filters.with(&id, |entry| entry.next)
+        {
+            self.next.push((id, next));
+        }
+    }
+
+    pub(crate) fn sent(mut self) {
+        self.next.clear();
+    }
+}
+
+impl Drop for Marks<'_> {
+    fn drop(&mut self) {
+        for (id, next) in &self.next {
+            let _ = self.filters.with(id, |entry| entry.next = entry.next.min(*next));
+        }
+    }
 }
 
 /// The filters of all clients. Their names cannot be guessed.
@@ -94,16 +119,8 @@ impl Filters {
         removed.is_some_and(|entry| entry.touched.elapsed() < self.lifetime)
     }
 
-    /// How far the filter has told that a poll names.
-    pub(crate) fn mark(&self, poll: &Params<'_>) -> Option<Mark> {
-        let id = FilterId::of(&Args::parse(poll, 1).ok()?).ok()?;
-        let next = self.with(&id, |entry| entry.next).ok()?;
-        Some(Mark { id, next })
-    }
-
-    /// Has the blocks or logs of an answer that was not sent told again. Pending transactions are not kept for that.
-    pub(crate) fn go_back(&self, mark: &Mark) {
-        let _ = self.with(&mark.id, |entry| entry.next = entry.next.min(mark.next));
+    pub(crate) const fn marks(&self) -> Marks<'_> {
+        Marks { filters: self, next: Vec::new() }
     }
 
     /// Works on a living filter and keeps it alive.
@@ -236,9 +253,7 @@ pub(crate) async fn get_filter_changes(
                 Some(stop) if stop == first || found.logs.is_empty() => {
                     // Told once; the next call goes on behind it.
                     advance(&context, &id, from, stop + 1);
-                    return Err(RpcError::TooLarge(format!(
-                        "the logs of block {stop:#x} are larger than an answer may be"
-                    )));
+                    return Err(logs::too_large(stop));
                 }
                 Some(stop) => stop,
                 None => last + 1,
@@ -246,17 +261,20 @@ pub(crate) async fn get_filter_changes(
             (from, next, FilterChanges::Logs(found.logs))
         }
     };
-    advance(&context, &id, from, next);
-    Ok(answer)
+    Ok(if advance(&context, &id, from, next) { answer } else { FilterChanges::Logs(Vec::new()) })
 }
 
-fn advance(context: &Context, id: &str, from: u64, next: u64) {
-    // A call at the same time may have been faster; a filter may be gone. Neither is an error.
-    let _ = context.filters.with(id, |entry| {
-        if entry.next == from {
+/// False when a call at the same time was faster: that one tells what is new.
+fn advance(context: &Context, id: &str, from: u64, next: u64) -> bool {
+    let is_first = context.filters.with(id, |entry| {
+        let is_first = entry.next == from;
+        if is_first {
             entry.next = next.max(from);
         }
+        is_first
     });
+    // A filter that is gone has nobody else to tell it.
+    is_first.unwrap_or(true)
 }
 
 fn drain(arrivals: &mut Receiver<B256>) -> Vec<B256> {

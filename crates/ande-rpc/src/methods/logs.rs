@@ -117,6 +117,7 @@ pub(crate) async fn search(context: &Context, filter: &LogFilter) -> Result<Vec<
     let found = scan(context, filter, range.clone()).await?;
     match found.stopped_before {
         None => Ok(found.logs),
+        Some(stop) if range == (stop..=stop) => Err(too_large(stop)),
         // By the first words graph-node knows that a narrower range helps.
         Some(stop) => Err(RpcError::TooLarge(format!(
             "block range too large: query exceeds max results {}, retry with the range {}-{}",
@@ -125,6 +126,13 @@ pub(crate) async fn search(context: &Context, filter: &LogFilter) -> Result<Vec<
             stop.saturating_sub(1).max(*range.start())
         ))),
     }
+}
+
+/// No narrower range helps with this block.
+pub(crate) fn too_large(block: u64) -> RpcError {
+    RpcError::TooLarge(format!(
+        "the logs of block {block:#x} are larger than an answer may be: ask for fewer addresses or topics"
+    ))
 }
 
 /// Result of a scan.
@@ -155,8 +163,10 @@ pub(crate) async fn scan(
         let Some(body) = context.body(Height(number)).await? else { break };
         let receipts = context.receipts(number).await?;
         let wanted = filter.clone();
-        let mut logs = tokio::task::spawn_blocking(move || {
-            matching_logs(&wanted, &body.sealed, body.transactions.hashes(), &receipts)
+        let mut logs: Vec<Log> = tokio::task::spawn_blocking(move || {
+            let logs = matching_logs(&wanted, &body.sealed, body.transactions.hashes(), &receipts);
+            // So many are too large already.
+            logs.take(most_bytes / LOG_OVERHEAD + 1).collect()
         })
         .await
         .map_err(|_| RpcError::Internal("the search did not end"))?;

@@ -1,13 +1,13 @@
 //! `eth_subscribe`: pushed to WebSocket clients that keep up.
 
-use std::{fmt, sync::Arc, time::Duration};
+use std::{cmp::Ordering, sync::Arc, time::Duration};
 
 use alloy::rpc::types::{
     SyncStatus,
     pubsub::{PubSubSyncStatus, SyncStatusMetadata},
 };
 use alloy_primitives::B256;
-use ande_http::Unsent;
+use ande_http::{Hangup, Unsent};
 use ande_primitives::Height;
 use ande_telemetry::{Metrics, SubscriptionEndLabels, TopicLabels};
 use jsonrpsee::{
@@ -134,17 +134,6 @@ impl Ended {
     }
 }
 
-impl fmt::Display for Ended {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::TooSlow | Self::Lagging => "the subscription ended: the client is too slow",
-            Self::Full => "the subscription ended: too many large answers wait for their clients",
-            Self::Stopping => "the subscription ended: the node is stopping",
-            Self::Failed => "the subscription ended: the node cannot read a block",
-        })
-    }
-}
-
 /// Serves one subscription until the client leaves, lags behind or the node stops.
 pub(crate) async fn subscribe(
     params: Params<'static>,
@@ -152,7 +141,10 @@ pub(crate) async fn subscribe(
     context: Arc<Context>,
     mut socket: Extensions,
 ) -> Result<(), SubscriptionError> {
-    let unsent = socket.remove::<Unsent>().ok_or("a subscription needs a WebSocket")?;
+    let (unsent, hangup) = socket
+        .remove::<Unsent>()
+        .zip(socket.remove::<Hangup>())
+        .ok_or("a subscription needs a WebSocket")?;
     let topic = match topic(&context, &params) {
         Ok(topic) => topic,
         Err(error) => {
@@ -161,7 +153,8 @@ pub(crate) async fn subscribe(
         }
     };
     // Before the client hears that it is subscribed, so that it misses nothing after it.
-    let blocks = Blocks { seen: context.heads().latest, feed: context.feed.subscribe() };
+    let feed = context.feed.subscribe();
+    let blocks = Blocks { seen: context.heads().latest, feed };
     let sink = pending.accept().await?;
     let client = Client::new(sink, unsent, &context, &topic);
     let ended = tokio::select! {
@@ -181,9 +174,15 @@ pub(crate) async fn subscribe(
             }
         } => ended,
     };
+    // A message to who has just unsubscribed fails too.
+    if client.sink.is_closed() {
+        return Ok(());
+    }
     context.services.metrics.rpc_subscriptions_ended.inc(&ended.labels());
-    tracing::debug!(reason = %ended, "a subscription ended");
-    Err(ended.to_string().into())
+    tracing::debug!(reason = ?ended, "a subscription ended");
+    // As geth does. Libraries take a notification of an error for an event, or wait for ever after it.
+    hangup.now();
+    Ok(())
 }
 
 /// A subscribed client; counts as an open subscription until it is dropped.
@@ -230,7 +229,7 @@ const fn lost(error: &RecvError) -> Ended {
 
 /// Blocks that are new to a subscriber.
 struct Blocks {
-    /// The head when it subscribed: whoever could ask for a block is not told of it.
+    /// The last one. At first the head when it subscribed: whoever could ask for a block is not told of it.
     seen: Height,
     feed: broadcast::Receiver<Arc<Fresh>>,
 }
@@ -239,8 +238,14 @@ impl Blocks {
     async fn next(&mut self) -> Result<Arc<Fresh>, Ended> {
         loop {
             let block = self.feed.recv().await.map_err(|error| lost(&error))?;
-            if block.sealed.header.number > self.seen.0 {
-                return Ok(block);
+            match Height(block.sealed.header.number).cmp(&self.seen.next()) {
+                Ordering::Less => {}
+                Ordering::Equal => {
+                    self.seen = self.seen.next();
+                    return Ok(block);
+                }
+                // The feed could not read a block, and a client cannot see that logs are missing.
+                Ordering::Greater => return Err(Ended::Failed),
             }
         }
     }

@@ -19,7 +19,7 @@ use crate::{
     RpcLimits,
     context::Context,
     error_codes,
-    methods::{FILTER_CHANGES, SUBSCRIBE, UNSUBSCRIBE, WAITING},
+    methods::{SUBSCRIBE, UNSUBSCRIBE, WAITING},
 };
 
 /// Text of geth where a subscription is impossible.
@@ -168,9 +168,13 @@ where
         // Started in order and answered in order; those in between overlap.
         let mut entries = batch.into_iter();
         let mut calls = FuturesOrdered::new();
+        let mut marks = self.all.context.filters.marks();
         loop {
             while calls.len() < limits.batch_concurrency.max(1) {
                 let Some(entry) = entries.next() else { break };
+                if let Ok(BatchEntry::Call(call)) = &entry {
+                    marks.before(call);
+                }
                 calls.push_back(async {
                     self.entry(entry, room).await.map(|answer| within(most, answer, room))
                 });
@@ -185,6 +189,7 @@ where
                 }
             }
         }
+        marks.sent();
         if answers.is_empty() && notified {
             MethodResponse::notification()
         } else {
@@ -231,10 +236,8 @@ where
         let known = self.all.methods.get(request.method.as_ref()).copied();
         let labels = MethodLabels { method: known.unwrap_or("other") };
         let started = std::time::Instant::now();
-        let (id, filters) = (request.id.clone(), &self.all.context.filters);
-        let polled = known
-            .filter(|name| *name == FILTER_CHANGES)
-            .and_then(|_| filters.mark(&request.params()));
+        let (id, mut marks) = (request.id.clone(), self.all.context.filters.marks());
+        marks.before(&request);
         let answer = if self.forbids(&request.method) {
             failure(id.clone(), error_codes::NOT_SERVED, READS_ONLY.into())
         } else if known.is_some() {
@@ -247,12 +250,7 @@ where
             let text = format!("the method {name} does not exist/is not available");
             failure(id.clone(), error_codes::NOT_SERVED, text.into())
         };
-        let answer = self.kept(id, answer, room).unwrap_or_else(|refusal| {
-            if let Some(mark) = polled {
-                filters.go_back(&mark);
-            }
-            refusal
-        });
+        let (Ok(answer) | Err(answer)) = self.kept(id, answer, room).inspect(|_| marks.sent());
         self.all.metrics().rpc_requests.inc(&labels);
         if answer.is_error() {
             self.all.metrics().rpc_errors.inc(&labels);

@@ -160,6 +160,21 @@ async fn a_filter_tells_later_what_had_no_room() {
 }
 
 #[tokio::test]
+async fn a_filter_tells_each_log_once_whatever_is_in_the_batch_of_its_poll() {
+    let limits = RpcLimits { answer_bytes: 200_000, ..RpcLimits::default() };
+    let mut node = Node::start_evm_with(limits, RpcApis::default()).await;
+    let filter = node.call("eth_newFilter", json!([{}])).await.unwrap();
+    node.block(vec![invoke(11, 0, TxKind::Create, [0x5f, 0x5f, 0xa0].repeat(250).into(), 1)]).await;
+    let logs = call(2, "eth_getLogs", json!([{"fromBlock": "0x1"}]));
+    let poll = call(1, "eth_getFilterChanges", json!([filter]));
+    let too_large = ask(&node, &json!([poll, logs, logs, logs])).await;
+    assert!(too_large["error"].is_object(), "{too_large}");
+    let both = ask(&node, &json!([poll, poll])).await;
+    let told = [0, 1].map(|place| both[place]["result"].as_array().unwrap().len());
+    assert_eq!(told[0] + told[1], 250);
+}
+
+#[tokio::test]
 async fn answers_count_while_they_wait_for_the_rest_of_their_batch() {
     let (node, large, _) = with_large_answers().await;
     *node.pool.delay.lock().unwrap() = Some(FOR_EVER);

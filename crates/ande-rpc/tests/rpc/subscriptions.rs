@@ -38,6 +38,17 @@ impl Client {
         }
     }
 
+    /// Waits until the node closes the connection, with no message before.
+    async fn is_closed(&mut self) {
+        loop {
+            match tokio::time::timeout(Duration::from_secs(10), self.0.next()).await.unwrap() {
+                Some(Ok(Message::Close(_))) => return,
+                Some(Ok(Message::Ping(_))) => {}
+                other => panic!("{other:?}"),
+            }
+        }
+    }
+
     async fn call(&mut self, method: &str, params: Value) -> Value {
         self.send(json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params})).await;
         self.next().await
@@ -187,12 +198,13 @@ async fn clients_that_do_not_keep_up_lose_their_subscription() {
         node.pool.arrivals.send(B256::ZERO).unwrap();
     }
     until(|| ended("lagging") == 1).await;
+    late.is_closed().await;
     until(|| node.metrics.rpc_subscriptions.get(&topic) == 0).await;
     assert_eq!(ended("slow"), 1);
 }
 
 #[tokio::test]
-async fn large_notifications_that_nobody_takes_end_their_subscription() {
+async fn large_notifications_that_nobody_takes_end_their_connection() {
     let limits = RpcLimits { unsent_bytes: 1 << 20, socket_queue: 1_000, ..RpcLimits::default() };
     let apis = RpcApis { pending_transactions: true, ..RpcApis::default() };
     let node = Node::start_evm_with(limits, apis).await;
@@ -212,8 +224,7 @@ async fn large_notifications_that_nobody_takes_end_their_subscription() {
     for _ in 0..told() {
         assert_eq!(deaf.next().await["params"]["result"]["hash"], json!(keccak256(&raw)));
     }
-    assert!(deaf.next().await["params"]["error"].as_str().unwrap().contains("large answers"));
-    assert_eq!(deaf.call("eth_chainId", json!([])).await["result"], "0x181e");
+    deaf.is_closed().await;
 }
 
 #[tokio::test]
