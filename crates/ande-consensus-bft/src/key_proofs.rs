@@ -41,6 +41,10 @@ impl KeyProofs {
         }
     }
 
+    pub(crate) fn is_connected(&self, peer: &NodeId) -> bool {
+        self.0.contains_key(peer)
+    }
+
     /// The peers whose proof is overdue with this tick, each once for a connection.
     pub(crate) fn tick(&mut self) -> Vec<NodeId> {
         let overdue = self.0.extract_if(.., |_, proof| match proof {

@@ -13,7 +13,7 @@ use malachitebft_engine::network::{NetworkMsg, NetworkRef, PersistentPeersOp};
 use multiaddr::Multiaddr;
 use tokio::{
     sync::{mpsc, oneshot, watch},
-    time::MissedTickBehavior,
+    time::{Instant, MissedTickBehavior},
 };
 use tracing::{debug, warn};
 
@@ -25,6 +25,9 @@ use crate::{
 
 /// Time between two ticks of [`KeyProofs`].
 const TICK: Duration = Duration::from_secs(1);
+/// Time after which peers without a connection are listed anew. The library dials no address again at which another node
+/// has answered once, as happens when containers swap theirs.
+const REDIAL: Duration = Duration::from_secs(10);
 
 /// Dial addresses by node.
 pub(crate) type Addresses = BTreeMap<NodeId, Multiaddr>;
@@ -57,7 +60,10 @@ pub(crate) async fn follow(
         (current.clone(), KeyProofs::default(), Vec::new());
     let mut ticks = tokio::time::interval(TICK);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut redials = tokio::time::interval_at(Instant::now() + REDIAL, REDIAL);
+    redials.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
+        let mut is_redial = false;
         tokio::select! {
             biased;
             Some((peer, event)) = events.recv() => {
@@ -74,12 +80,16 @@ pub(crate) async fn follow(
                     warn!(%peer, "connecting again: the peer still holds a dead connection to this node");
                 }
             }
+            _ = redials.tick() => is_redial = true,
         }
         let mut wanted = listed.clone();
         wanted.retain(|peer, _| !silent.contains(peer));
+        let stays = |id: &NodeId| {
+            wanted.get(id) == current.get(id) && (!is_redial || key_proofs.is_connected(id))
+        };
         // A changed address is removed first: removal forgets the identity.
-        let gone = current.iter().filter(|(id, old)| wanted.get(id) != Some(old));
-        let new = wanted.iter().filter(|(id, new)| current.get(id) != Some(new));
+        let gone = current.iter().filter(|(id, _)| !stays(id));
+        let new = wanted.iter().filter(|(id, _)| !stays(id));
         let changes: Vec<PersistentPeersOp> = gone
             .map(|(_, address)| PersistentPeersOp::Remove(address.clone()))
             .chain(new.map(|(_, address)| PersistentPeersOp::Add(address.clone())))

@@ -8,8 +8,8 @@ use ande_consensus::{
 };
 use parking_lot::Mutex;
 use tokio::{
-    io::{copy, sink},
-    net::TcpStream,
+    io::{copy, copy_bidirectional, sink},
+    net::{TcpListener, TcpStream},
     sync::watch,
 };
 
@@ -54,6 +54,52 @@ async fn goes_on_when_a_quorum_needs_two_that_cannot_reach_each_other() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn dials_again_where_another_node_has_answered() {
+    let mut cluster = Cluster::new(Arc::new(Swapped::default()), Options::four());
+    for index in [2, 1, 0] {
+        cluster.start(index);
+    }
+    cluster
+        .wait_for("the link", |cluster| cluster.view(0).peers.contains(&cluster.node_id(1)))
+        .await;
+    cluster.stop_all().await;
+}
+
+/// Engines of which 0 finds 2 at the address of 1, the first time, and 1 cannot dial 0.
+#[derive(Default)]
+struct Swapped(Mutex<Vec<watch::Sender<Vec<PeerAddress>>>>);
+
+impl EngineFactory for Swapped {
+    fn engine(&self, member: &Member) -> Box<dyn OrderingEngine> {
+        let mut peers = member.peers.borrow().clone();
+        if member.index == 0 {
+            let (listener, address) = listen();
+            let [mut target, right] = [2, 1].map(|index| peers[index].address.clone());
+            peers[1].address = address.to_string();
+            tokio::spawn(async move {
+                while let Ok((mut client, _)) = listener.accept().await {
+                    let Ok(mut server) = TcpStream::connect(&target).await else { continue };
+                    target.clone_from(&right);
+                    tokio::spawn(async move { copy_bidirectional(&mut client, &mut server).await });
+                }
+            });
+        } else if member.index == 1 {
+            peers[0].address = format!("127.0.0.1:{}", ande_ports::reserve().unwrap());
+        }
+        let (list, peers) = watch::channel(peers);
+        self.0.lock().push(list);
+        Bft.engine(&Member { peers, ..member.clone() })
+    }
+}
+
+fn listen() -> (TcpListener, SocketAddr) {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.set_nonblocking(true).unwrap();
+    let address = listener.local_addr().unwrap();
+    (TcpListener::from_std(listener).unwrap(), address)
+}
+
 /// Engines of which the victim's first one leaves its connections open at the others. They cannot dial it.
 #[derive(Default)]
 struct NoGoodbye {
@@ -82,10 +128,7 @@ impl EngineFactory for NoGoodbye {
 
 /// An address that leads to `target`, which is not told when the client has gone.
 fn without_goodbye(target: SocketAddr) -> SocketAddr {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    listener.set_nonblocking(true).unwrap();
-    let listener = tokio::net::TcpListener::from_std(listener).unwrap();
-    let address = listener.local_addr().unwrap();
+    let (listener, address) = listen();
     tokio::spawn(async move {
         while let Ok((mut client, _)) = listener.accept().await {
             let Ok(mut server) = TcpStream::connect(target).await else { continue };
