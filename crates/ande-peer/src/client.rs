@@ -15,10 +15,10 @@ use reqwest::{Method, Response};
 use url::Url;
 
 use crate::{
-    CheckpointRequest, HEADER_NONCE, HEADER_PEER, Hello, MAX_ANSWER_BYTES, MAX_BODY_BYTES,
-    MAX_TRANSACTIONS_PER_MESSAGE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
-    PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead, TransactionList, answer_message,
-    content_digest, hello_digest,
+    CLOCK_WINDOW_MS, CheckpointRequest, HEADER_NONCE, HEADER_PEER, Hello, MAX_ANSWER_BYTES,
+    MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
+    PATH_SHARE, PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead, TransactionList,
+    answer_message, content_digest, hello_digest,
     resolver::Resolver,
     wire::{hex_header, signature_header},
 };
@@ -167,7 +167,9 @@ impl PeerClient {
                 got: hello.l2_chain_id,
             });
         }
-        Ok(hello)
+        let clock_differs =
+            hello.time_ms != 0 && hello.time_ms.abs_diff(now_ms()) > CLOCK_WINDOW_MS;
+        Ok(Hello { clock_differs, ..hello })
     }
 
     /// Hands over transactions, in as many messages as their size needs, in order.

@@ -45,6 +45,12 @@ pub struct Hello {
     /// Era of its latest block. The first release does not say it.
     #[serde(default)]
     pub era: Era,
+    /// Its clock, milliseconds since 1970. The first release does not say it: 0.
+    #[serde(default)]
+    pub time_ms: u64,
+    /// Noted by who asked: the two clocks are so far apart that the nodes refuse each other's requests.
+    #[serde(skip)]
+    pub clock_differs: bool,
 }
 
 impl Hello {

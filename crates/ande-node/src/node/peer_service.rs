@@ -42,7 +42,8 @@ impl PeerHandler for PeerService {
         let forks = self.forks.borrow().schedule.known();
         let forced = self.l1.borrow().forced.tail;
         let height = self.store.latest();
-        Hello { height, era: self.store.era_of(height), forks, forced, ..self.hello.clone() }
+        let (era, time_ms) = (self.store.era_of(height), ande_clock::now_ms());
+        Hello { height, era, forks, forced, time_ms, ..self.hello.clone() }
     }
 
     async fn transactions(

@@ -123,6 +123,8 @@ fn hello(node: &Node) -> Hello {
         forks: ForkSchedule::default(),
         forced: 0,
         takes_shares: node.signer.is_some(),
+        time_ms: 0,
+        clock_differs: false,
         era: node.era,
     }
 }

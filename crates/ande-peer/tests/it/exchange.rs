@@ -14,6 +14,7 @@ async fn peers_introduce_themselves_exchange_transactions_and_signatures() {
     let peer = client(2);
     let hello = peer.hello(&server.target.url, key(1).id()).await.unwrap();
     assert_eq!((hello.height, hello.p2p_address.as_str()), (Height(7), "127.0.0.1:30303"));
+    assert!(hello.clock_differs, "its clock stands at 1970");
 
     let list: Vec<Bytes> = (0..5000u32).map(|n| Bytes::from(n.to_be_bytes().to_vec())).collect();
     peer.send_transactions(&server.target, &list).await.unwrap();

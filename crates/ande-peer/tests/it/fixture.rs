@@ -62,6 +62,8 @@ impl PeerHandler for Node {
             forks: Default::default(),
             forced: 0,
             takes_shares: false,
+            time_ms: 1,
+            clock_differs: false,
             era: Default::default(),
             node_id: key(1).id(),
             name: "node-1".into(),

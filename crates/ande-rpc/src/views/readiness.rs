@@ -5,6 +5,7 @@ use std::time::Duration;
 use ande_clock::now_ms;
 use ande_consensus::EnginePhase;
 use ande_execution::ClientHealth;
+use ande_primitives::{EpochSet, Member};
 use serde::Serialize;
 
 use crate::context::Context;
@@ -21,6 +22,8 @@ pub(crate) struct Checks {
     pub(crate) synced: bool,
     /// The engine runs.
     pub(crate) engine: bool,
+    /// The clock is near enough to those of the other validators for them to take its transactions.
+    pub(crate) clock: bool,
     /// The settlement chain was read lately, or there is none. Only warns: blocks and reads go on
     /// without it, and taking every node out of the load balancer because of it would be the real
     /// outage.
@@ -75,6 +78,10 @@ impl Readiness {
             }
             EnginePhase::Idle | EnginePhase::Deciding | EnginePhase::Following => true,
         };
+        let clock = set.is_none_or(|set| has_their_time(context, &set));
+        if !clock {
+            warnings.push("most validators refuse this node: its clock is far from theirs".into());
+        }
         let l1 = !services.info.settles || {
             let view = services.l1.borrow();
             let fresh = view.last_ok.is_some_and(|at| at.elapsed() <= limits.l1_stale_after);
@@ -116,10 +123,22 @@ impl Readiness {
         let synced = lag_blocks <= limits.ready_lag;
         let draining = services.draining.is_on();
         Self {
-            ready: db && synced && engine && !draining,
-            checks: Checks { db, synced, engine, l1, execution_client, draining, paused },
+            ready: db && synced && engine && clock && !draining,
+            checks: Checks { db, synced, engine, clock, l1, execution_client, draining, paused },
             lag_blocks,
             warnings,
         }
     }
+}
+
+/// Whether at least half of the stake takes requests of this node, as far as clocks go. A follower sends none.
+fn has_their_time(context: &Context, set: &EpochSet) -> bool {
+    let services = &context.services;
+    let (l1, peers) = (services.l1.borrow(), services.peers.borrow());
+    let differs = |member: &&Member| {
+        let hello = l1.endpoint_of(member).and_then(|it| peers.get(&it.node_id));
+        hello.is_some_and(|it| it.clock_differs)
+    };
+    let weight: u64 = set.committee.members().iter().filter(differs).map(|it| it.weight).sum();
+    services.info.signer.is_none() || weight <= set.committee.total_weight() / 2
 }

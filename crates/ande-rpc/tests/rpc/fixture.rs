@@ -298,6 +298,8 @@ pub(crate) fn hello(id: u8, name: &str, height: u64) -> Hello {
         forks: Default::default(),
         forced: 0,
         takes_shares: false,
+        time_ms: 0,
+        clock_differs: false,
         era: Default::default(),
         node_id: node_key(id).id(),
         name: name.into(),

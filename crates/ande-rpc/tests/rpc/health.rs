@@ -97,6 +97,18 @@ async fn a_node_behind_is_not_ready_but_one_liar_does_not_make_it_so() {
 }
 
 #[tokio::test]
+async fn a_validator_is_not_ready_when_most_of_the_stake_has_another_time() {
+    let node = Node::start().await;
+    for (peer, code) in [(9, 200), (2, 200), (3, 200), (4, 503)] {
+        node.peers.send_modify(|book| {
+            let greeting = ande_peer::Hello { clock_differs: true, ..hello(peer, "other", 0) };
+            book.insert(node_key(peer).id(), greeting);
+        });
+        assert_eq!(ready(&node).await.0, code, "with node {peer}");
+    }
+}
+
+#[tokio::test]
 async fn an_unreachable_settlement_chain_is_a_warning() {
     let node = Node::start().await;
     let long_ago = Instant::now().checked_sub(Duration::from_secs(61)).unwrap();

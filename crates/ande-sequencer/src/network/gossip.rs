@@ -221,6 +221,8 @@ mod tests {
                 forks: Default::default(),
                 forced: 0,
                 takes_shares: false,
+                time_ms: 0,
+                clock_differs: false,
                 era: Default::default(),
                 node_id: NodeKey::from_seed(&[1; 32]).id(),
                 name: "busy".into(),

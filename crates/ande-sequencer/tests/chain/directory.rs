@@ -34,6 +34,8 @@ impl PeerHandler for Greeter {
             forks: Default::default(),
             forced: 0,
             takes_shares: true,
+            time_ms: 0,
+            clock_differs: false,
             era: Default::default(),
         }
     }

@@ -183,6 +183,8 @@ impl PeerHandler for Handler {
             forks: Default::default(),
             forced: 0,
             takes_shares: false,
+            time_ms: 0,
+            clock_differs: false,
             era: Default::default(),
             node_id: self.node_id,
             signer: Some(self.signer),
