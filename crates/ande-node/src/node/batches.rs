@@ -8,12 +8,8 @@ use ande_peer::PeerClient;
 use ande_rpc::Draining;
 
 use super::{
-    Node,
-    bridge_watch::{Alarm, BridgeWatch},
-    chain::ChainServices,
-    forced_watch::ForcedWatch,
-    fork_contract,
-    services::Services,
+    Node, alarm::Alarm, bridge_watch::BridgeWatch, chain::ChainServices, forced_watch::ForcedWatch,
+    fork_contract, services::Services,
 };
 use crate::{data_layer, eras, error::NodeError, settlement::Settlement};
 
@@ -82,7 +78,7 @@ pub(super) async fn start(
     if let Some(watch) = ForcedWatch::of(node, chain) {
         services.spawn_steady("forced queue", watch.run(node.stop.clone()));
     }
-    let alarm = Alarm { metrics: node.metrics.clone(), draining, freeze: node.freeze.clone() };
+    let alarm = Alarm::of(node, draining);
     let watch = chain.execution.reader().and_then(|evm| BridgeWatch::of(node, evm, alarm.clone()));
     let has_bridge = watch.is_some();
     if let Some(watch) = watch {

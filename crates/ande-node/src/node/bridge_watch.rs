@@ -15,38 +15,19 @@ use ande_contracts::AndeGate;
 use ande_execution::EvmReader;
 use ande_l1::{BridgeView, L1View};
 use ande_primitives::{Era, Height};
-use ande_rpc::Draining;
 use ande_store::Store;
 use ande_telemetry::Metrics;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
-use tracing::{error, warn};
+use tracing::warn;
 
-use super::Node;
+use super::{Node, alarm::Alarm};
 
 const EVERY: Duration = Duration::from_secs(1);
 /// Entries of the queue that are read at once.
 const PAGE: u64 = 256;
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
-
-/// What a node does about a forgery. It does not end: then it could neither alert nor prove what the chain was.
-#[derive(Clone)]
-pub(super) struct Alarm {
-    pub(super) metrics: Metrics,
-    pub(super) draining: Draining,
-    /// Stops the consensus engine.
-    pub(super) freeze: CancellationToken,
-}
-
-impl Alarm {
-    pub(super) fn raise(&self, finding: &str) {
-        error!(finding, "the guardian must pause the bridge; this node takes no more blocks");
-        self.metrics.bridge_mismatches.inc();
-        self.draining.stop();
-        self.freeze.cancel();
-    }
-}
 
 /// The first entries of the forced queue.
 #[derive(Clone, Copy, Default)]
@@ -107,7 +88,7 @@ impl BridgeWatch {
                 (l1.bridge.clone(), l1.queued)
             };
             // A node that stops freezes too.
-            let is_alarmed = self.alarm.freeze.is_cancelled() && !stop.is_cancelled();
+            let is_alarmed = self.alarm.has_frozen() && !stop.is_cancelled();
             if let Err(error) = self.look(view.as_ref(), queued, is_alarmed).await {
                 warn!(%error, "the bridge cannot be compared with the chain");
             }

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use ande_consensus::{Application, OrderingEngine};
+use ande_consensus::OrderingEngine;
 use ande_consensus_bft::{BftConfig, BftEngine};
 use ande_follow::{FollowEngine, Sources};
 use ande_primitives::NodeId;
@@ -10,10 +10,10 @@ use bytes::Bytes;
 use tokio::sync::mpsc;
 use url::Url;
 
-use super::{Node, share_links::PeerLinks};
+use super::{Node, chain::ChainServices, share_links::PeerLinks};
 use crate::{cluster::LeftBehind, eras, error::NodeError};
 
-/// Longest wait of a member at its first start for what the others say. A process that it starts in its place waits for
+/// Longest wait of a node at its start for what the others say. A process that a member starts in its place waits for
 /// all: one that answered late may be the reason.
 const GREETING: Duration = Duration::from_secs(1);
 
@@ -41,12 +41,13 @@ pub(super) fn left_behind(node: &Node) -> Option<LeftBehind> {
 
 /// Gives a validator what others have before its own engine starts, if it has `follow.sources`. Or if others may
 /// have gone over to the next phase or cluster meanwhile: their engines may not be on its network any more.
+/// A follower hears of their forks first.
 ///
 /// # Errors
 /// The HTTP client cannot be set up. In the end: a block fails, or the node is still left behind.
 pub(super) fn catching_up(
     node: &Node,
-    chain: Arc<dyn Application>,
+    chain: &ChainServices,
     is_successor: bool,
 ) -> Result<impl Future<Output = Result<(), NodeError>> + use<>, NodeError> {
     let Node { config, signer, .. } = node;
@@ -59,7 +60,13 @@ pub(super) fn catching_up(
         None => None,
     };
     let (directory, members) = (node.directory.clone(), node.l1.borrow().validators.clone());
+    let greets = signer.is_none() && config.follow_sources.is_empty();
+    let forks_heard = greets.then(|| forks_heard(node, chain));
+    let chain = chain.chain.clone();
     Ok(async move {
+        if let Some(heard) = forks_heard {
+            heard.await;
+        }
         if let Some(mut sources) = configured {
             sources.catch_up(&*chain).await?;
         }
@@ -72,6 +79,23 @@ pub(super) fn catching_up(
         }
         left_behind.check()
     })
+}
+
+/// Until the outlook has what the validators say. Without that a follower takes the first block of a fork that it lacks,
+/// and ends because the block is invalid.
+fn forks_heard(node: &Node, chain: &ChainServices) -> impl Future<Output = ()> + use<> {
+    let (directory, mut l1) = (node.directory.clone(), node.l1.clone());
+    let mut outlook = chain.outlook.subscribe();
+    async move {
+        let known = l1.wait_for(|view| !view.validators.is_empty()).await;
+        let validators = known.map(|view| view.validators.clone()).unwrap_or_default();
+        let _ = tokio::time::timeout(GREETING, directory.hear(&validators)).await;
+        outlook.mark_unchanged();
+        // The first one may have been begun before they answered.
+        for _ in 0..2 {
+            let _ = outlook.changed().await;
+        }
+    }
 }
 
 /// Without `configured` sources it asks the validators.

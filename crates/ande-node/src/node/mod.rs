@@ -1,5 +1,6 @@
 //! Puts a node together, runs it, and takes it down in order.
 
+mod alarm;
 mod batches;
 mod bridge_watch;
 mod chain;
@@ -181,7 +182,7 @@ async fn assemble(
         }
     }
     let application = chain.chain.clone();
-    let catching_up = consensus::catching_up(&node, application.clone(), is_successor)?;
+    let catching_up = consensus::catching_up(&node, &chain, is_successor)?;
     let caught_up = CancellationToken::new();
     if let Some(left_behind) = consensus::left_behind(&node) {
         let caught_up = caught_up.clone();
@@ -195,7 +196,7 @@ async fn assemble(
     let forgetful = node.signer.clone().filter(|_| has_forgotten);
     let (store, freeze) = (node.store.clone(), node.freeze.clone());
     services.spawn("consensus engine", async move {
-        stop.run_until_cancelled(catching_up).await.unwrap_or(Ok(()))?;
+        freeze.run_until_cancelled(catching_up).await.unwrap_or(Ok(()))?;
         caught_up.cancel();
         if let Some(signer) = forgetful {
             let next = async {
@@ -206,10 +207,9 @@ async fn assemble(
             stop.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
         }
         // The engine would make a new log, and the next start would not know that one was lost.
-        if stop.is_cancelled() {
-            return Ok(());
+        if !freeze.is_cancelled() {
+            engine.run(application, freeze.clone()).await?;
         }
-        engine.run(application, freeze.clone()).await?;
         if freeze.is_cancelled() {
             stop.cancelled().await;
         }

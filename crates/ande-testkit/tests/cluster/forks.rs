@@ -107,9 +107,10 @@ async fn no_fork_splits_the_chain_whoever_is_not_ready() -> Result<()> {
         .observed(async |cluster| {
             let monitoring = Monitoring::start(cluster).await?;
             let prague = two_of_four_stop_at_a_time_of_the_genesis(cluster).await?;
-            // It hears of nothing but blocks.
             let source = cluster.node(0)?.rpc_url();
             let follower = cluster.processes().add_follower(&[source])?;
+            a_follower_that_lacks_a_fork_waits_before_it(cluster, follower, prague).await?;
+            // From now on it hears of nothing but blocks.
             configure(cluster, follower, json!({ "pragueTime": prague })).await?;
 
             let load = cluster.load_without(Some(LATE), 5).await?;
@@ -161,6 +162,25 @@ async fn two_of_four_stop_at_a_time_of_the_genesis(cluster: &mut TestCluster) ->
         wait_fork(cluster, 0..node + 1, "prague").await?;
     }
     Ok(time)
+}
+
+async fn a_follower_that_lacks_a_fork_waits_before_it(
+    cluster: &mut TestCluster,
+    follower: usize,
+    time: u64,
+) -> Result<()> {
+    let of_validators = [("ANDE_FOLLOW__SOURCES".to_owned(), "[]".to_owned())];
+    let last = first_block_of(cluster, time).await? - 1;
+    // At its second start the next block is the first of the fork.
+    for _ in 0..2 {
+        cluster.processes().start_node_with(follower, &of_validators)?;
+        cluster.wait_height(follower, last, BUSY).await?;
+        wait_status(cluster, follower, "/forks/stop/time", |stop| *stop == time).await?;
+        cluster.wait_height(0, cluster.height().await + 10, BUSY).await?;
+        ensure!(cluster.rpc(follower)?.height().await? == last, "it has passed its stop");
+        cluster.stop(follower).await?;
+    }
+    Ok(())
 }
 
 /// Returns what a genesis says of the contract.

@@ -6,9 +6,9 @@ use ande_devnet::{L2_CHAIN_ID, wait_until, wei};
 use ande_primitives::{ForcedTransaction, forced_accumulator};
 use ande_store::{ChainIdentity, Store};
 use ande_testkit::{Plan, TestCluster};
-use eyre::{ContextCompat as _, Result};
+use eyre::{ContextCompat as _, Result, ensure};
 
-use super::{INSIDE, addresses, arrived, deposit, forgery::forge_root, gate};
+use super::{INSIDE, addresses, arrived, deposit, forgery::forge_root, gate, mismatches};
 use crate::devnet::BUSY;
 
 #[tokio::test]
@@ -34,7 +34,15 @@ async fn the_guardian_learns_the_last_block_before_an_invented_deposit() -> Resu
             let finding = format!("forged deposits after block {}, up to {forged}", forged - 1);
             let log = cluster.node(0)?.dir().join("node.log");
             let said = async || Ok(std::fs::read_to_string(&log)?.contains(&finding).then_some(()));
-            wait_until(&finding, BUSY, said).await
+            wait_until(&finding, BUSY, said).await?;
+
+            // It could not find that again without the settlement chain.
+            cluster.processes().anvil().stop().await?;
+            cluster.kill(0).await?;
+            cluster.restart(0)?;
+            let found = wait_until("it answers", BUSY, async || Ok(mismatches(cluster, 0).await));
+            ensure!(found.await? > 0, "the findings are lost");
+            Ok(())
         })
         .await
 }
