@@ -1,5 +1,7 @@
 //! The trait that every executor implements.
 
+use std::time::Duration;
+
 use alloy_primitives::{Address, B256, Bytes};
 use ande_primitives::{ForcedOutcome, Transactions};
 use async_trait::async_trait;
@@ -54,7 +56,7 @@ pub enum PayloadStatus {
     Valid,
     /// Wrong for ever, with the reason.
     Invalid(String),
-    /// Cannot be judged here now: its parent is not the head. Abstain.
+    /// Cannot be judged here now, as when its parent is not the head. Abstain.
     Syncing(String),
 }
 
@@ -123,6 +125,21 @@ pub trait Executor: Send + Sync + 'static {
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,
     ) -> Result<Payload, ExecutionError>;
+
+    /// As [`propose_forced`](Self::propose_forced), and leaves out the rest of `transactions` when one of them is in
+    /// and executing has taken `time`. Gas says too little of time: some takes a hundred times as long as other.
+    ///
+    /// # Errors
+    /// As there.
+    async fn propose_within(
+        &self,
+        _time: Duration,
+        attributes: Attributes,
+        forced: Vec<ForcedInput>,
+        transactions: Vec<Bytes>,
+    ) -> Result<Payload, ExecutionError> {
+        self.propose_forced(attributes, forced, transactions).await
+    }
 
     /// As [`propose_forced`](Self::propose_forced) without forced entries.
     ///

@@ -115,16 +115,26 @@ impl Executor for ExecutionClientExecutor {
         self.inner.embedded.head().await
     }
 
-    /// Fails as well when the client does not take the block: it would not be voted for here.
     async fn propose_forced(
         &self,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,
     ) -> Result<Payload, ExecutionError> {
+        self.propose_within(Duration::MAX, attributes, forced, transactions).await
+    }
+
+    /// Fails as well when the client does not take the block: it would not be voted for here.
+    async fn propose_within(
+        &self,
+        time: Duration,
+        attributes: Attributes,
+        forced: Vec<ForcedInput>,
+        transactions: Vec<Bytes>,
+    ) -> Result<Payload, ExecutionError> {
         let inner = &self.inner;
         check_second(&inner.embedded.head().await, &attributes)?;
-        let payload = inner.embedded.propose_forced(attributes, forced, transactions).await?;
+        let payload = inner.embedded.propose_within(time, attributes, forced, transactions).await?;
         let header = payload.decode_header()?;
         inner.judge(&header, &payload).await.map_err(unavailable)?;
         Ok(payload)

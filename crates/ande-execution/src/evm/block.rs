@@ -17,7 +17,7 @@ use super::{
     BlockReceipts, ExecutedReceipt,
     block_state::BlockState,
     database::{DatabaseError, StateDatabase},
-    receipts::WithoutBloom,
+    receipts::{WithoutBloom, log_bytes},
     senders::Candidate,
     spec::{Spec, next_base_fee},
 };
@@ -48,6 +48,9 @@ pub(crate) enum RunError {
     /// A system contract that fails, or a deposit that cannot be read.
     #[error("requests: {0}")]
     Requests(String),
+    /// The caller had enough: nothing is said about the block.
+    #[error("the block was not run to its end")]
+    Stopped,
     /// The state did not answer or the EVM failed: nothing is said about the block.
     #[error("{0}")]
     Fault(String),
@@ -84,6 +87,9 @@ pub(crate) fn next_header(
 /// Runs `candidates` in order on `database`, which is the state after the parent, in the
 /// environment of `header`. The first `forced` of them are forced: one that cannot be executed is
 /// left out on every node, whatever `unfit` says of the others.
+///
+/// Once one of the others is in, `goes_on` is asked before each further one, with the [`log_bytes`] so far. If it says no,
+/// the rest is unfit. For somebody else's block it is asked before too, with 0.
 pub(crate) fn run(
     database: &StateDatabase<StateView>,
     spec: Spec,
@@ -91,6 +97,7 @@ pub(crate) fn run(
     candidates: &[&Candidate],
     forced: usize,
     unfit: Unfit,
+    goes_on: &dyn Fn(usize) -> bool,
 ) -> Result<Outcome, RunError> {
     let fault = |error: BlockExecutionError| RunError::Fault(error.to_string());
     let mut state = BlockState::new(database, database.accounts(named_accounts(candidates)));
@@ -103,7 +110,16 @@ pub(crate) fn run(
     let mut gas = Vec::with_capacity(candidates.len());
     let (mut gas_left, mut bytes_left) = (header.gas_limit, MAX_PAYLOAD_BYTES);
     let mut outcomes = Vec::with_capacity(forced);
+    let mut logged = 0;
     for (index, candidate) in candidates.iter().enumerate() {
+        let has_other = included.last() >= Some(&forced);
+        match unfit {
+            Unfit::LeaveOut if has_other && !goes_on(logged) => break,
+            Unfit::Refuse if !goes_on(if has_other { logged } else { 0 }) => {
+                return Err(RunError::Stopped);
+            }
+            _ => {}
+        }
         if unfit == Unfit::LeaveOut && index >= forced {
             if included.len() == MAX_BLOCK_TRANSACTIONS || gas_left < MIN_TRANSACTION_GAS {
                 break;
@@ -115,6 +131,7 @@ pub(crate) fn run(
         match executor.execute_transaction(&candidate.tx) {
             Ok(used) => {
                 included.push(index);
+                logged += executor.receipts().last().map_or(0, log_bytes);
                 gas.push(used.tx_gas_used());
                 gas_left = gas_left.saturating_sub(used.tx_gas_used());
                 bytes_left = bytes_left.saturating_sub(candidate.raw.length());

@@ -199,7 +199,8 @@ impl Chain {
     fn remember(&self, record: Record) {
         let mut records = self.records.lock();
         records.put(record.header.number, record);
-        let count = |record: &Record| record.receipts.receipts.len();
+        // A kilobyte of logs counts as one more receipt.
+        let count = |it: &Record| it.receipts.receipts.len() + it.receipts.log_bytes() / 1_024;
         let mut kept: usize = records.iter().map(|(_, record)| count(record)).sum();
         while kept > KEPT_RECEIPTS && records.len() > 2 {
             kept -= records.pop_lru().map_or(0, |(_, record)| count(&record));

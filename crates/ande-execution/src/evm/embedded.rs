@@ -1,6 +1,6 @@
 //! The executor that runs the EVM in this process.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use alloy_consensus::Header;
 use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
@@ -87,7 +87,18 @@ impl Executor for EmbeddedExecutor {
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,
     ) -> Result<Payload, ExecutionError> {
-        self.blocking(move |processor| processor.propose(&attributes, forced, transactions)).await
+        self.propose_within(Duration::MAX, attributes, forced, transactions).await
+    }
+
+    async fn propose_within(
+        &self,
+        time: Duration,
+        attributes: Attributes,
+        forced: Vec<ForcedInput>,
+        transactions: Vec<Bytes>,
+    ) -> Result<Payload, ExecutionError> {
+        self.blocking(move |processor| processor.propose(time, &attributes, forced, transactions))
+            .await
     }
 
     async fn validate_forced(

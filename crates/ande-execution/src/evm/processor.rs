@@ -1,6 +1,9 @@
 //! Executes blocks on the head: builds them, and checks those of others.
 
-use std::sync::Arc;
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use alloy_consensus::Header;
 use alloy_primitives::{B256, Bloom, Bytes, U256, map::B256Set};
@@ -26,6 +29,10 @@ use crate::{
     },
     state::{BlockChanges, BlockMeta, StateView},
 };
+
+/// A block ends with the transaction whose logs bring it to so many bytes: a billion gas could make 120 MB of them. One that
+/// goes on gets no vote, and is taken if others certify it.
+const MAX_LOG_BYTES: usize = 8 << 20;
 
 /// Most changed accounts that a log entry about a wrong root names.
 const MAX_LOGGED_ACCOUNTS: usize = 64;
@@ -63,9 +70,10 @@ impl BlockProcessor {
         Ok((tip, root, courier))
     }
 
-    /// See [`Executor::propose_forced`](crate::Executor::propose_forced).
+    /// See [`Executor::propose_within`](crate::Executor::propose_within).
     pub(super) fn propose(
         &self,
+        time: Duration,
         attributes: &Attributes,
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,
@@ -83,7 +91,9 @@ impl BlockProcessor {
         // Mostly the block is what was offered: then hashes and root are ready.
         let outcome = rayon::in_place_scope(|scope| {
             scope.spawn(|_| _ = offered.root());
-            run(&database, spec, &header, &fit, first, Unfit::LeaveOut)
+            let begun = Instant::now();
+            let goes_on = |logged| logged < MAX_LOG_BYTES && begun.elapsed() < time;
+            run(&database, spec, &header, &fit, first, Unfit::LeaveOut, &goes_on)
         });
         let outcome = outcome.map_err(|error| ExecutionError::State(error.to_string()))?;
         let transactions = if first == 0 && outcome.included.len() == given {
@@ -117,7 +127,7 @@ impl BlockProcessor {
         };
         let decoded = candidates(&transactions, &*self.senders);
         let all = all_of(&decoded).map_err(refused)?;
-        let outcome = run(&database, spec, &header, &all, 0, Unfit::Refuse)
+        let outcome = run(&database, spec, &header, &all, 0, Unfit::Refuse, &|_| true)
             .map_err(|error| refused(error.to_string()))?;
         if let Some(courier) = courier {
             courier.check(&all, forced_included(&outcomes), &outcome.changes).map_err(refused)?;
@@ -254,8 +264,18 @@ impl BlockProcessor {
         let tried = forced.as_ref().map_or(&[][..], |forced| &forced.candidates);
         let first = tried.len();
         all.splice(..0, tried);
-        let mut outcome = match run(database, spec, &expected, &all, first, Unfit::Refuse) {
+        // Else a proposer could keep the cores of all busy with slow blocks that it never has decided.
+        let has_moved = || self.chain.head() != *head;
+        let is_certified = forced.is_none();
+        let goes_on = |logged| (is_certified || logged < MAX_LOG_BYTES) && !has_moved();
+        let mut outcome = match run(database, spec, &expected, &all, first, Unfit::Refuse, &goes_on)
+        {
             Ok(outcome) => outcome,
+            Err(RunError::Stopped) if has_moved() => return Ok(moved()),
+            Err(RunError::Stopped) => {
+                let reason = format!("the block goes on after {MAX_LOG_BYTES} bytes of logs");
+                return Ok(PayloadStatus::Syncing(reason));
+            }
             Err(error @ (RunError::Transaction { .. } | RunError::Requests(_))) => {
                 return Ok(PayloadStatus::Invalid(error.to_string()));
             }
@@ -285,13 +305,13 @@ impl BlockProcessor {
             rayon::join(|| outcome.receipts.root_and_bloom(), || self.chain.store.prepare(changes));
         let prepared = prepared.map_err(fault)?;
         failpoint_blocking("execute-after-prepare");
-        if self.chain.head() != *head {
+        if has_moved() {
             return Ok(moved());
         }
         fill(&mut expected, &outcome, of_receipts, prepared.root());
         if let Some(difference) = difference(&expected, &header) {
             // Either this node or the proposer went wrong: say what to compare.
-            let again = run(database, spec, &expected, &all, first, Unfit::Refuse);
+            let again = run(database, spec, &expected, &all, first, Unfit::Refuse, &goes_on);
             tracing::error!(
                 number = header.number,
                 hash = %header.hash_slow(),

@@ -45,10 +45,21 @@ pub struct BlockReceipts {
 }
 
 impl BlockReceipts {
+    /// See [`log_bytes`].
+    pub(super) fn log_bytes(&self) -> usize {
+        self.receipts.iter().map(|one| log_bytes(&one.receipt)).sum()
+    }
+
     /// See [`root_and_bloom`].
     pub(crate) fn root_and_bloom(&self) -> (B256, Bloom) {
         root_and_bloom(self.receipts.iter().map(|one| &one.receipt))
     }
+}
+
+/// About the memory that the logs of a receipt take. Equal on every node.
+pub(super) fn log_bytes(receipt: &EthereumReceipt) -> usize {
+    const EMPTY_LOG: usize = 80;
+    receipt.logs.iter().map(|log| EMPTY_LOG + 32 * log.topics().len() + log.data.data.len()).sum()
 }
 
 /// `receiptsRoot` and `logsBloom` of the header of a block with these receipts.

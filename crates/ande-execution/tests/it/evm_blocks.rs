@@ -581,3 +581,27 @@ async fn a_block_is_not_condemned_because_the_head_moves_meanwhile() {
     }
     assert_eq!(node.executor.head().await, proposer.executor.head().await);
 }
+
+#[tokio::test]
+async fn a_block_ends_after_8_mib_of_logs_and_a_longer_one_is_only_adopted() {
+    let large = genesis_json().replace(&format!("{GAS_LIMIT:#x}"), "0x10000000");
+    let [proposer, node] =
+        [(); 2].map(|()| Node::with(ande_execution::EvmGenesis::from_json(&large).unwrap()));
+    // LOG0 of 512 KiB.
+    let input = Bytes::from(hex!("620800005fa0"));
+    let log = |nonce| TxEip1559 {
+        gas_limit: 5_000_000,
+        to: TxKind::Create,
+        input: input.clone(),
+        ..tx(nonce)
+    };
+    let all: Vec<Bytes> = (0..17).map(|nonce| wallet(0).raw(log(nonce))).collect();
+    let built = proposer.build(all.clone()).await;
+    assert_eq!(built.transactions[..], all[..16]);
+    assert_eq!(node.validate(&built).await, PayloadStatus::Valid);
+
+    let attributes = proposer.attributes().await;
+    let longer = proposer.executor.complete(attributes, Bytes::new(), all.into()).await.unwrap();
+    assert!(matches!(node.validate(&longer).await, PayloadStatus::Syncing(_)));
+    assert_eq!(node.executor.adopt(&attributes, &longer).await.unwrap(), PayloadStatus::Valid);
+}

@@ -18,6 +18,8 @@ use super::{
     fatal,
     forced_entries::{ForcedPlan, count_included},
     ordering::{judge_order, reorder},
+    pace::{LITTLE_GAS, Pace},
+    tip::Tip,
     unavailable,
     unposted::room,
 };
@@ -42,7 +44,8 @@ impl Chain {
         {
             return Ok(built.block);
         }
-        let block = tokio::time::timeout_at(deadline.into(), self.build_new(turn))
+        let building = self.build_new(turn, Pace::of(turn, deadline));
+        let block = tokio::time::timeout_at(deadline.into(), building)
             .await
             .map_err(|_| AppError::Unavailable("building took longer than the round".into()))??;
         failpoint("build-after-execute").await;
@@ -56,7 +59,7 @@ impl Chain {
         Ok(candidate.block)
     }
 
-    async fn build_new(&self, turn: &Turn) -> Result<Block, AppError> {
+    async fn build_new(&self, turn: &Turn, pace: Pace) -> Result<Block, AppError> {
         let tip = *self.tip.lock();
         if tip.parent != turn.start.parent {
             return Err(AppError::Unavailable(format!("the tip moved to {}", tip.parent.height)));
@@ -66,18 +69,15 @@ impl Chain {
         let fork = self.fork_at(timestamp_ms).map_err(AppError::Unavailable)?;
         let chosen = config.fee_recipient.filter(|_| fork >= Fork::Prague);
         let attributes = tip.attributes(timestamp_ms, chosen.unwrap_or(self.parts.signer));
-        let mut forced = self.next_forced(tip.forced, turn.start.height, fork).await?;
-        if !forced.inputs.is_empty() {
-            // Alone first: what their senders cannot pay for takes no room from others.
-            let (payload, _) = self.propose(attributes, &forced, Vec::new()).await?;
-            forced.gas = payload.decode_header().map_err(unavailable)?.gas_used;
-            forced.bytes = payload.transactions.length();
-        }
+        let (forced, of_forced_only) = self.begin_block(turn, &tip, attributes, fork, pace).await?;
         let position = forced.position.unwrap_or(tip.forced);
         failpoint("build-before-execute").await;
-        let payload = match config.ordering {
-            Ordering::Arrival => self.propose_by_arrival(attributes, &forced).await?,
-            Ordering::TipDescending => self.propose_by_tip(attributes, &forced).await?,
+        let payload = match (of_forced_only, config.ordering) {
+            (Some(payload), _) => payload,
+            (None, Ordering::Arrival) => self.propose_by_arrival(attributes, &forced, pace).await?,
+            (None, Ordering::TipDescending) => {
+                self.propose_by_tip(attributes, &forced, pace).await?
+            }
         };
         let header = Header {
             l2_chain_id: config.l2_chain_id,
@@ -93,6 +93,39 @@ impl Chain {
             execution_hash: payload.hash(),
         };
         Ok(Block { header, execution: payload.header, transactions: payload.transactions })
+    }
+
+    /// Chooses the forced entries and executes them alone: what their senders cannot pay for takes no room from others.
+    /// Gives that payload too when there may be no time to execute them again.
+    async fn begin_block(
+        &self,
+        turn: &Turn,
+        tip: &Tip,
+        attributes: Attributes,
+        fork: Fork,
+        pace: Pace,
+    ) -> Result<(ForcedPlan, Option<Payload>), AppError> {
+        let plan = |at_least| self.next_forced(tip.forced, turn.start.height, at_least, fork);
+        let (mut forced, grows_until) = (plan(0).await?, Instant::now() + pace.time() / 2);
+        while !forced.inputs.is_empty() {
+            let begun = Instant::now();
+            let (payload, _) = self.propose(attributes, &forced, Vec::new(), pace).await?;
+            forced.gas = payload.decode_header().map_err(unavailable)?.gas_used;
+            forced.bytes = payload.transactions.length();
+            if begun.elapsed() >= pace.time() {
+                return Ok((forced, Some(payload)));
+            }
+            if forced.gas >= LITTLE_GAS || Instant::now() >= grows_until {
+                break;
+            }
+            // Else entries that only ask for much gas would hold up the queue, a block each.
+            let longer = plan(forced.inputs.len() + 1).await?;
+            if longer.inputs.len() <= forced.inputs.len() {
+                break;
+            }
+            forced = longer;
+        }
+        Ok((forced, None))
     }
 
     /// Bytes of transactions that a block built now may have.
@@ -123,7 +156,7 @@ impl Chain {
     }
 
     /// What the pool has for a block after the forced transactions, in the order of the chain at a base fee.
-    fn next_transactions(&self, forced: &ForcedPlan, base_fee: u128) -> Vec<Bytes> {
+    fn next_transactions(&self, forced: &ForcedPlan, base_fee: u128, pace: Pace) -> Vec<Bytes> {
         let pool = &self.parts.pool;
         let best = |room| pool.best_for(forced.rest_of(pool.room_within(room)));
         let mut chosen = best(self.room());
@@ -131,6 +164,7 @@ impl Chain {
         if let Some(room) = self.room_to_fill_batch(wanted) {
             chosen = best(room);
         }
+        pace.limit(&mut chosen);
         let raws: Vec<Bytes> = chosen.iter().map(|transaction| transaction.raw().clone()).collect();
         match self.parts.config.ordering {
             Ordering::Arrival => raws,
@@ -148,11 +182,12 @@ impl Chain {
         attributes: Attributes,
         forced: &ForcedPlan,
         transactions: Vec<Bytes>,
+        pace: Pace,
     ) -> Result<(Payload, usize), AppError> {
         let payload = self
             .parts
             .executor
-            .propose_forced(attributes, forced.inputs.clone(), transactions)
+            .propose_within(pace.time(), attributes, forced.inputs.clone(), transactions)
             .await
             .map_err(unavailable)?;
         let outcomes = payload.forced_outcomes().map_err(unavailable)?;
@@ -163,9 +198,10 @@ impl Chain {
         &self,
         attributes: Attributes,
         forced: &ForcedPlan,
+        pace: Pace,
     ) -> Result<Payload, AppError> {
-        let chosen = self.next_transactions(forced, self.parts.pool.base_fee());
-        let (payload, first) = self.propose(attributes, forced, chosen.clone()).await?;
+        let chosen = self.next_transactions(forced, self.parts.pool.base_fee(), pace);
+        let (payload, first) = self.propose(attributes, forced, chosen.clone(), pace).await?;
         if payload.transactions.len() - first < chosen.len() {
             self.drop_included(&chosen).await?;
         }
@@ -178,10 +214,11 @@ impl Chain {
         &self,
         attributes: Attributes,
         forced: &ForcedPlan,
+        pace: Pace,
     ) -> Result<Payload, AppError> {
         let pool = &self.parts.pool;
         let ordered_at = pool.base_fee();
-        let ordered = self.next_transactions(forced, ordered_at);
+        let ordered = self.next_transactions(forced, ordered_at, pace);
         // What begins with forced transactions no client knows how to build.
         let material = match forced.inputs.as_slice() {
             [] => self.ask_client(&attributes, ordered.clone()).await,
@@ -192,12 +229,10 @@ impl Chain {
             Material::Transactions(chosen) => chosen,
         };
         for _ in 0..MAX_PROPOSALS {
-            let (payload, first) = self.propose(attributes, forced, chosen.clone()).await?;
+            let (payload, first) = self.propose(attributes, forced, chosen.clone(), pace).await?;
             let header = payload.decode_header().map_err(unavailable)?;
             if payload.transactions.len() - first < chosen.len() {
-                let included: HashSet<&Bytes> = payload.transactions.iter().collect();
-                let left_out: Vec<B256> =
-                    chosen.iter().filter(|raw| !included.contains(raw)).map(keccak256).collect();
+                let left_out = refused(&chosen, &payload.transactions, first);
                 pool.left_out(&left_out, header.gas_limit.saturating_sub(header.gas_used));
             }
             let base_fee = u128::from(header.base_fee_per_gas.unwrap_or_default());
@@ -215,7 +250,7 @@ impl Chain {
             chosen = reorder(&included[first..], &payload.transactions[first..], base_fee);
         }
         warn!("no order of the pooled transactions holds; the block has none of them");
-        Ok(self.propose(attributes, forced, Vec::new()).await?.0)
+        Ok(self.propose(attributes, forced, Vec::new(), pace).await?.0)
     }
 
     /// Takes transactions that are already in the chain out of the pool: they came back by gossip
@@ -231,6 +266,14 @@ impl Chain {
         self.parts.pool.remove(gone);
         Ok(())
     }
+}
+
+/// Those of the chosen that were tried and are not in a block that begins with so many forced ones. After the last one that
+/// is, the block may have been full.
+fn refused(chosen: &[Bytes], included: &[Bytes], forced: usize) -> Vec<B256> {
+    let tried = chosen.iter().take_while(|raw| Some(*raw) != included[forced..].last());
+    let included: HashSet<&Bytes> = included.iter().collect();
+    tried.filter(|raw| !included.contains(raw)).map(keccak256).collect()
 }
 
 /// Timestamp of a block built now: never before its parent's, and in a later second when each block

@@ -14,7 +14,7 @@ use ande_primitives::{
 };
 use parking_lot::Mutex;
 
-use super::{Chain, candidate_rules::ForcedPosition, unavailable};
+use super::{Chain, candidate_rules::ForcedPosition, pace::QUICK_GAS, unavailable};
 use crate::pool::Busy;
 
 /// How long blocks that leave out a due entry are refused at one position in the queue. Some honest
@@ -65,10 +65,12 @@ impl ForcedPlan {
         self.add(&entry, ForcedInput::Skipped(skipped), (0, 0), room)
     }
 
-    /// The same for an entry of the bridge, which is never skipped.
+    /// The same for an entry of the bridge, which is never skipped. B5: it must fit into the target of EIP-1559, half of
+    /// the block. Its sender pays no base fee, and could otherwise raise that until the courier has nothing left.
     fn take_message(&mut self, entry: &ForcedTransaction, room: &BlockRoom) -> bool {
         let size = (entry.raw.len() + COURIER_BYTES, COURIER_GAS);
-        self.add(entry, ForcedInput::Message(entry.raw.clone()), size, room)
+        let target = BlockRoom { gas: room.gas / 2, ..*room };
+        self.add(entry, ForcedInput::Message(entry.raw.clone()), size, &target)
     }
 
     fn add(
@@ -169,7 +171,8 @@ impl Chain {
             )));
         }
         let next = entries.get(count).map(|entry| (entry.index, entry.due_at_ms()));
-        let mut forced = self.plan_forced(entries, fork).await.map_err(Verdict::Unknown)?.inputs;
+        let mut forced =
+            self.plan_forced(entries, count, fork).await.map_err(Verdict::Unknown)?.inputs;
         if forced.len() < count {
             return Err(Verdict::Invalid(format!(
                 "{count} forced transactions do not fit into one block"
@@ -200,11 +203,12 @@ impl Chain {
         settled.max(*self.parts.shared_forced.borrow())
     }
 
-    /// What the next block consumes of the forced queue: all that fits.
+    /// What the next block consumes of the forced queue: see [`plan_forced`](Self::plan_forced).
     pub(crate) async fn next_forced(
         &self,
         before: ForcedPosition,
         height: Height,
+        at_least: usize,
         fork: Fork,
     ) -> Result<ForcedPlan, AppError> {
         let settled = self.proposable().max(self.parts.store.escaped_up_to(height));
@@ -214,14 +218,16 @@ impl Chain {
         }
         let entries =
             self.parts.store.forced(before.up_to, waiting as usize).await.map_err(unavailable)?;
-        self.plan_forced(entries, fork).await.map_err(AppError::Unavailable)
+        self.plan_forced(entries, at_least, fork).await.map_err(AppError::Unavailable)
     }
 
-    /// What a block makes of entries of the forced queue, as far as their bytes say: the longest
-    /// prefix that fits into one block. Equal on all validators, whose limits are.
+    /// What a block makes of entries of the forced queue, as far as their bytes say: as many as fit into one
+    /// block, but beyond the first and `at_least` only within [`QUICK_GAS`], so that nobody can queue a block that takes
+    /// too long. Equal on all validators, whose limits are.
     async fn plan_forced(
         &self,
         entries: Vec<ForcedTransaction>,
+        at_least: usize,
         fork: Fork,
     ) -> Result<ForcedPlan, String> {
         let pool = &self.parts.pool;
@@ -230,6 +236,7 @@ impl Chain {
         let recovered = recovered.map_err(|_: Busy| "signatures cannot be recovered now")?;
         let mut forced = ForcedPlan::default();
         for (entry, transaction) in entries.into_iter().zip(recovered) {
+            let before = forced.clone();
             // A type that the fork does not have is malformed, whatever else is wrong with it.
             let transaction = check_type(&entry.raw, fork)
                 .and(transaction)
@@ -241,8 +248,8 @@ impl Chain {
             } else {
                 forced.take(entry, transaction, &pool.room)
             };
-            if !fits {
-                break;
+            if !fits || (forced.inputs.len() > at_least.max(1) && forced.gas > QUICK_GAS) {
+                return Ok(before);
             }
         }
         Ok(forced)

@@ -11,6 +11,7 @@ mod client_block;
 mod commit;
 mod forced_entries;
 mod ordering;
+mod pace;
 mod replay;
 mod startup;
 mod store_index;

@@ -1,9 +1,9 @@
-//! Block rules B1 to B4 against users and proposers, and who gets the tips.
+//! Block rules B1 to B5 against users and proposers, and who gets the tips.
 
 use std::sync::Arc;
 
 use alloy::{consensus::Header, sol_types::SolCall as _};
-use alloy_primitives::{Address, B256, Bytes, U256};
+use alloy_primitives::{Address, B256, Bytes, TxKind, U256, bytes};
 use ande_consensus::{Application as _, Verdict};
 use ande_contracts::AndeGate;
 use ande_execution::{
@@ -151,9 +151,31 @@ async fn thirty_two_messages_of_full_size_arrive_as_blocks_have_room() {
     let (a, _a) = node(Fork::Osaka).await;
     let raws: Vec<Bytes> = (0..32).map(|number| message(number, 0)).collect();
     final_on(&a, &queue_of(raws.iter().map(|raw| (BRIDGE, raw)), now())).await;
-    assert_eq!(outcomes(&a.decide().await.block), [Included; 30]);
-    assert_eq!(outcomes(&a.decide().await.block), [Included; 2]);
-    assert_eq!(a.evm.unwrap().ask_gate(2, &AndeGate::arrivedCall {}).unwrap(), 32);
+    for count in [15, 15, 2] {
+        assert_eq!(outcomes(&a.decide().await.block), vec![Included; count]);
+    }
+    assert_eq!(a.evm.unwrap().ask_gate(3, &AndeGate::arrivedCall {}).unwrap(), 32);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn messages_that_burn_their_gas_do_not_raise_the_base_fee() {
+    let (a, _a) = node(Fork::Osaka).await;
+    // Its code is INVALID.
+    let creation = bytes!("60fe5f5360015ff3");
+    let raw =
+        wallet(1).raw(|tx| (tx.to, tx.input, tx.gas_limit) = (TxKind::Create, creation, 100_000));
+    a.pool.admit(raw).await.unwrap();
+    a.decide().await;
+    let burn = |number| {
+        let (to, payload) = (wallet(1).address().create(0), bytes!("01"));
+        let message = AndeGate::Message { number, from: NEWCOMER, to, amount: U256::ZERO, payload };
+        Bytes::from(AndeGate::deliverCall { message }.abi_encode())
+    };
+    let raws: Vec<Bytes> = (0..32).map(burn).collect();
+    final_on(&a, &queue_of(raws.iter().map(|raw| (BRIDGE, raw)), now())).await;
+    let first = header(&a.decide().await.block);
+    assert!(first.gas_used > first.gas_limit / 3, "they burn only {}", first.gas_used);
+    assert!(header(&a.decide().await.block).base_fee_per_gas <= first.base_fee_per_gas);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,6 +1,6 @@
 //! A chain whose proposer has an execution client that builds.
 
-use std::{path::Path, sync::Arc};
+use std::{path::Path, sync::Arc, time::Duration};
 
 use alloy_primitives::{B256, Bytes};
 use ande_consensus::{Application as _, Verdict};
@@ -20,6 +20,8 @@ use crate::{
 /// What the client builds.
 enum Answer {
     Nothing,
+    /// Nothing, and the first transaction takes the EVM all of its time.
+    Slow,
     /// A block of these transactions in this order, changed.
     Of(Vec<Bytes>, fn(&mut Payload)),
 }
@@ -49,13 +51,27 @@ impl Executor for WithBuilder {
         self.evm.propose_forced(attributes, forced, transactions).await
     }
 
+    async fn propose_within(
+        &self,
+        time: Duration,
+        attributes: Attributes,
+        forced: Vec<ForcedInput>,
+        transactions: Vec<Bytes>,
+    ) -> Result<Payload, ExecutionError> {
+        let time =
+            if matches!(*self.answer.lock().await, Answer::Slow) { Duration::ZERO } else { time };
+        self.evm.propose_within(time, attributes, forced, transactions).await
+    }
+
     async fn client_block(
         &self,
         attributes: &Attributes,
         _: &[Bytes],
     ) -> Result<Option<Payload>, ExecutionError> {
         match &*self.answer.lock().await {
-            Answer::Nothing => Err(ExecutionError::Unavailable("the client is late".into())),
+            Answer::Nothing | Answer::Slow => {
+                Err(ExecutionError::Unavailable("the client is late".into()))
+            }
             Answer::Of(transactions, change) => {
                 let mut payload = self.evm.propose(*attributes, transactions.clone()).await?;
                 assert_eq!(payload.transactions, *transactions);
@@ -231,4 +247,23 @@ async fn a_block_of_the_client_loses_what_the_courier_signed() {
     });
     assert_eq!(pair.proposes(answer).await, [honest]);
     assert_eq!(pair.counts(), [0, 1, 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_block_ends_when_its_time_is_up_and_the_rest_stays_in_the_pool() {
+    let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let Pair { proposer, validator, answer, .. } = Pair::open(dir_a.path(), dir_b.path()).await;
+    *answer.lock().await = Answer::Slow;
+    let raws = [wallet(0).tip(0, 2), wallet(1).tip(0, 1)];
+    for raw in &raws {
+        proposer.pool.admit(raw.clone()).await.unwrap();
+    }
+    // So often that a transaction which the EVM refuses would be dropped.
+    for round in [0, 1, 2].map(Round) {
+        let (start, block) = proposer.build(round).await;
+        assert_eq!(block.transactions, raws[..1]);
+        let verdict = validator.chain.validate(&start, &candidate(block, round)).await;
+        assert_eq!(verdict, Verdict::Valid);
+    }
+    assert_eq!(proposer.pool.status().pending, 2);
 }

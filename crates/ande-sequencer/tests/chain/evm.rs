@@ -272,3 +272,21 @@ async fn many_senders_with_any_tips_are_all_served_and_every_block_is_accepted()
     }
     assert_eq!((counts(&a), counts(&b)), ((0, 0), (0, 0)));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn later_rounds_leave_out_what_may_take_long() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::evm_with_sets(dir.path()).await;
+    let (giant, small) = (wallet(0).raw(|tx| tx.gas_limit = 20_000_000), wallet(1).tip(0, 1));
+    for raw in [giant, wallet(0).tip(1, 1), small.clone()] {
+        node.pool.admit(raw).await.unwrap();
+    }
+    assert_eq!(node.build(Round(1)).await.1.transactions.len(), 3);
+    for round in 2..6 {
+        assert_eq!(
+            &node.build(Round(round)).await.1.transactions[..],
+            std::slice::from_ref(&small)
+        );
+    }
+    assert_eq!(node.decide().await.block.transactions.len(), 3, "they have only waited");
+}

@@ -395,3 +395,24 @@ async fn an_entry_that_nobody_can_pay_for_takes_no_room_from_others() {
     assert_eq!(outcomes(&block), [ForcedOutcome::InsufficientFunds]);
     assert_eq!(block.transactions, [paid]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_block_need_not_take_more_entries_than_are_surely_quick_and_may() {
+    let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (a, b) = (Node::evm_with_sets(dir_a.path()).await, Node::evm_with_sets(dir_b.path()).await);
+    // The code INVALID uses all of its gas.
+    let burn = |tx: &mut alloy::consensus::TxEip1559| {
+        (tx.to, tx.input, tx.gas_limit) =
+            (alloy_primitives::TxKind::Create, vec![0xfe].into(), 8_000_000);
+    };
+    let raws = [0, 1, 2].map(|who| wallet(who).raw(burn));
+    let due = queue(&raws, now() - 3_000);
+    final_on(&a, &due).await;
+    final_on(&b, &due).await;
+    let (start, block) = a.build(Round(0)).await;
+    assert_eq!(block.header.forced_up_to, 2);
+    assert_eq!(judged(&b, &start, block).await, Verdict::Valid);
+    // As proposers of the first release do.
+    let (start, all) = built(&a, 3, &due, raws.map(ForcedInput::Transaction).into()).await;
+    assert_eq!(judged(&b, &start, all).await, Verdict::Valid);
+}

@@ -1,0 +1,52 @@
+//! Keeps a block quick enough for its round, whatever its transactions do. Otherwise every proposer would try the same
+//! slow ones, for ever, and their sender would pay nothing.
+
+use std::{
+    collections::HashSet,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use ande_consensus::Turn;
+use ande_pool::PooledTransaction;
+use ande_primitives::Round;
+
+/// Gas that is executed in about a second, however it is used. From Osaka on no transaction has more.
+pub(super) const QUICK_GAS: u64 = 1 << 24;
+/// Gas that hardly adds to the time of [`QUICK_GAS`].
+pub(super) const LITTLE_GAS: u64 = QUICK_GAS / 16;
+/// From this round on a block has only [`QUICK_GAS`] of the pool: those before may have been too slow for somebody.
+const CAUTIOUS_ROUND: Round = Round(2);
+
+/// The limits of one turn.
+#[derive(Clone, Copy)]
+pub(super) struct Pace {
+    deadline: Instant,
+    /// Most gas that the transactions of the pool may ask for.
+    gas: Option<u64>,
+}
+
+impl Pace {
+    pub(super) fn of(turn: &Turn, deadline: Instant) -> Self {
+        Self { deadline, gas: (turn.round >= CAUTIOUS_ROUND).then_some(QUICK_GAS) }
+    }
+
+    /// For executing from now on. The other half is for the last transaction, the state's root and an execution client.
+    pub(super) fn time(self) -> Duration {
+        self.deadline.saturating_duration_since(Instant::now()) / 2
+    }
+
+    /// Leaves out what asks for more gas than is left, and what follows that of its sender.
+    pub(super) fn limit(self, chosen: &mut Vec<Arc<PooledTransaction>>) {
+        let Some(mut left) = self.gas else { return };
+        let mut waiting = HashSet::new();
+        chosen.retain(|it| {
+            let rest = left.checked_sub(it.gas_limit()).filter(|_| !waiting.contains(&it.sender()));
+            match rest {
+                Some(rest) => left = rest,
+                None => _ = waiting.insert(it.sender()),
+            }
+            rest.is_some()
+        });
+    }
+}
