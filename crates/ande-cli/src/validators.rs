@@ -30,6 +30,9 @@ pub(crate) struct RegisteredValidator {
     unlock_time: u64,
 }
 
+/// The contract's last epoch on duty of who left before the launch.
+const NO_DUTY: u64 = u32::MAX as u64;
+
 /// All validators, whatever their status.
 pub(crate) async fn list(deployment: &Deployment) -> Result<Vec<RegisteredValidator>> {
     let mut all: Vec<RegisteredValidator> = Vec::new();
@@ -95,8 +98,11 @@ impl RegisteredValidator {
     /// How long a validator that leaves is still needed.
     pub(crate) fn leaving(&self) -> Option<String> {
         let epoch = self.last_duty_epoch;
-        (self.status == "exiting").then(|| {
-            format!("after epoch {epoch}: keep the node running until its last block is finalized")
+        (self.status == "exiting").then(|| match epoch {
+            NO_DUTY => "at once, since it had no duty: `ande validator claim`".to_owned(),
+            _ => format!(
+                "after epoch {epoch}: keep the node running until its last block is finalized"
+            ),
         })
     }
 
@@ -114,7 +120,8 @@ impl RegisteredValidator {
             ("joins", format!("from epoch {}", self.join_epoch)),
         ];
         rows.extend(self.leaving().map(|words| ("leaves", words)));
-        rows.extend((self.unlock_time != 0).then(|| ("unlocked", date(self.unlock_time))));
+        let is_locked = self.unlock_time != 0 && self.last_duty_epoch != NO_DUTY;
+        rows.extend(is_locked.then(|| ("unlocked", date(self.unlock_time))));
         rows.iter().map(|(name, value)| format!("{name:10}{value}\n")).collect()
     }
 }

@@ -42,6 +42,16 @@ impl Parent {
             timestamp_ms: header.timestamp_ms,
         }
     }
+
+    /// Skip count of round 0 of a later height, if nobody is passed over until then.
+    #[must_use]
+    pub fn skip_base(&self, set: &EpochSet, height: Height) -> Skip {
+        // A contract counts on through its eras; members that a configuration names anew begin with the
+        // first.
+        let is_configured = set.rules.windows_per_epoch() == ScheduleRules::ENDLESS;
+        let is_new = self.era != set.era && is_configured;
+        if is_new { Skip(0) } else { set.rules.skip_base(self.height, self.skip, height) }
+    }
 }
 
 /// Everything an engine needs to run one height; a pure function of decided, stored data.
@@ -62,12 +72,7 @@ impl StartHeight {
     #[must_use]
     pub fn after(parent: Parent, set: Arc<EpochSet>) -> Self {
         let height = parent.height.next();
-        // A contract counts on through its eras; members that a configuration names anew begin with the
-        // first.
-        let is_configured = set.rules.windows_per_epoch() == ScheduleRules::ENDLESS;
-        let is_new = parent.era != set.era && is_configured;
-        let skip_base =
-            if is_new { Skip(0) } else { set.rules.skip_base(parent.height, parent.skip, height) };
+        let skip_base = parent.skip_base(&set, height);
         Self { height, parent, set, skip_base }
     }
 

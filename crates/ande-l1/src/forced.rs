@@ -42,7 +42,6 @@ pub(crate) async fn read_forced(
 ) -> Result<Vec<ForcedTransaction>, L1Error> {
     let at = BlockId::hash(block.hash);
     let coordinator = coordinators.present();
-    let delay = client.call(coordinator, &Coordinator::forcedDelayCall {}, at).await?;
     let mut entries = Vec::new();
     // Entries of one block come with one question.
     let mut logs = Vec::new();
@@ -63,7 +62,7 @@ pub(crate) async fn read_forced(
             sender: event.sender,
             l1_block: stored.l1Block,
             enqueued_at: stored.enqueuedAt,
-            deadline: stored.enqueuedAt.saturating_add(delay),
+            deadline: event.deadline,
             acc: stored.acc,
             raw: event.rawTx,
         };

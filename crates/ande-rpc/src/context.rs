@@ -148,7 +148,8 @@ impl Context {
 
     /// The set of the height being decided, or the last one known.
     pub(crate) async fn current_set(&self) -> Result<Option<Arc<EpochSet>>, RpcError> {
-        let height = self.services.view.borrow().height;
+        // An engine that waits for its first set shows height 0.
+        let height = self.services.view.borrow().height.max(self.heads().latest);
         let store = &self.services.store;
         match store.set_at(height).await? {
             Some(set) => Ok(Some(set)),

@@ -63,7 +63,7 @@ enum What {
         epoch: u64,
         missed_windows: u32,
         assigned_windows: u32,
-        /// Unix seconds from which it may.
+        /// Epoch from which it may.
         until: u64,
     },
 }
@@ -152,7 +152,7 @@ impl What {
             Self::Jailed { epoch, missed_windows, assigned_windows, until } => (
                 "jailed",
                 format!(
-                    "missed {missed_windows} of {assigned_windows} windows of epoch {epoch}, until {until}"
+                    "missed {missed_windows} of {assigned_windows} windows of epoch {epoch}, until epoch {until}"
                 ),
             ),
         }

@@ -2,6 +2,7 @@
 
 use alloy::primitives::Address;
 use ande_contracts::AndeSequencerCoordinator;
+use ande_primitives::{ScheduleMode, Term};
 use clap::Args;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
@@ -52,26 +53,30 @@ impl ScheduleArgs {
         }
         let config = consensus.config().call().await.map_err(refused)?;
         let rotation = u64::from(config.rotationInterval);
-        let from = match self.from {
-            Some(height) => height.max(1),
-            None => {
-                let coordinator = consensus.coordinator().call().await.map_err(refused)?;
-                let coordinator = AndeSequencerCoordinator::new(coordinator, consensus.provider());
-                coordinator.tip().call().await.map_err(refused)?.endHeight + 1
-            }
-        };
+        let coordinator = consensus.coordinator().call().await.map_err(refused)?;
+        let coordinator = AndeSequencerCoordinator::new(coordinator, consensus.provider());
+        let next = coordinator.tip().call().await.map_err(refused)?.endHeight + 1;
+        let term = Term(coordinator.lastTerm().call().await.map_err(refused)?);
+        let from = self.from.unwrap_or(next).max(1);
         let first = consensus.windowOf(from).call().await.map_err(refused)?;
         let frozen = consensus.lastFrozenEpoch().call().await.map_err(refused)?;
         let mut turns = Vec::new();
         for window in (first..).take(usize::try_from(self.windows)?) {
-            let from_height = window.saturating_mul(rotation).saturating_add(1);
+            // The first window begins with block 0, which nobody proposes.
+            let begin = window.saturating_mul(rotation);
+            let from_height = begin.max(1);
             let epoch = consensus.epochOf(from_height).call().await.map_err(refused)?;
+            let to_height = begin.saturating_add(rotation - 1);
             let proposer = if epoch <= frozen {
-                Some(consensus.proposerAt_0(from_height).call().await.map_err(refused)?)
+                // Earlier contracts have neither this function nor that mode.
+                let mode = consensus.scheduleModeOf(epoch).call().await;
+                let stays = mode.is_ok_and(|mode| mode == ScheduleMode::Standing as u8);
+                let goes_on = to_height >= next && (stays || window == term.window().0);
+                let skip = if goes_on { term.skip().0 } else { 0 };
+                Some(consensus.proposerAt_1(from_height, skip).call().await.map_err(refused)?)
             } else {
                 None
             };
-            let to_height = from_height.saturating_add(rotation - 1);
             turns.push(Turn { epoch, window, from_height, to_height, proposer });
         }
         output.show(&turns, |turns| {

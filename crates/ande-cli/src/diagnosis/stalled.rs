@@ -132,7 +132,9 @@ fn waiting_for_set(facts: &Facts<'_>, since: &str) -> (Cause, String) {
         );
         return (Cause::ContractHalted, reason);
     }
-    let needed = best.consensus.epoch.saturating_add(u64::from(best.validators.is_some()));
+    let own = best.consensus.epoch.saturating_add(u64::from(best.validators.is_some()));
+    // A node that has started again shows epoch 0 until it decides.
+    let needed = l1.last_frozen_epoch.map_or(own, |epoch| epoch.saturating_add(1));
     let frozen = l1.last_frozen_epoch.map_or("none".to_owned(), |epoch| epoch.to_string());
     let wait = format!(
         "{since}: waits without a timer for the set of epoch {needed}, frozen and final is \

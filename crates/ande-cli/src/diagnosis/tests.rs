@@ -175,11 +175,14 @@ fn the_settlement_chain_is_down_when_the_next_set_is_due() {
     expect(
         &down,
         Cause::SettlementDown,
-        &["set of epoch 2", "read 95 s ago: connection refused\u{fffd}[2J", "without a timer"],
+        &["set of epoch 3", "read 95 s ago: connection refused\u{fffd}[2J", "without a timer"],
     );
     let late = nodes(|_, document| waits(document));
-    expect(&late, Cause::WaitingForSet, &["set of epoch 2", "block 50, final 45"]);
-    let fresh = nodes(|_, document| document["validators"] = Value::Null);
+    expect(&late, Cause::WaitingForSet, &["set of epoch 3", "block 50, final 45"]);
+    let fresh = nodes(|_, document| {
+        document["validators"] = Value::Null;
+        document["l1"]["last_frozen_epoch"] = Value::Null;
+    });
     expect(&fresh, Cause::WaitingForSet, &["set of epoch 1"]);
 }
 
@@ -195,7 +198,7 @@ fn the_contract_takes_no_batches_or_is_halted() {
             document["settlement"] = json!({ "last_error": "the guardian paused this" });
         }
     });
-    expect(&paused, Cause::BatchesRefused, &["epoch 2", "takes a batch: the guardian paused"]);
+    expect(&paused, Cause::BatchesRefused, &["epoch 3", "takes a batch: the guardian paused"]);
     let halted = nodes(|_, document| {
         waits(document);
         document["validators"] = Value::Null;

@@ -48,6 +48,18 @@ fn key_file(dir: &Path, validator: &TestValidator) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn who_leaves_before_the_launch_has_its_stake_at_once() {
+    let (dir, l1) = (tempfile::tempdir().unwrap(), TestL1::start(PLAN).await);
+    let alone = TestValidator::new(1, "http://127.0.0.1:1");
+    l1.register(&alone).await;
+    let key = key_file(dir.path(), &alone);
+    let (ok, out, err) = ande(&l1, &["validator", "exit", "--key", &key]);
+    assert!(ok && out.contains("leaves at once"), "{out}{err}");
+    assert!(!ande(&l1, &["validator", "show", "1"]).1.contains("unlocked"));
+    assert!(ande(&l1, &["validator", "claim", "--key", &key]).0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_validator_registers_adds_stake_and_moves() {
     let dir = tempfile::tempdir().unwrap();
     let l1 = TestL1::start(PLAN).await;
@@ -117,7 +129,9 @@ async fn a_validator_registers_adds_stake_and_moves() {
     let turns = json(&l1, &["schedule", "--windows", "12", "--json"]);
     let turns = turns.as_array().unwrap();
     assert_eq!(turns.len(), 12);
-    assert_eq!((&turns[0]["from_height"], &turns[0]["to_height"]), (&1.into(), &5.into()));
+    for (turn, (from, to)) in turns.iter().zip([(1, 4), (5, 9)]) {
+        assert_eq!((&turn["from_height"], &turn["to_height"]), (&from.into(), &to.into()));
+    }
     let members = [other.key.address().to_string(), address];
     for turn in &turns[..8] {
         let proposer = turn["proposer"].as_str().unwrap().to_lowercase();

@@ -167,8 +167,9 @@ impl Look {
     }
 }
 
-/// Window of a height and the place in it, from 1; none where the proposer does not rotate.
-fn window(cluster: &Cluster, height: u64) -> Option<(u64, u64)> {
+/// Window of the height being decided and the place in it, from 1; none where the proposer does not rotate.
+fn window(cluster: &Cluster, latest: u64) -> Option<(u64, u64)> {
+    let height = latest + 1;
     let rotation = u64::from(cluster.deployment().rotation.max(1));
     cluster.config().mode.has_rotation().then(|| (height / rotation, height % rotation + 1))
 }

@@ -267,7 +267,8 @@ async fn the_forced_queue_is_read_when_final_and_survives_restarts() {
     assert_eq!(entries.len(), 2);
     assert_eq!((&entries[0].raw[..], &entries[1].raw[..]), (&b"one"[..], &large[..]));
     assert!(entries[0].extends(alloy::primitives::B256::ZERO));
-    assert_eq!(entries[1].deadline - entries[1].enqueued_at, 3_600);
+    assert_eq!(entries[0].deadline - entries[0].enqueued_at, 3_600);
+    assert_eq!(entries[1].deadline, (entries[1].enqueued_at + 3_600).max(entries[0].deadline + 5));
     reader.stop().await;
 
     // What was queued while nobody looked, more than one page of it.

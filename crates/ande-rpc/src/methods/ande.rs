@@ -1,10 +1,11 @@
 //! `ande_*`: what Ethereum's methods cannot say.
 
-use std::{collections::HashMap, sync::Arc};
+use std::sync::Arc;
 
 use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::B256;
-use ande_primitives::{Epoch, EpochSet, Era, Height, Skip, inclusion_proof};
+use ande_consensus::Parent;
+use ande_primitives::{Epoch, EpochSet, Height, Skip, inclusion_proof};
 use serde_json::Value;
 
 use super::args::Args;
@@ -66,28 +67,23 @@ pub(crate) async fn get_schedule(
     if from.0 > MAX_STORED - MAX_SCHEDULE {
         return Ok(Vec::new());
     }
-    let Some(known) = context.current_set().await? else { return Ok(Vec::new()) };
-    let tip_skip = context.commit_at(latest).await?.map_or(Skip(0), |tip| tip.block.header.skip);
-    let mut sets: HashMap<(Era, Epoch), Option<Arc<EpochSet>>> = HashMap::new();
+    let tip = context.commit_at(latest).await?.map(|tip| Parent::of(&tip.block.header));
+    let mut known: Option<Arc<EpochSet>> = None;
     let mut entries = Vec::new();
     for height in (from.0..from.0.saturating_add(count)).map(Height) {
-        // The rules never change, so any set names the epoch of any height.
-        let (era, epoch) = (store.era_of(height), known.rules.epoch_of(height));
-        let set = match sets.get(&(era, epoch)) {
-            Some(set) => set.clone(),
-            None => {
-                let set = store.set_in(era, epoch).await?;
-                sets.insert((era, epoch), set.clone());
-                set
-            }
-        };
-        let Some(set) = set else { break };
+        if !known
+            .as_ref()
+            .is_some_and(|set| set.era == store.era_of(height) && set.contains(height))
+        {
+            known = store.set_at(height).await?;
+        }
+        let Some(set) = &known else { break };
         let skip =
-            if height > latest { set.rules.skip_base(latest, tip_skip, height) } else { Skip(0) };
+            tip.filter(|_| height > latest).map_or(Skip(0), |tip| tip.skip_base(set, height));
         let member = set.proposer(height, skip);
         entries.push(ScheduleEntry {
             height,
-            epoch,
+            epoch: set.epoch,
             window: set.rules.window_of(height),
             skip,
             proposer: member.signer,

@@ -24,9 +24,14 @@ pub(crate) async fn status(context: &Context) -> Value {
     let info = &services.info;
     let heads = context.heads();
     let pool = services.ingress.status();
-    let view = services.view.borrow().clone();
+    let mut view = services.view.borrow().clone();
     let proposer = context.proposer_name();
     let rules = set.as_ref().map(|set| set.rules);
+    if let Some(rules) = rules.filter(|_| view.phase == EnginePhase::WaitingForSet) {
+        // The engine knows them only with the set.
+        view.height = heads.latest.next();
+        view.epoch = rules.epoch_of(view.height);
+    }
     let window = rules.map(|rules| rules.window_of(view.height));
     let term = window.map(|window| Term::new(window, view.skip));
     let proposer_id = view

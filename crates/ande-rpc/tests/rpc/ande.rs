@@ -184,6 +184,19 @@ async fn validators_and_schedule_come_from_the_frozen_sets() {
 }
 
 #[tokio::test]
+async fn a_node_that_waits_for_a_set_names_the_height_and_its_epoch() {
+    let mut node = Node::start().await;
+    for _ in 0..11 {
+        node.block(vec![]).await;
+    }
+    node.view.send_modify(|view| {
+        (view.phase, view.height) = (ande_consensus::EnginePhase::WaitingForSet, Height(0));
+    });
+    let consensus = &node.call("ande_status", json!([])).await.unwrap()["consensus"];
+    assert_eq!((&consensus["height"], &consensus["epoch"]), (&json!(12), &json!(1)));
+}
+
+#[tokio::test]
 async fn batches_and_inclusion_proofs_are_served() {
     let mut node = Node::start().await;
     let txs: Vec<Bytes> = (0..5).map(|nonce| transfer(11, nonce)).collect();

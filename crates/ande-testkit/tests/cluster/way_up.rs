@@ -82,6 +82,11 @@ async fn a_majority_of_an_operators_cluster_settles() -> Result<()> {
             force(cluster, &cluster.wallet().await?.next_transfer()?.raw).await?;
             let entry = consumed(cluster, 1, 0).await?;
             cluster.wait_batched(entry.block_number.wrap_err("no block")?, LIMIT).await?;
+            let config = cluster.node(1)?.config_file();
+            let words = ["schedule", "--config", config.to_str().wrap_err("the path is text")?];
+            let turns = run_program(&cli_binary()?, &words, cluster.dir()).await?;
+            let named = |node: usize| turns.contains(&addresses[node].to_string());
+            ensure!(!named(0) && (named(1) || named(2)), "{turns}");
             cluster.restart(0)?;
             cluster.wait_height(0, cluster.height().await, LIMIT).await?;
             let last = cluster.height().await;
