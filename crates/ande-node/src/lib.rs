@@ -39,7 +39,9 @@ pub use keyfile::{
 };
 pub use keystore::{is_keystore, read_configured_key, read_keystore, write_keystore};
 pub use phases::present;
-pub use probe::{check_celestia, check_client_secret, check_settlement, genesis_hash, remarks};
+pub use probe::{
+    check_celestia, check_client, check_client_secret, check_settlement, genesis_hash, remarks,
+};
 pub use restore::{Rebuilt, rebuild, restore};
 pub use secrets::without_secrets;
 pub use snapshot::{

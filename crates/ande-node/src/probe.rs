@@ -1,7 +1,7 @@
 //! Checks of a node before it runs, for tools.
 
 use alloy_primitives::B256;
-use ande_execution::EvmGenesis;
+use ande_execution::{EvmGenesis, ExecutionClient, ExecutionClientConfig};
 use ande_l1::L1Reader;
 
 use crate::{
@@ -54,6 +54,19 @@ pub async fn check_celestia(config: &NodeConfig) -> Result<(), NodeError> {
         layer.height().await?;
     }
     Ok(())
+}
+
+/// Asks the external execution client for its chain, with the token that a node sends. Nothing is asked without a client,
+/// or without [its secret](check_client_secret).
+///
+/// # Errors
+/// It does not answer, or refuses the token.
+pub async fn check_client(config: &NodeConfig) -> Result<(), NodeError> {
+    let Some(client) = &config.execution_client else { return Ok(()) };
+    let Ok(secret) = read_jwt_secret(&client.jwt_secret) else { return Ok(()) };
+    let config = ExecutionClientConfig::new(client.url.clone(), secret);
+    let client = ExecutionClient::new(config).map_err(NodeError::Client)?;
+    client.chain_id().await.map(drop).map_err(NodeError::Client)
 }
 
 /// Reads the secret of the external execution client, if there is one.

@@ -221,6 +221,10 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
             node.set("execution_client", "url", &format!("\"{client_down}\""));
             node.set("execution_client", "jwt_secret", "\"validator.key\"");
         }),
+        fault("execution-client", "eth_chainId", |node| {
+            node.set("execution_client", "url", &format!("\"{}\"", server("", "a page")));
+            node.set("execution_client", "jwt_secret", "\"validator.key\"");
+        }),
         fault("beacon-node", "l1.beacon_urls", move |node| {
             node.set("l1", "beacon_urls", &format!("[\"{beacon_down}\"]"));
         }),

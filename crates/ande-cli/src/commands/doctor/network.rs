@@ -103,6 +103,12 @@ pub(super) async fn others(http: &reqwest::Client, config: &NodeConfig, findings
             ),
             "start it, or correct execution_client.url: the port of its Engine API, not of its RPC",
         );
+    } else if let Err(error) = ande_node::check_client(config).await {
+        findings.fault(
+            "execution-client",
+            whole(&error),
+            "give it the file of execution_client.jwt_secret, and let execution_client.url name its Engine API",
+        );
     }
     if let Err(error) = ande_node::check_celestia(config).await {
         findings.fault(
