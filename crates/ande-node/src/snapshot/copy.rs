@@ -12,7 +12,7 @@ use crate::snapshot::SnapshotError;
 /// Pieces that are asked for together. A file has them in this order, so the number never changes.
 const TOGETHER: usize = 8;
 
-/// Most blocks that come with a state, and most bytes of their transactions: they are in memory before any is proved.
+/// Most blocks that come with a state, and most bytes of them: they are in memory before any is proved.
 pub(super) const MOST_BLOCKS: u64 = 100_000;
 const MOST_BYTES: usize = 4 << 30;
 
@@ -26,7 +26,9 @@ pub(super) struct Blocks {
 impl Blocks {
     pub(super) fn with(mut self, commit: Commit) -> Result<Self, SnapshotError> {
         let held = |transaction: &Bytes| size_of::<Bytes>() + transaction.len();
-        self.bytes += commit.block.transactions.iter().map(held).sum::<usize>();
+        self.bytes += commit.block.transactions.iter().map(held).sum::<usize>()
+            + commit.block.execution.len()
+            + size_of_val(&commit.certificate.signatures[..]);
         if self.bytes > MOST_BYTES || self.all.len() as u64 > MOST_BLOCKS {
             return Err(SnapshotError::TooManyBlocks);
         }
