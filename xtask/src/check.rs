@@ -80,7 +80,10 @@ pub(crate) fn run(profile: Profile) -> Result<()> {
     if left_out.is_empty() {
         println!("{times}==> all checks passed in {took}");
     } else {
-        println!("{times}==> passed in {took}, but not all was checked:\n    {}", left_out.join("\n    "));
+        println!(
+            "{times}==> passed in {took}, but not all was checked:\n    {}",
+            left_out.join("\n    ")
+        );
     }
     Ok(())
 }

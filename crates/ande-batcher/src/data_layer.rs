@@ -1,4 +1,4 @@
-//! Data of batches on the data layer: put there once, whatever stops in between.
+//! Data of batches on the data layer: what was begun is looked for there before it is put again.
 
 use std::sync::Arc;
 

@@ -65,6 +65,8 @@ impl NodeInfo {
     /// The mode in which the chain is, with the set of its next block.
     #[must_use]
     pub fn mode(&self, set: Option<&EpochSet>) -> &'static str {
+        // A set of one does not show in which mode it was configured.
+        let set = set.filter(|set| self.settles || set.committee.size() > 1);
         set.map_or(self.mode, self.mode_of_set)
     }
 }

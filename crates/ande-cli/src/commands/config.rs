@@ -25,7 +25,12 @@ pub(crate) enum ConfigCommand {
 impl ConfigCommand {
     pub(crate) fn run(self, output: Output) -> Result<()> {
         match self {
-            Self::Show(file) => output.show(&config::explain(&file.path)?, |all| lines(all)),
+            Self::Show(file) => {
+                let settings = config::explain(&file.path)?;
+                let older = settings.iter().filter_map(Setting::by_older_name);
+                let all: Vec<_> = settings.iter().cloned().chain(older).collect();
+                output.show(&all, |_| lines(&settings))
+            }
             Self::Check(file) => {
                 let config = config::load(&file.path, &Overrides::default())?;
                 ande_node::genesis_hash(&config)?;

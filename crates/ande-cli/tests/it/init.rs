@@ -56,7 +56,7 @@ fn a_node_that_does_not_answer_is_not_healthy() {
     let (ok, _, err) = ande(&["healthcheck", "--url", &closed]);
     assert!(!ok && err.contains("does not answer"), "{err}");
     let (ok, out, err) = ande(&["status", "--node", &closed]);
-    assert!(!ok && out.contains("none of 1 nodes answers"), "{out}{err}");
+    assert!(ok && out.contains("none of 1 nodes answers"), "{out}{err}");
     let (ok, _, err) = ande(&["init", "contracts", "--dir", "/nonexistent", "--l1-rpc", &closed]);
     assert!(!ok && err.contains("ande init testnet"), "{err}");
 }

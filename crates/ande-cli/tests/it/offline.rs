@@ -125,6 +125,7 @@ fn the_configuration_is_shown_with_its_origins_and_without_secrets() {
     assert_eq!(of("l1.chain_id"), (json!("file"), json!(7)));
     assert_eq!(of("l1.rpc_urls").1, json!(["https://rpc.example/(hidden)"]));
     assert_eq!(of("rpc.listen").0, "default");
+    assert_eq!(of("engine").0, "default", "scripts look for the older name");
     assert!(!out.contains("token") && !out.contains("hunter2") && !out.contains("secret"));
     let (code, out, _) = ande(&["config", "show", "--config", &file], &[]);
     assert!(code == 0 && out.starts_with("KEY "), "{out}");

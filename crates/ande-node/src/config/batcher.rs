@@ -14,8 +14,9 @@ use super::checker::Checker;
 /// creation of a contract (EIP-3860: 49,152 bytes of initcode).
 const MIN_BATCH_BYTES: usize = 80_000;
 
+const HOUR_MS: u64 = 3_600_000;
 /// A quarter of the time after which blocks that are in no batch can become void.
-const LONGEST_IDLE_MS: u64 = 21_600_000;
+const LONGEST_IDLE_MS: u64 = 6 * HOUR_MS;
 
 /// `batcher.data`
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -67,8 +68,8 @@ pub struct RawBatcher {
     pub max_unposted_bytes: usize,
     /// Time without an accepted batch after which this node refuses transactions of clients,
     /// milliseconds, by the clock of the settlement chain: a day after the last batch blocks that are
-    /// in none can become void.
-    pub max_unposted_ms: u64,
+    /// in none can become void. When absent twelve hours, and at least an hour more than `interval_ms`.
+    pub max_unposted_ms: Option<u64>,
     /// Time after which the next validator in the schedule posts instead, milliseconds.
     pub takeover_ms: u64,
 }
@@ -87,7 +88,7 @@ impl Default for RawBatcher {
             blob_form: BlobForm::default(),
             fill_from_bytes: 8 << 20,
             max_unposted_bytes: 64 << 20,
-            max_unposted_ms: 43_200_000,
+            max_unposted_ms: None,
             takeover_ms: 30_000,
         }
     }
@@ -144,7 +145,12 @@ impl Checker {
 
     /// Time without a batch from which on nothing is acknowledged.
     pub(super) fn max_unposted_time(&mut self, raw: &RawBatcher) -> Duration {
-        self.millis("batcher.max_unposted_ms", raw.max_unposted_ms, 60_000, 72_000_000)
+        match raw.max_unposted_ms {
+            Some(given) => self.millis("batcher.max_unposted_ms", given, 60_000, 20 * HOUR_MS),
+            None => {
+                Duration::from_millis(raw.interval_ms.saturating_add(HOUR_MS).max(12 * HOUR_MS))
+            }
+        }
     }
 
     fn data_choice(&mut self, raw: &RawBatcher, has_celestia: bool) -> DataChoice {
@@ -226,6 +232,15 @@ mod tests {
         assert_eq!(idle("idle_interval_ms = 1800000"), Ok(1_800_000));
         assert!(idle("idle_interval_ms = 1000").is_err());
         assert!(idle("idle_interval_ms = 21600001").is_err());
+    }
+
+    #[test]
+    fn a_chain_that_posts_rarely_refuses_no_transactions_in_between() {
+        for (interval, hours) in [(1, 12), (18, 19)] {
+            let raw = RawBatcher { interval_ms: interval * HOUR_MS, ..RawBatcher::default() };
+            let time = checked(None, |checker| checker.max_unposted_time(&raw));
+            assert_eq!(time, Ok(Duration::from_hours(hours)));
+        }
     }
 
     #[test]

@@ -6,7 +6,11 @@ use serde::Serialize;
 use serde_json::Value;
 use url::Url;
 
-use super::{ConfigError, Overrides, RawConfig, l2_variables::L2Variables, layers::layers};
+use super::{
+    ConfigError, Overrides, RawConfig,
+    l2_variables::L2Variables,
+    layers::{OLDER_NAMES, layers},
+};
 
 /// Keys of endpoints: what follows the host, and what precedes it, may be a secret.
 const ENDPOINTS: [&str; 5] = [
@@ -26,6 +30,17 @@ pub struct Setting {
     pub value: Value,
     /// `default`, `file` or `environment`.
     pub origin: &'static str,
+}
+
+impl Setting {
+    /// The same with the name that its section had once, if it had another.
+    #[must_use]
+    pub fn by_older_name(&self) -> Option<Self> {
+        let rest = |name| self.key.strip_prefix(name);
+        let key =
+            OLDER_NAMES.iter().find_map(|(name, older)| Some([older, rest(name)?].concat()))?;
+        Some(Self { key, ..self.clone() })
+    }
 }
 
 /// The values that a node with this file would use, in the order of the sections.

@@ -37,6 +37,9 @@ use super::{
 };
 use crate::data_layer::{self, CelestiaConfig};
 
+/// Time between the deadlines of forced entries that were queued together: `ENTRY_PACE` of the contract.
+const FORCED_PACE: Duration = Duration::from_secs(5);
+
 /// The whole file.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -189,6 +192,13 @@ impl NodeConfig {
         let is_near = mode != Mode::Contract && raw.execution_client.is_none();
         let timeouts = c.consensus(&raw.consensus, chain.block_time, is_near);
         let settles = mode == Mode::Contract || raw.l1.is_given();
+        if settles && chain.block_time > FORCED_PACE {
+            c.remarks.push(format!(
+                "chain.block_time_ms is above {}: a block may have room for one forced transaction only, so \
+                 strangers can queue them faster than the contract wants them posted",
+                FORCED_PACE.as_millis()
+            ));
+        }
         let beacon_urls = c.urls("l1.beacon_urls", &raw.l1.beacon_urls);
         let first_height = raw.l1.first_height;
         let l1 = c.l1(raw.l1, settles);
@@ -348,6 +358,16 @@ pub(super) mod tests {
         assert_eq!(config.l1.finality, Finality::Depth(2));
         assert_eq!(config.p2p.advertise, "127.0.0.1:30303");
         assert!(config.execution_client.is_none());
+    }
+
+    #[test]
+    fn blocks_that_are_slower_than_the_forced_queue_are_remarked_on() {
+        for (block_time_ms, remarks) in [(5_000, 0), (5_001, 1)] {
+            let mut raw = usable();
+            raw.chain.block_time_ms = block_time_ms;
+            let config = NodeConfig::check(raw, Path::new("."), None).unwrap();
+            assert_eq!(config.remarks.len(), remarks, "{:?}", config.remarks);
+        }
     }
 
     #[test]

@@ -35,7 +35,7 @@ pub struct RawRpc {
     pub answer_bytes: u32,
     /// Bytes of answers and notifications that wait in memory until their clients take them. With more, or a
     /// quarter of that for one WebSocket, one above 64 KiB, alone or with its batch, is refused with code -32005
-    /// or ends its subscription.
+    /// or, if it is a notification, closes its WebSocket.
     pub unsent_bytes: usize,
     /// Most calls in one batch.
     pub batch_calls: u32,
@@ -79,7 +79,7 @@ pub struct RawRpc {
     pub subscriptions: u32,
     /// Messages that wait for one WebSocket client.
     pub socket_queue: u32,
-    /// A subscription ends when its client takes no message for this long, milliseconds.
+    /// A WebSocket is closed when its client takes no notification for this long, milliseconds.
     pub slow_client_ms: u64,
     /// Time that `eth_sendRawTransactionSync` waits when the client does not say, milliseconds.
     pub sync_wait_ms: u64,

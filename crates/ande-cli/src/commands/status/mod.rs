@@ -14,7 +14,7 @@ use crate::{
     deployment::ChainArgs,
     diagnosis::diagnose,
     nodes::{Asked, NodeArgs},
-    output::{BadNews, Output},
+    output::Output,
 };
 
 /// How late a block may be before the last line says why.
@@ -25,7 +25,7 @@ const CLEAR: &str = "\x1b[H\x1b[2J";
 #[derive(Debug, Args)]
 #[command(
     after_help = "With --json the documents of the nodes as they came; with --watch one line \
-    for each look. Exit code 3 when no node answers.\n\n\
+    for each look. For an exit code that says whether blocks come: `ande why-stalled`.\n\n\
     Examples:\n  \
     ande status --config node.toml --watch\n  \
     ande status --node http://10.0.0.1:8545 --node http://10.0.0.2:8545\n  \
@@ -48,8 +48,7 @@ impl StatusArgs {
             let nodes = self.nodes.ask(chain).await?;
             self.show(&nodes, output)?;
             if !self.watch {
-                let any_answers = nodes.iter().any(|node| node.answer.is_ok());
-                return if any_answers { Ok(()) } else { Err(BadNews.into()) };
+                return Ok(());
             }
             tokio::time::sleep(self.interval).await;
         }
