@@ -68,7 +68,7 @@ pub struct RawBatcher {
     pub max_unposted_bytes: usize,
     /// Time without an accepted batch after which this node refuses transactions of clients,
     /// milliseconds, by the clock of the settlement chain: a day after the last batch blocks that are
-    /// in none can become void. When absent twelve hours, and at least an hour more than `interval_ms`.
+    /// in none can become void. When absent twelve hours, or `interval_ms` and an hour if that is longer.
     pub max_unposted_ms: Option<u64>,
     /// Time after which the next validator in the schedule posts instead, milliseconds.
     pub takeover_ms: u64,

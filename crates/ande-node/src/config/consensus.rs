@@ -18,7 +18,7 @@ const NEAR_TIMEOUTS_MS: (u64, u64) = (1_000, 200);
 pub struct RawConsensus {
     /// Wait for a proposal in round 0, milliseconds; twice the block time, at least 500, when absent.
     /// Without a settlement contract and an execution client it is 1000 then. Nobody waits so long for
-    /// a proposer that was gone before the block was due. A proposer executes transactions for a fifth of it.
+    /// a proposer that was gone before the block was due. A proposer begins no further transaction after a fifth of it.
     pub propose_timeout_ms: Option<u64>,
     /// Wait for votes in round 0, milliseconds; half the block time, 100 to 1000, when absent, or 200
     /// without a settlement contract and an execution client.
