@@ -113,7 +113,7 @@ pub trait Executor: Send + Sync + 'static {
 
     /// Builds a block on the head out of the forced entries, then of `transactions`, in the given
     /// order, leaving out what cannot be in it: what is in the chain already, duplicates, what is
-    /// above a limit. The forced entries must fit into a block. The result is kept as if it had
+    /// above a limit, and with the EVM what follows a refused one of the same sender. The forced entries must fit into a block. The result is kept as if it had
     /// been validated.
     ///
     /// # Errors

@@ -25,7 +25,17 @@ impl Pool {
     /// waiting until now: who sends one after the other does not wait for the backlog of others, and
     /// every backlog moves on all the same.
     #[must_use]
-    pub fn best(&self, mut room: BlockRoom) -> Vec<Arc<PooledTransaction>> {
+    pub fn best(&self, room: BlockRoom) -> Vec<Arc<PooledTransaction>> {
+        self.best_where(room, |_| true)
+    }
+
+    /// As [`best`](Self::best). `takes` has the last word on each that fits; a sender whose one it refuses waits.
+    #[must_use]
+    pub fn best_where(
+        &self,
+        mut room: BlockRoom,
+        mut takes: impl FnMut(&PooledTransaction) -> bool,
+    ) -> Vec<Arc<PooledTransaction>> {
         let half = BlockRoom {
             transactions: room.transactions / 2,
             bytes: room.bytes / 2,
@@ -49,7 +59,7 @@ impl Pool {
                 continue;
             }
             let (bytes, gas) = (head.entry.tx.size(), head.entry.tx.intrinsic_gas());
-            if bytes > room.bytes || gas > room.gas {
+            if bytes > room.bytes || gas > room.gas || !takes(&head.entry.tx) {
                 continue;
             }
             room.transactions -= 1;

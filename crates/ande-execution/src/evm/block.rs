@@ -8,7 +8,10 @@ use alloy_evm::{
     },
     eth::{EthBlockExecutionCtx, EthBlockExecutorFactory, EthEvmFactory},
 };
-use alloy_primitives::{Address, B256, Bytes, map::AddressIndexSet};
+use alloy_primitives::{
+    Address, B256, Bytes,
+    map::{AddressIndexSet, AddressSet},
+};
 use alloy_rlp::Encodable as _;
 use ande_primitives::{ForcedOutcome, MAX_BLOCK_TRANSACTIONS};
 use revm::context_interface::result::{EVMError, InvalidTransaction};
@@ -111,6 +114,8 @@ pub(crate) fn run(
     let (mut gas_left, mut bytes_left) = (header.gas_limit, MAX_PAYLOAD_BYTES);
     let mut outcomes = Vec::with_capacity(forced);
     let mut logged = 0;
+    // Who had one left out has no further one in the block: without the last ones of a sender, the order still holds.
+    let mut passed = AddressSet::default();
     for (index, candidate) in candidates.iter().enumerate() {
         let has_other = included.last() >= Some(&forced);
         match unfit {
@@ -124,7 +129,11 @@ pub(crate) fn run(
             if included.len() == MAX_BLOCK_TRANSACTIONS || gas_left < MIN_TRANSACTION_GAS {
                 break;
             }
-            if candidate.raw.length() > bytes_left || candidate.tx.gas_limit() > gas_left {
+            if candidate.raw.length() > bytes_left
+                || candidate.tx.gas_limit() > gas_left
+                || passed.contains(&candidate.tx.signer())
+            {
+                passed.insert(candidate.tx.signer());
                 continue;
             }
         }
@@ -146,13 +155,16 @@ pub(crate) fn run(
                 tracing::warn!(hash = %candidate.hash, %error, "the EVM gave up on a transaction");
                 outcomes.push(ForcedOutcome::Refused);
             }
-            Err(BlockExecutionError::Validation(_)) if unfit == Unfit::LeaveOut => {}
+            Err(BlockExecutionError::Validation(_)) if unfit == Unfit::LeaveOut => {
+                passed.insert(candidate.tx.signer());
+            }
             Err(BlockExecutionError::Validation(error)) => {
                 let reason = error.to_string();
                 return Err(RunError::Transaction { index, hash: candidate.hash, reason });
             }
             Err(error) if unfit == Unfit::LeaveOut && !is_of_the_state(&error) => {
                 tracing::warn!(hash = %candidate.hash, %error, "the EVM gave up on a transaction");
+                passed.insert(candidate.tx.signer());
             }
             Err(error) => return Err(fault(error)),
         }

@@ -82,6 +82,7 @@ impl BlockProcessor {
         let mut seen = B256Set::with_capacity_and_hasher(transactions.len(), <_>::default());
         let given = transactions.len();
         let forced = Forced::new(forced, &*self.senders, courier)?;
+        seen.extend(forced.candidates.iter().map(|it| it.hash));
         let offered = Transactions::from(transactions);
         let decoded = candidates(&offered, &*self.senders);
         let is_couriers = |it: &Candidate| courier.is_some() && it.tx.signer() == COURIER;

@@ -307,19 +307,21 @@ async fn a_proposal_leaves_out_what_does_not_fit() {
         Bytes::from_static(b"nonsense"),
         Bytes::new(),
         good[0].clone(),
-        transfer(1, 5),
+        transfer(8, 5),
+        // Its sender had one refused.
+        transfer(8, 0),
         wallet(FUNDED + 1).transfer(0, to, 1),
         long.into(),
         // Another chain, a fee below the base fee, a gas limit below the intrinsic gas.
         wallet(4).raw(TxEip1559 { chain_id: 1, to: TxKind::Call(to), gas_limit: 21_000, ..tx(0) }),
-        wallet(4).raw(TxEip1559 {
+        wallet(9).raw(TxEip1559 {
             max_fee_per_gas: 5,
             max_priority_fee_per_gas: 0,
             to: TxKind::Call(to),
             gas_limit: 21_000,
             ..tx(0)
         }),
-        wallet(4).raw(TxEip1559 { to: TxKind::Call(to), gas_limit: 20_999, ..tx(0) }),
+        wallet(10).raw(TxEip1559 { to: TxKind::Call(to), gas_limit: 20_999, ..tx(0) }),
         blob_transaction(),
         good[1].clone(),
         good[2].clone(),

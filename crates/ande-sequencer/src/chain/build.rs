@@ -2,7 +2,7 @@
 
 use std::{collections::HashSet, time::Instant};
 
-use alloy_primitives::{B256, Bytes, keccak256};
+use alloy_primitives::{B256, Bytes, keccak256, map::B256Set};
 use alloy_rlp::Encodable as _;
 use ande_clock::now_ms;
 use ande_consensus::{AppError, Candidate, Turn};
@@ -156,15 +156,24 @@ impl Chain {
     }
 
     /// What the pool has for a block after the forced transactions, in the order of the chain at a base fee.
-    fn next_transactions(&self, forced: &ForcedPlan, base_fee: u128, pace: Pace) -> Vec<Bytes> {
+    /// Senders of `passed` ones have only those before them.
+    fn next_transactions(
+        &self,
+        forced: &ForcedPlan,
+        base_fee: u128,
+        pace: Pace,
+        passed: &B256Set,
+    ) -> Vec<Bytes> {
         let pool = &self.parts.pool;
-        let best = |room| pool.best_for(forced.rest_of(pool.room_within(room)));
+        let best = |room| {
+            let (room, mut has_gas) = (forced.rest_of(pool.room_within(room)), pace.gas_meter());
+            pool.best_for(room, |it| !passed.contains(&it.hash()) && has_gas(it))
+        };
         let mut chosen = best(self.room());
         let wanted = forced.bytes + chosen.iter().map(|it| it.raw().length()).sum::<usize>();
         if let Some(room) = self.room_to_fill_batch(wanted) {
             chosen = best(room);
         }
-        pace.limit(&mut chosen);
         let raws: Vec<Bytes> = chosen.iter().map(|transaction| transaction.raw().clone()).collect();
         match self.parts.config.ordering {
             Ordering::Arrival => raws,
@@ -200,7 +209,8 @@ impl Chain {
         forced: &ForcedPlan,
         pace: Pace,
     ) -> Result<Payload, AppError> {
-        let chosen = self.next_transactions(forced, self.parts.pool.base_fee(), pace);
+        let chosen =
+            self.next_transactions(forced, self.parts.pool.base_fee(), pace, &B256Set::default());
         let (payload, first) = self.propose(attributes, forced, chosen.clone(), pace).await?;
         if payload.transactions.len() - first < chosen.len() {
             self.drop_included(&chosen).await?;
@@ -208,17 +218,17 @@ impl Chain {
         Ok(payload)
     }
 
-    /// Builds a block whose order every validator accepts. Where the execution leaves out the first
-    /// ones of a sender and not the rest, what remains has another order and is built again.
+    /// Builds a block by tips. While the execution leaves half of it empty, the pool chooses again without those that were
+    /// left out: else high tips that are never paid could keep all others out.
     async fn propose_by_tip(
         &self,
         attributes: Attributes,
         forced: &ForcedPlan,
         pace: Pace,
     ) -> Result<Payload, AppError> {
-        let pool = &self.parts.pool;
-        let ordered_at = pool.base_fee();
-        let ordered = self.next_transactions(forced, ordered_at, pace);
+        let (ordered_at, mut passed) = (self.parts.pool.base_fee(), B256Set::default());
+        let waiting = self.parts.pool.status().pending;
+        let mut ordered = self.next_transactions(forced, ordered_at, pace, &passed);
         // What begins with forced transactions no client knows how to build.
         let material = match forced.inputs.as_slice() {
             [] => self.ask_client(&attributes, ordered.clone()).await,
@@ -228,6 +238,43 @@ impl Chain {
             Material::Block(payload) => return Ok(payload),
             Material::Transactions(chosen) => chosen,
         };
+        // Where the pool has nothing else, or a client has chosen, once is enough.
+        let is_final = ordered.len() >= waiting || chosen != ordered;
+        let until = Instant::now() + pace.time() / 2;
+        loop {
+            let (payload, first) = self
+                .propose_in_order(attributes, forced, chosen, (&ordered, ordered_at), pace)
+                .await?;
+            let header = payload.decode_header().map_err(unavailable)?;
+            if is_final
+                || payload.transactions.len() - first >= ordered.len()
+                || header.gas_used > header.gas_limit / 2
+                || payload.transactions.length() > self.room() / 2
+                || Instant::now() >= until
+            {
+                return Ok(payload);
+            }
+            let included: HashSet<&Bytes> = payload.transactions.iter().collect();
+            passed.extend(ordered.iter().filter(|raw| !included.contains(raw)).map(keccak256));
+            ordered = self.next_transactions(forced, ordered_at, pace, &passed);
+            if ordered.iter().all(|raw| included.contains(raw)) {
+                return Ok(payload);
+            }
+            chosen = ordered.clone();
+        }
+    }
+
+    /// Builds a payload whose order every validator accepts, as [`propose`](Self::propose). `ordered` is known to be in order at
+    /// a base fee. What has another order in the end is built again.
+    async fn propose_in_order(
+        &self,
+        attributes: Attributes,
+        forced: &ForcedPlan,
+        mut chosen: Vec<Bytes>,
+        (ordered, ordered_at): (&[Bytes], u128),
+        pace: Pace,
+    ) -> Result<(Payload, usize), AppError> {
+        let pool = &self.parts.pool;
         for _ in 0..MAX_PROPOSALS {
             let (payload, first) = self.propose(attributes, forced, chosen.clone(), pace).await?;
             let header = payload.decode_header().map_err(unavailable)?;
@@ -236,21 +283,21 @@ impl Chain {
                 pool.left_out(&left_out, header.gas_limit.saturating_sub(header.gas_used));
             }
             let base_fee = u128::from(header.base_fee_per_gas.unwrap_or_default());
-            if base_fee == ordered_at && payload.transactions[first..] == ordered {
-                return Ok(payload);
+            if base_fee == ordered_at && payload.transactions[first..] == *ordered {
+                return Ok((payload, first));
             }
             let included = pool
                 .check_transactions(&payload.transactions)
                 .await
                 .map_err(AppError::Unavailable)?;
             match judge_order(&included[first..], base_fee) {
-                Ok(()) => return Ok(payload),
+                Ok(()) => return Ok((payload, first)),
                 Err(reason) => debug!(reason, "building the block again in its order"),
             }
             chosen = reorder(&included[first..], &payload.transactions[first..], base_fee);
         }
         warn!("no order of the pooled transactions holds; the block has none of them");
-        Ok(self.propose(attributes, forced, Vec::new(), pace).await?.0)
+        self.propose(attributes, forced, Vec::new(), pace).await
     }
 
     /// Takes transactions that are already in the chain out of the pool: they came back by gossip

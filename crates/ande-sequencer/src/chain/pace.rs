@@ -1,11 +1,7 @@
 //! Keeps a block quick enough for its round, whatever its transactions do. Otherwise every proposer would try the same
 //! slow ones, for ever, and their sender would pay nothing.
 
-use std::{
-    collections::HashSet,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use ande_consensus::Turn;
 use ande_pool::PooledTransaction;
@@ -36,17 +32,12 @@ impl Pace {
         self.deadline.saturating_duration_since(Instant::now()) / 2
     }
 
-    /// Leaves out what asks for more gas than is left, and what follows that of its sender.
-    pub(super) fn limit(self, chosen: &mut Vec<Arc<PooledTransaction>>) {
-        let Some(mut left) = self.gas else { return };
-        let mut waiting = HashSet::new();
-        chosen.retain(|it| {
-            let rest = left.checked_sub(it.gas_limit()).filter(|_| !waiting.contains(&it.sender()));
-            match rest {
-                Some(rest) => left = rest,
-                None => _ = waiting.insert(it.sender()),
-            }
-            rest.is_some()
-        });
+    /// Tells of one transaction after the other whether there is gas for it.
+    pub(super) fn gas_meter(self) -> impl FnMut(&PooledTransaction) -> bool {
+        let mut left = self.gas;
+        move |transaction| {
+            let Some(left) = &mut left else { return true };
+            left.checked_sub(transaction.gas_limit()).map(|rest| *left = rest).is_some()
+        }
     }
 }

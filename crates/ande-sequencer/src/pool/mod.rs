@@ -170,22 +170,19 @@ impl TransactionPool {
         BlockRoom { bytes, ..self.room }
     }
 
-    /// The next transactions as the pool chooses them.
+    /// The next transactions as the pool chooses them, of those that are `wanted`.
     #[must_use]
-    pub fn best_for(&self, room: BlockRoom) -> Vec<Arc<PooledTransaction>> {
-        let mut chosen = self.held.lock().pool.best(room);
-        // The pool counts bytes without their length prefixes. What is beyond goes into a later
-        // block, and with it what follows: a gap in nonces is worse than some room.
+    pub fn best_for(
+        &self,
+        room: BlockRoom,
+        mut wanted: impl FnMut(&PooledTransaction) -> bool,
+    ) -> Vec<Arc<PooledTransaction>> {
+        // The pool counts bytes without their length prefixes.
         let mut left = room.bytes;
-        let fitting = chosen
-            .iter()
-            .take_while(|transaction| {
-                let fits = left.checked_sub(transaction.raw().length());
-                left = fits.unwrap_or(0);
-                fits.is_some()
-            })
-            .count();
-        chosen.truncate(fitting);
+        let chosen = self.held.lock().pool.best_where(room, |transaction| {
+            let rest = left.checked_sub(transaction.raw().length()).filter(|_| wanted(transaction));
+            rest.map(|rest| left = rest).is_some()
+        });
         // What has waited behind a flood is forgotten there, and the executor would recover it again.
         self.senders.put_all(chosen.iter().map(|chosen| (chosen.hash(), chosen.summary())));
         chosen

@@ -290,3 +290,25 @@ async fn later_rounds_leave_out_what_may_take_long() {
     }
     assert_eq!(node.decide().await.block.transactions.len(), 3, "they have only waited");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn large_transactions_that_never_get_their_gas_keep_nobody_out() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::evm_with_sets(dir.path()).await;
+    let large = |who, nonce, gas_limit, tip: u128| {
+        wallet(who).raw(|tx| {
+            (tx.nonce, tx.gas_limit, tx.max_priority_fee_per_gas) = (nonce, gas_limit, tip * GWEI);
+            tx.input = vec![0; 120_000].into();
+        })
+    };
+    // After the first one, each sender's own first one has no room.
+    let (first, honest) = (wallet(0).tip(0, 9), large(3, 0, 600_000, 1));
+    for (who, nonce) in [1, 2].into_iter().flat_map(|who| (0..20).map(move |nonce| (who, nonce))) {
+        let gas_limit = if nonce == 0 { 30_000_000 } else { 600_000 };
+        node.pool.admit(large(who, nonce, gas_limit, 7 - u128::from(who))).await.unwrap();
+    }
+    for raw in [&first, &honest] {
+        node.pool.admit(raw.clone()).await.unwrap();
+    }
+    assert_eq!(node.decide().await.block.transactions, [first, honest]);
+}

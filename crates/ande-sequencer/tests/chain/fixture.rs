@@ -95,13 +95,19 @@ impl Wallet {
 
     /// Its first transaction on a chain, which delegates an account that has sent none.
     pub fn delegate(&self, account: &Self, chain_id: u64) -> Bytes {
+        self.delegate_with(account, chain_id, 0, 2)
+    }
+
+    /// The same with a nonce and a tip in gwei.
+    pub fn delegate_with(&self, account: &Self, chain_id: u64, nonce: u64, tip: u128) -> Bytes {
         let it = Authorization { chain_id: U256::ZERO, address: Address::repeat_byte(3), nonce: 0 };
         let signature = account.0.sign_hash_sync(&it.signature_hash()).unwrap();
         self.sign(TxEip7702 {
             chain_id,
+            nonce,
             gas_limit: 50_000,
             max_fee_per_gas: 100 * GWEI,
-            max_priority_fee_per_gas: 2 * GWEI,
+            max_priority_fee_per_gas: tip * GWEI,
             authorization_list: vec![it.into_signed(signature)],
             ..Default::default()
         })

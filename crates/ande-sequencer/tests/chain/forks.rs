@@ -60,6 +60,23 @@ async fn an_authorization_in_a_block_uses_up_a_nonce_in_every_pool() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn authorizations_that_upset_the_order_again_and_again_keep_nobody_out() {
+    let ((a, _a), (b, _b)) = (node(Fork::Osaka).await, node(Fork::Osaka).await);
+    // Each uses up the first nonce of the next sender, whose second transaction then belongs further ahead.
+    let upset =
+        |who: u8, nonce, tip| wallet(who).delegate_with(&wallet(who + 1), L2_CHAIN, nonce, tip);
+    let honest = wallet(9).tip(0, 1);
+    let seconds = [wallet(3).tip(1, 85), upset(2, 1, 70), upset(1, 1, 80), upset(0, 0, 90)];
+    let firsts = [1, 2, 3].map(|who| wallet(who).tip(0, 10 * u128::from(who)));
+    for raw in seconds.into_iter().chain(firsts).chain([honest.clone()]) {
+        a.pool.admit(raw).await.unwrap();
+    }
+    let (start, block) = a.build(Round(0)).await;
+    assert!(block.transactions.contains(&honest));
+    assert_eq!(judged(&b, &start, block).await, Verdict::Valid);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn from_its_stop_on_a_node_neither_builds_nor_votes_nor_follows() {
     let ((a, _a), (b, _b)) = (node(Fork::Osaka).await, node(Fork::Prague).await);
     let (start, block) = a.build(Round(0)).await;
