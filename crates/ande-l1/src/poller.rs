@@ -62,6 +62,8 @@ pub(crate) struct Poller {
     read_at: Option<Instant>,
     /// Times between the last blocks.
     block_times: VecDeque<Duration>,
+    /// The view of which the store has what a start needs.
+    stored: L1View,
     /// Last error written to the log.
     reported: Option<String>,
 }
@@ -91,13 +93,15 @@ impl Poller {
             refused_span: None,
             read_at: None,
             block_times: VecDeque::new(),
+            stored: L1View::default(),
             reported: None,
         }
     }
 
     /// Polls until `shutdown`; ends before only when the store failed or what is final contradicts it.
     pub(crate) async fn run(mut self, shutdown: CancellationToken) -> Result<(), StoreError> {
-        self.view.send_replace(kept(&self.store).await?);
+        self.stored = kept(&self.store).await?;
+        self.view.send_replace(self.stored.clone());
         let mut failures = 0u32;
         loop {
             let polled = tokio::select! {
@@ -201,8 +205,11 @@ impl Poller {
         // Without the final state it is as launched as it was.
         let is_launched = next.launched || (self.final_due && before.accepted_at.is_some());
         next.accepted_at = next.tip.map(|tip| tip.accepted_at).filter(|at| is_launched && *at != 0);
-        if let Err(error) = keep(&self.store, &before, &next).await {
-            warn!(%error, "what the settlement chain says cannot be stored for the next start");
+        match keep(&self.store, &self.stored, &next).await {
+            Ok(()) => self.stored = next.clone(),
+            Err(error) => {
+                warn!(%error, "what the settlement chain says cannot be stored for the next start")
+            }
         }
         self.view.send_replace(next);
         Ok(())

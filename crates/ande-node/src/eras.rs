@@ -1,8 +1,11 @@
 //! New eras: what the contract made void goes, and the node starts again from what it settled.
 
-use std::{os::unix::process::CommandExt as _, process::Command};
+use std::{os::unix::process::CommandExt as _, path::PathBuf, process::Command};
 
-use ande_execution::state::StateStore;
+use ande_execution::{
+    ExecutionError,
+    state::{StateError, StateOptions, StateStore},
+};
 use ande_l1::L1View;
 use ande_primitives::{Era, Height, with_causes};
 use ande_store::{ChainIdentity, Store};
@@ -62,16 +65,30 @@ async fn rewind_state(config: &NodeConfig, store: &Store, to: Height) -> Result<
     if !dir.exists() {
         return Ok(());
     }
-    let (state, kept) = (dir.clone(), kept.clone());
-    let rewound = tokio::task::spawn_blocking(move || StateStore::rewind(&state, &kept, to.0));
-    let Err(source) = rewound.await.map_err(|_| NodeError::Service("rewinding the state"))? else {
-        return Ok(());
-    };
+    let Err(source) = take_state_back(dir.clone(), kept.clone(), to).await? else { return Ok(()) };
     if store.oldest().await? > Height(1) {
         return Err(NodeError::CannotRewind { to, source });
     }
     warn!(error = with_causes(&source), "making the state again from all blocks");
     remove_whole(&dir).map_err(|source| NodeError::Rewind { source })
+}
+
+/// The inner error says why the state can never go back to this block.
+///
+/// # Errors
+/// A fault that may pass, for which nobody should give up the state.
+pub(crate) async fn take_state_back(
+    dir: PathBuf,
+    kept: StateOptions,
+    to: Height,
+) -> Result<Result<(), StateError>, NodeError> {
+    let rewound = tokio::task::spawn_blocking(move || StateStore::rewind(&dir, &kept, to.0));
+    match rewound.await.map_err(|_| NodeError::Service("rewinding the state"))? {
+        Err(
+            error @ (StateError::Disk { .. } | StateError::InUse { .. } | StateError::Thread(_)),
+        ) => Err(ExecutionError::State(with_causes(&error)).into()),
+        outcome => Ok(outcome),
+    }
 }
 
 /// Ends the node when an era after `known` is final on the settlement chain.

@@ -1,9 +1,6 @@
 //! The forks of a node: those of its genesis file and those of the contract, held against its blocks.
 
-use ande_execution::{
-    EvmGenesis, Payload,
-    state::{StateOptions, StateStore},
-};
+use ande_execution::{EvmGenesis, Payload, state::StateOptions};
 use ande_forks::{Fork, ForkSchedule, date};
 use ande_l1::{ContractForks, ForkContract, L1Error, L1Reader};
 use ande_primitives::{Height, with_causes};
@@ -172,9 +169,7 @@ async fn fit_state(
         from = to.0 + 1,
         "the time of a past fork has changed: executing blocks again"
     );
-    let kept = kept.clone();
-    let rewound = tokio::task::spawn_blocking(move || StateStore::rewind(&dir, &kept, to.0));
-    rewound.await.map_err(|_| NodeError::Service("rewinding the state"))?.map_err(|error| {
+    crate::eras::take_state_back(dir, kept.clone(), to).await?.map_err(|error| {
         warn!(error = with_causes(&error), "the state cannot go back so far");
         changed(fork)
     })

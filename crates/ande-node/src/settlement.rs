@@ -18,8 +18,9 @@ use crate::{config::NodeConfig, error::NodeError, execution::Genesis};
 
 /// Pause between attempts while the settlement chain cannot be reached.
 const RETRY: Duration = Duration::from_secs(2);
-/// Attempts of a node that already has validator sets: it goes on from them without the chain.
+/// Attempts after which a node that has validator sets says that it goes on from them, and its pause from then on.
 const ATTEMPTS_WITH_SETS: u32 = 2;
+const RETRY_WITH_SETS: Duration = Duration::from_secs(30);
 /// Blocks over which the settlement chain's block time is measured.
 const SAMPLE: u64 = 8;
 
@@ -64,7 +65,8 @@ impl Settlement {
             let (reader, config, stop) = (reader.clone(), config.clone(), stop.clone());
             async move {
                 if has_sets {
-                    verify(&reader, &config, read_to, genesis_hash, &stop).await?;
+                    let verified = verify(&reader, &config, read_to, genesis_hash, &stop);
+                    stop.run_until_cancelled(verified).await.transpose()?;
                 }
                 stop.cancelled().await;
                 Ok(())
@@ -100,6 +102,7 @@ async fn verify(
     let (mut attempt, mut was_behind) = (0u32, false);
     loop {
         attempt = attempt.saturating_add(1);
+        let mut pause = RETRY;
         match verify_once(reader, config, genesis_hash).await {
             Ok(fits) => {
                 // The settlement chain may be slow for a while, or not finalise. That is no reason to
@@ -114,7 +117,11 @@ async fn verify(
                 warn!(attempt, %error, "the settlement chain cannot be reached");
                 if read_to.is_some() && attempt >= ATTEMPTS_WITH_SETS {
                     warn!("going on with the stored validator sets; the chain will be read later");
-                    return Ok(());
+                    // Endpoints that come back and sync anew could not be told from a wrong chain.
+                    if read_to == Some(0) {
+                        return Ok(());
+                    }
+                    pause = RETRY_WITH_SETS;
                 }
             }
             Err(error) => {
@@ -138,7 +145,7 @@ async fn verify(
         }
         tokio::select! {
             () = stop.cancelled() => return Ok(()),
-            () = tokio::time::sleep(RETRY) => {}
+            () = tokio::time::sleep(pause) => {}
         }
     }
 }

@@ -58,7 +58,12 @@ impl Alarm {
     }
 
     fn kept(&self) -> String {
-        fs::read_to_string(&self.file).unwrap_or_default()
+        match fs::read(&self.file) {
+            Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+            // Only a finding makes the file.
+            Err(error) => format!("earlier findings cannot be read: {error}"),
+        }
     }
 
     fn keep(&self, finding: &str) -> io::Result<()> {

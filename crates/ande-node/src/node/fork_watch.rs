@@ -68,8 +68,10 @@ impl ForkWatch {
     /// Runs until `shutdown`.
     pub(super) async fn run(self, shutdown: CancellationToken) {
         let (mut shown, mut said, mut said_at) = (Vec::new(), None, Instant::now());
+        let mut set = None;
         loop {
-            let set = self.store.set_at(self.store.latest().next()).await.ok().flatten();
+            // Without a set there would be no stop: the last one stays.
+            set = self.store.set_at(self.store.latest().next()).await.ok().flatten().or(set);
             let forks = self.forks.borrow().clone();
             let voters = set.as_ref().map(|set| self.voters(set, &forks)).unwrap_or_default();
             let head = self.evm.as_ref().map_or(0, |evm| evm.head().timestamp);
