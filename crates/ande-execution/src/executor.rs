@@ -113,32 +113,34 @@ pub trait Executor: Send + Sync + 'static {
 
     /// Builds a block on the head out of the forced entries, then of `transactions`, in the given
     /// order, leaving out what cannot be in it: what is in the chain already, duplicates, what is
-    /// above a limit, and with the EVM what follows a refused one of the same sender. The forced entries must fit into a block. The result is kept as if it had
-    /// been validated.
+    /// above a limit, and with the EVM what follows a refused one of the same sender. The forced
+    /// entries must fit into a block. The result is kept as if it had been validated.
+    ///
+    /// The EVM leaves out the rest of `transactions` when one of them is in and executing has taken
+    /// `time`: gas says too little of that.
     ///
     /// # Errors
     /// [`ExecutionError::NotOnHead`] when the attributes name another parent than the head;
     /// otherwise the executor or its index did not answer.
-    async fn propose_forced(
+    async fn propose_within(
         &self,
+        time: Duration,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,
     ) -> Result<Payload, ExecutionError>;
 
-    /// As [`propose_forced`](Self::propose_forced), and leaves out the rest of `transactions` when one of them is in
-    /// and executing has taken `time`. Gas says too little of time: some takes a hundred times as long as other.
+    /// As [`propose_within`](Self::propose_within) without a limit of time.
     ///
     /// # Errors
     /// As there.
-    async fn propose_within(
+    async fn propose_forced(
         &self,
-        _time: Duration,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,
     ) -> Result<Payload, ExecutionError> {
-        self.propose_forced(attributes, forced, transactions).await
+        self.propose_within(Duration::MAX, attributes, forced, transactions).await
     }
 
     /// As [`propose_forced`](Self::propose_forced) without forced entries.

@@ -275,8 +275,9 @@ impl Executor for NoneExecutor {
         self.state.lock().head
     }
 
-    async fn propose_forced(
+    async fn propose_within(
         &self,
+        _time: std::time::Duration,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,

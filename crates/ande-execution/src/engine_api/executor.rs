@@ -115,15 +115,6 @@ impl Executor for ExecutionClientExecutor {
         self.inner.embedded.head().await
     }
 
-    async fn propose_forced(
-        &self,
-        attributes: Attributes,
-        forced: Vec<ForcedInput>,
-        transactions: Vec<Bytes>,
-    ) -> Result<Payload, ExecutionError> {
-        self.propose_within(Duration::MAX, attributes, forced, transactions).await
-    }
-
     /// Fails as well when the client does not take the block: it would not be voted for here.
     async fn propose_within(
         &self,

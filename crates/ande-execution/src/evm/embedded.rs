@@ -81,15 +81,6 @@ impl Executor for EmbeddedExecutor {
         self.processor.chain.head().into()
     }
 
-    async fn propose_forced(
-        &self,
-        attributes: Attributes,
-        forced: Vec<ForcedInput>,
-        transactions: Vec<Bytes>,
-    ) -> Result<Payload, ExecutionError> {
-        self.propose_within(Duration::MAX, attributes, forced, transactions).await
-    }
-
     async fn propose_within(
         &self,
         time: Duration,

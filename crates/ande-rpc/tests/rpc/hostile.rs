@@ -140,13 +140,19 @@ async fn an_answer_that_nobody_takes_has_large_ones_refused_until_its_client_is_
     until_served(&node, &large).await;
 }
 
-#[tokio::test]
-async fn a_filter_tells_later_what_had_no_room() {
-    let limits = RpcLimits { unsent_bytes: 1, ..RpcLimits::default() };
+/// A node, and a filter that was made before the block with the logs.
+async fn with_250_untold_logs(limits: RpcLimits) -> (Node, Value) {
     let mut node = Node::start_evm_with(limits, RpcApis::default()).await;
     let filter = node.call("eth_newFilter", json!([{}])).await.unwrap();
     // PUSH0 PUSH0 LOG0
     node.block(vec![invoke(11, 0, TxKind::Create, [0x5f, 0x5f, 0xa0].repeat(250).into(), 1)]).await;
+    (node, filter)
+}
+
+#[tokio::test]
+async fn a_filter_tells_later_what_had_no_room() {
+    let limits = RpcLimits { unsent_bytes: 1, ..RpcLimits::default() };
+    let (node, filter) = with_250_untold_logs(limits).await;
     let logs = call(1, "eth_getLogs", json!([{"fromBlock": "0x1"}]));
     let slow = slow_client(&node, &json!(vec![&logs; 200])).await;
     let poll = call(1, "eth_getFilterChanges", json!([filter]));
@@ -162,9 +168,7 @@ async fn a_filter_tells_later_what_had_no_room() {
 #[tokio::test]
 async fn a_filter_tells_each_log_once_whatever_is_in_the_batch_of_its_poll() {
     let limits = RpcLimits { answer_bytes: 200_000, ..RpcLimits::default() };
-    let mut node = Node::start_evm_with(limits, RpcApis::default()).await;
-    let filter = node.call("eth_newFilter", json!([{}])).await.unwrap();
-    node.block(vec![invoke(11, 0, TxKind::Create, [0x5f, 0x5f, 0xa0].repeat(250).into(), 1)]).await;
+    let (node, filter) = with_250_untold_logs(limits).await;
     let logs = call(2, "eth_getLogs", json!([{"fromBlock": "0x1"}]));
     let poll = call(1, "eth_getFilterChanges", json!([filter]));
     let too_large = ask(&node, &json!([poll, logs, logs, logs])).await;

@@ -7,7 +7,7 @@ use ande_consensus::Turn;
 use ande_pool::PooledTransaction;
 use ande_primitives::Round;
 
-/// Gas that is executed in about a second, however it is used. From Osaka on no transaction has more.
+/// The most gas of one transaction from Osaka on: a round must have time for so much, however it is used.
 pub(super) const QUICK_GAS: u64 = 1 << 24;
 /// Gas that hardly adds to the time of [`QUICK_GAS`].
 pub(super) const LITTLE_GAS: u64 = QUICK_GAS / 16;

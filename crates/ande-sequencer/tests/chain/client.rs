@@ -42,15 +42,6 @@ impl Executor for WithBuilder {
         self.evm.head().await
     }
 
-    async fn propose_forced(
-        &self,
-        attributes: Attributes,
-        forced: Vec<ForcedInput>,
-        transactions: Vec<Bytes>,
-    ) -> Result<Payload, ExecutionError> {
-        self.evm.propose_forced(attributes, forced, transactions).await
-    }
-
     async fn propose_within(
         &self,
         time: Duration,
