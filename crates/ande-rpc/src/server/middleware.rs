@@ -8,10 +8,7 @@ use futures::stream::{FuturesOrdered, StreamExt as _};
 use jsonrpsee::{
     core::middleware::{Batch, BatchEntry, BatchEntryErr, Notification, RpcServiceT},
     server::{BatchResponseBuilder, MethodResponse},
-    types::{
-        ErrorObjectOwned, Id, Request,
-        error::{INVALID_REQUEST_CODE, reject_too_big_batch_response},
-    },
+    types::{ErrorObjectOwned, Id, Request, error::reject_too_big_batch_response},
 };
 use tokio::sync::Semaphore;
 
@@ -33,9 +30,6 @@ pub(crate) const TOO_MANY: &str = "too many requests at the same time";
 const WRITES: [&str; 2] = ["eth_sendRawTransaction", WAITING];
 /// Text for a transaction where clients may only read: that of IPPAN-L2's followers.
 const READS_ONLY: &str = "not leader - reads only";
-
-/// Text for a message that came over WebSocket without an id that can be answered.
-const UNREADABLE_ID: &str = "invalid request: over WebSocket an id is a text or a whole number";
 
 /// Marks the answer to a single call that this node never does for clients.
 #[derive(Clone, Copy, Debug)]
@@ -121,8 +115,8 @@ where
     ) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
         async move {
-            let answer = this.without_id(notification).await;
-            answer.map_or_else(MethodResponse::notification, |it| this.queued(it, this.room()))
+            this.without_id(notification).await;
+            MethodResponse::notification()
         }
     }
 }
@@ -208,7 +202,10 @@ where
                 (error(error_codes::NOT_SERVED, NO_NOTIFICATIONS.into()), request.id)
             }
             Ok(BatchEntry::Call(request)) => return Some(self.observed(request, room).await),
-            Ok(BatchEntry::Notification(call)) => return self.without_id(call).await,
+            Ok(BatchEntry::Notification(call)) => {
+                self.without_id(call).await;
+                return None;
+            }
             Err(invalid) => invalid.into_parts(),
         };
         let (Ok(answer) | Err(answer)) =
@@ -216,16 +213,15 @@ where
         Some(answer)
     }
 
-    /// Does what a call without an id asks for, and answers nothing. Over WebSocket the library takes
-    /// calls for such ones whose ids it cannot read, and their clients wait.
-    async fn without_id(&self, call: Notification<'_>) -> Option<MethodResponse> {
+    /// Does what a call without an id asks for, and answers nothing. Over WebSocket the library also takes
+    /// calls for such ones whose ids are neither texts nor whole numbers.
+    async fn without_id(&self, call: Notification<'_>) {
         let Notification { jsonrpc, method, params, extensions } = call;
-        if self.socket.is_some() {
-            return Some(failure(Id::Null, INVALID_REQUEST_CODE, UNREADABLE_ID.into()));
+        // Its answer would go out by itself.
+        if method != SUBSCRIBE {
+            let request = Request { jsonrpc, id: Id::Null, method, params, extensions };
+            self.observed(request, &self.room()).await;
         }
-        let request = Request { jsonrpc, id: Id::Null, method, params, extensions };
-        self.observed(request, &self.room()).await;
-        None
     }
 
     fn forbids(&self, method: &str) -> bool {

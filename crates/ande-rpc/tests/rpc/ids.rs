@@ -1,5 +1,7 @@
 //! The ids of calls.
 
+use std::time::{Duration, Instant};
+
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
 use tokio_tungstenite::{connect_async, tungstenite::Message};
@@ -42,11 +44,20 @@ async fn no_transaction_is_dropped_for_its_id() {
     assert_eq!(node.pool.order.lock().unwrap().len(), 2);
 
     let mut socket = connect_async(format!("ws://{}", node.ws)).await.unwrap().0;
-    socket.send(Message::text(call(json!(-1), 2))).await.unwrap();
+    let subscribe = json!({"jsonrpc": "2.0", "method": "eth_subscribe", "params": ["newHeads"]});
+    let batch = format!("[{},{subscribe},{}]", call(Value::Null, 2), call(json!(7), 3));
+    for message in [subscribe.to_string(), call(Value::Null, 4), batch] {
+        socket.send(Message::text(message)).await.unwrap();
+    }
     let answer: Value = loop {
         if let Message::Text(text) = socket.next().await.unwrap().unwrap() {
             break serde_json::from_str(&text).unwrap();
         }
     };
-    assert_eq!(answer["error"]["code"], -32600, "{answer}");
+    assert_eq!((&answer[0]["id"], &answer[1]), (&json!(7), &Value::Null), "{answer}");
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while node.pool.order.lock().unwrap().len() < 5 {
+        assert!(Instant::now() < deadline, "a transaction without an id was dropped");
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
 }
