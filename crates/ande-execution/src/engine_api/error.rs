@@ -30,7 +30,9 @@ pub enum ExecutionClientError {
         limit: Duration,
     },
     /// The client refuses the token: another secret, or one of the two clocks is wrong.
-    #[error("the execution client refuses the token; compare the JWT secrets and the clocks")]
+    #[error(
+        "the execution client refuses the token; compare the JWT secrets and the clocks, and restart the node if its file has changed"
+    )]
     Unauthorized,
     /// An HTTP status that is no success.
     #[error("the execution client answered {method} with HTTP status {status}")]

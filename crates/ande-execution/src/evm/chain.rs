@@ -40,7 +40,8 @@ pub(crate) struct Chain {
     pub(crate) store: StateStore,
     pub(crate) forks: Mutex<Arc<ForkSchedule>>,
     codes: CodeCache,
-    records: Mutex<LruCache<u64, Record>>,
+    /// Each with what it counts for [`KEPT_RECEIPTS`].
+    records: Mutex<LruCache<u64, (Record, usize)>>,
     tip: Mutex<Arc<Header>>,
 }
 
@@ -164,7 +165,7 @@ impl Chain {
 
     fn record(&self, number: u64) -> Result<Option<Record>, ReadError> {
         self.check_known(number)?;
-        if let Some(record) = self.records.lock().get(&number) {
+        if let Some((record, _)) = self.records.lock().get(&number) {
             return Ok(Some(record.clone()));
         }
         let record = if number == 0 {
@@ -197,13 +198,13 @@ impl Chain {
     }
 
     fn remember(&self, record: Record) {
-        let mut records = self.records.lock();
-        records.put(record.header.number, record);
         // A kilobyte of logs counts as one more receipt.
-        let count = |it: &Record| it.receipts.receipts.len() + it.receipts.log_bytes() / 1_024;
-        let mut kept: usize = records.iter().map(|(_, record)| count(record)).sum();
+        let count = record.receipts.receipts.len() + record.receipts.log_bytes() / 1_024;
+        let mut records = self.records.lock();
+        records.put(record.header.number, (record, count));
+        let mut kept: usize = records.iter().map(|(_, (_, count))| count).sum();
         while kept > KEPT_RECEIPTS && records.len() > 2 {
-            kept -= records.pop_lru().map_or(0, |(_, record)| count(&record));
+            kept -= records.pop_lru().map_or(0, |(_, (_, count))| count);
         }
     }
 

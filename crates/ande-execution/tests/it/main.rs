@@ -15,6 +15,7 @@ mod evm_forks;
 mod evm_genesis;
 mod evm_reads;
 mod evm_restart;
+mod evm_slow;
 mod none;
 // Part of it is for the crash tests.
 #[allow(dead_code)]

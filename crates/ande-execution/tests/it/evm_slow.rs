@@ -1,0 +1,73 @@
+//! Blocks whose transactions would keep a core busy for minutes.
+
+use std::{sync::Arc, time::Duration};
+
+use alloy_consensus::TxEip1559;
+use alloy_primitives::{Address, B256, Bytes, TxKind, hex};
+use ande_execution::{EvmGenesis, Executor as _, Payload, PayloadStatus, SenderSource};
+use ande_primitives::Transactions;
+use tokio::sync::Notify;
+
+use crate::common::*;
+
+const LIMIT: Duration = Duration::from_secs(60);
+
+fn with_much_gas() -> EvmGenesis {
+    let text = genesis_json().replace(&format!("{GAS_LIMIT:#x}"), "0x10000000000");
+    EvmGenesis::from_json(&text).unwrap()
+}
+
+/// Each jumps back to its beginning until its gas is gone.
+fn loops() -> Vec<Bytes> {
+    let (wallet, input) = (wallet(0), Bytes::from(hex!("5b5f56")));
+    let one = |nonce| TxEip1559 {
+        gas_limit: 1 << 26,
+        to: TxKind::Create,
+        input: input.clone(),
+        ..tx(nonce)
+    };
+    (0..2_000).map(|nonce| wallet.raw(one(nonce))).collect()
+}
+
+#[tokio::test]
+async fn a_proposer_begins_no_transaction_when_its_time_is_up() {
+    let [proposer, node] = [(); 2].map(|()| Node::with(with_much_gas()));
+    let (all, attributes) = (loops(), proposer.attributes().await);
+    let time = Duration::from_millis(100);
+    let building = proposer.executor.propose_within(time, attributes, Vec::new(), all.clone());
+    let built = tokio::time::timeout(LIMIT, building).await.expect("it goes on").unwrap();
+    let count = built.transactions.len();
+    assert!((1..all.len()).contains(&count) && built.transactions[..] == all[..count], "{count}");
+    assert_eq!(node.validate(&built).await, PayloadStatus::Valid);
+}
+
+/// Tells that a block is about to be executed.
+#[derive(Default)]
+struct Begun(Notify);
+
+impl SenderSource for Begun {
+    fn senders(&self, hashes: &[B256]) -> Vec<Option<Address>> {
+        if !hashes.is_empty() {
+            self.0.notify_one();
+        }
+        vec![Some(wallet(0).address); hashes.len()]
+    }
+}
+
+#[tokio::test]
+async fn a_validator_gives_a_block_up_when_another_is_decided() {
+    let (dir, begun) = (tempfile::tempdir().unwrap(), Arc::new(Begun::default()));
+    let executor = open(dir.path(), with_much_gas(), begun.clone());
+    let attributes = after(&executor.head().await);
+    let empty = executor.propose(attributes, Vec::new()).await.unwrap();
+    let transactions = Transactions::from(loops());
+    let slow = with_header(&empty, |header| header.transactions_root = transactions.root());
+    let slow = Payload { transactions, ..slow };
+    let decide = async {
+        begun.0.notified().await;
+        executor.commit(empty.hash()).await.unwrap();
+    };
+    let both = async { tokio::join!(executor.validate(&attributes, &slow), decide) };
+    let (status, ()) = tokio::time::timeout(LIMIT, both).await.expect("it goes on");
+    assert!(matches!(status, Ok(PayloadStatus::Syncing(_))), "{status:?}");
+}
