@@ -7,7 +7,13 @@
 # docs/testnet.md explains it; deploy/README.md lists the variables. Ports are open
 # on this machine only unless ANDE_BIND says otherwise: the keys of the settlement chain are public.
 # Four validators survive the loss of one; three would survive none.
+x-no-proxy: &no-proxy
+  # Docker would hand the proxy of its client to each container, and that cannot reach the others.
+  http_proxy: ""
+  HTTP_PROXY: ""
+
 x-common: &common
+  environment: *no-proxy
   init: true
   read_only: true
   cap_drop: [ALL]
@@ -50,6 +56,7 @@ services:
     image: ${FOUNDRY_IMAGE:-ghcr.io/foundry-rs/foundry:v1.7.1}
     user: "${ANDE_UID:-10001}:${ANDE_GID:-10001}"
     environment:
+      <<: *no-proxy
       HOME: /tmp
     entrypoint:
       - anvil
@@ -63,7 +70,8 @@ services:
       - --state-interval=5
       - --cache-path=/tmp/anvil-cache
       - --quiet
-    stop_grace_period: 20s
+    # Saving and loading take longer with each block.
+    stop_grace_period: 2m
     # In /tmp, because every image lets every user write there.
     volumes:
       - settlement:/tmp
@@ -74,6 +82,7 @@ services:
       interval: 2s
       timeout: 5s
       retries: 15
+      start_period: 5m
 
   # Deploys the contracts and registers the validators, then ends. Does nothing when that is done.
   contracts:
@@ -243,6 +252,7 @@ services:
     image: ${GRAFANA_IMAGE:-grafana/grafana:12.1.0}
     user: "${ANDE_UID:-10001}:0"
     environment:
+      <<: *no-proxy
       ANDE_PROMETHEUS_URL: http://prometheus:9090
       ANDE_DASHBOARDS: /etc/grafana/dashboards
       GF_PATHS_PROVISIONING: /etc/grafana/provisioning

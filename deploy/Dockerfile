@@ -14,6 +14,8 @@ ARG PROGRAMS=from-source
 FROM ${RUST} AS from-source
 WORKDIR /src
 COPY . .
+# The revision that the programs name.
+ARG ANDE_GIT_SHA
 RUN cargo build --release --locked --package ande-node --package ande-cli --features packaged \
     && install -D --strip --target-directory /out target/release/ande-node target/release/ande \
     && mkdir -p /data/ande

@@ -47,7 +47,9 @@ pub struct Owner {
 /// # Errors
 /// Files that cannot be read or written; options other than those that the testnet was made with.
 pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result<(Testnet, Owner)> {
-    fs::create_dir_all(dir).wrap_err_with(|| format!("cannot make {}", dir.display()))?;
+    if !dir.exists() {
+        make_public(dir).wrap_err_with(|| format!("cannot make {}", dir.display()))?;
+    }
     let before = Testnet::load(dir)?;
     let genesis = match read_genesis(dir)? {
         Some(genesis) => genesis.hash(),
@@ -142,7 +144,7 @@ fn write_configuration(dir: &Path, testnet: &Testnet, follower: bool) -> Result<
         }
         write_public(&targets.join(format!("{job}.yml")), &text)?;
     }
-    for name in ["nodes", "prometheus", "genesis.json"] {
+    for name in ["nodes", "prometheus", "genesis.json", super::FILE] {
         let path = dir.join(name);
         let mode = if path.is_dir() { 0o755 } else { 0o644 };
         set_mode(&path, mode)?;
