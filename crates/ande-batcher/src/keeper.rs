@@ -1,6 +1,7 @@
 //! Duties on the contract that anyone may do and somebody must: proofs of misbehaviour brought,
 //! sets frozen, downtime judged, roots recorded, places in the sets kept and given up.
 
+mod advice;
 mod bridge;
 mod places;
 
@@ -27,9 +28,6 @@ use crate::{
 
 /// Closed epochs whose downtime is looked at after a start.
 const LOOK_BACK: u64 = 16;
-/// Nothing is said of a standstill before it is this long, in settlement seconds, and not more often
-/// looked at.
-const STANDSTILL: u64 = 3_600;
 const LOOK_EVERY: Duration = Duration::from_secs(30);
 /// The contract jails nobody for fewer windows.
 const MIN_SKIPPED: u32 = 2;
@@ -86,9 +84,9 @@ pub(crate) struct Turns {
     recording: Waiting,
     /// Batch whose root was last brought to the bridge.
     recorded: Option<u64>,
-    /// When it was last asked whether a halt or a relaunch is possible, and what was said.
+    /// When it was last asked whether an escape, a halt or a relaunch is possible, and what was said.
     standstill: Option<Instant>,
-    advised: Option<(Era, u64)>,
+    advised: Option<(Era, u64, &'static str)>,
     /// Epoch whose downtime is looked at next; none before the first look.
     unsettled: Option<Epoch>,
     /// Era of the halt after which this validator said that it is there.
@@ -224,39 +222,6 @@ impl Keeper {
             },
         }
         Ok(true)
-    }
-
-    /// Says what can be done when the contract stands still: halting and relaunching give up blocks or
-    /// take new sets, so people decide on them and no node does.
-    async fn advise(&mut self, view: &L1View) {
-        let Some(tip) = view.tip else { return };
-        let still = view.latest_time.saturating_sub(tip.accepted_at) >= STANDSTILL;
-        let looked = self.turns.standstill.is_some_and(|at| at.elapsed() < LOOK_EVERY);
-        let never_launched = !view.launched && view.era == Era(0);
-        if !still || looked || never_launched || self.turns.advised == Some((view.era, tip.index)) {
-            return;
-        }
-        self.turns.standstill = Some(Instant::now());
-        let (client, at) = (self.transactions.client(), BlockId::latest());
-        let (function, possible) = if view.launched {
-            let call = AndeConsensus::declareHaltCall {};
-            ("declareHalt()", client.call(self.consensus, &call, at).await.is_ok())
-        } else {
-            let call = AndeConsensus::relaunchCall {};
-            ("relaunch()", client.call(self.consensus, &call, at).await.is_ok())
-        };
-        if possible {
-            self.turns.advised = Some((view.era, tip.index));
-            warn!(
-                batch = tip.index,
-                era = view.era.0,
-                command = format!(
-                    "cast send {} '{function}' --rpc-url <settlement> --private-key <key>",
-                    self.consensus
-                ),
-                "no batch is accepted any more; anyone may end that, and no node does"
-            );
-        }
     }
 
     /// Freezes the set of the epoch after the next, where the contract leaves that to its users: with

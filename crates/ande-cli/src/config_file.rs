@@ -34,6 +34,18 @@ impl ConfigFile {
         Ok(present(config::load(&self.path, &Overrides::default())?).await?)
     }
 
+    /// The same with the changes of members that only its data directory has.
+    pub(crate) async fn node_with_members(&self) -> Result<NodeConfig> {
+        let mut config = self.node().await?;
+        // Not every node can write its configuration, and not every user can read its data.
+        if !config.settles()
+            && let Ok(clusters) = ande_node::known_clusters(&config).await
+        {
+            config.clusters = clusters;
+        }
+        Ok(config)
+    }
+
     /// Where the node of the file is asked by operators on this machine.
     pub(crate) fn ops_url(&self) -> Result<Url> {
         let listen = config::load(&self.path, &Overrides::default())?.ops_listen;

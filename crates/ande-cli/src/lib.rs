@@ -13,6 +13,7 @@
 //! | `output`, `amount`, `password` | how people are answered and asked |
 //! | `reference`, `exit_codes` | `docs/cli.md` and `docs/errors.md` |
 
+mod address;
 mod amount;
 mod cli;
 mod commands;

@@ -52,7 +52,8 @@ pub struct Contracts {
 impl Contracts {
     /// Addresses that the consensus contract and the coordinator get from the first transactions of
     /// an account.
-    pub(crate) fn first_of(account: Address) -> (Address, Address) {
+    #[must_use]
+    pub fn first_of(account: Address) -> (Address, Address) {
         (account.create(CONSENSUS_STEP), account.create(COORDINATOR_STEP))
     }
 }

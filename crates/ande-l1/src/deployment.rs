@@ -1,5 +1,7 @@
 //! Whether the configured contracts are the deployment this node belongs to.
 
+use std::time::Duration;
+
 use alloy::{
     eips::BlockId,
     primitives::{Address, B256},
@@ -61,6 +63,8 @@ pub struct ContractConfig {
     pub min_stake: u128,
     /// Whether the contract launches by itself when enough candidates are there.
     pub auto_launch: bool,
+    /// Time without a batch after which anybody may declare a halt.
+    pub halt_timeout: Duration,
 }
 
 pub(crate) async fn check_deployment(
@@ -123,6 +127,7 @@ pub async fn read_config(client: &L1Client, consensus: Address) -> Result<Contra
         max_validators: config.maxValidators,
         min_stake: config.minStake.to(),
         auto_launch: config.autoLaunch,
+        halt_timeout: Duration::from_secs(config.haltTimeout.into()),
     })
 }
 

@@ -6,6 +6,18 @@ use alloy::{
 };
 use ande_contracts::{ConvertError, Reverted};
 
+/// An answer, none when the chain refuses the question.
+///
+/// # Errors
+/// The chain was not heard.
+pub fn unless_refused<T>(answer: Result<T, L1Error>) -> Result<Option<T>, L1Error> {
+    match answer {
+        Ok(answer) => Ok(Some(answer)),
+        Err(L1Error::Rpc { .. }) => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
 /// Why a question to the settlement chain has no usable answer.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum L1Error {
@@ -202,6 +214,16 @@ pub enum DeploymentError {
         "the coordinator takes the blobs of one transaction only; set batcher.max_blobs = 6 on all validators"
     )]
     NoStaging,
+    /// One lost batch would let anybody halt the chain.
+    #[error(
+        "batches can be {pause_secs} s apart, and after {halt_secs} s without one anybody can halt the chain and void its unposted blocks; keep batcher.interval_ms and idle_interval_ms, with chain.heartbeat_ms, below half of that"
+    )]
+    HaltTooSoon {
+        /// Longest time between two batches.
+        pause_secs: u64,
+        /// The contract's `haltTimeout`.
+        halt_secs: u64,
+    },
     /// The chain could not be asked.
     #[error(transparent)]
     L1(L1Error),

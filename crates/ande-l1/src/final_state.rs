@@ -12,7 +12,7 @@ use tracing::{debug, info, warn};
 use crate::{
     Coordinators, L1Block, L1Client, L1Error, L1View,
     beginning::read_beginning,
-    eras::EraSearch,
+    eras::{EraSearch, keep_consumed},
     forced::{forced_tail, read_forced},
     read_set, read_tip,
     view::ForcedView,
@@ -230,7 +230,8 @@ impl FinalState {
         }
         self.era_search.take_if(|search| search.wanted != (known, now) || search.is_exhausted());
         let search = self.era_search.get_or_insert_with(|| EraSearch::new((known, now), block));
-        let starts = search.run(&self.client, (self.consensus, &self.coordinators)).await?;
+        let mut starts = search.run(&self.client, (self.consensus, &self.coordinators)).await?;
+        keep_consumed(self.store.eras().last(), &mut starts);
         self.store.put_eras(&starts).await?;
         for start in starts {
             warn!(

@@ -56,7 +56,7 @@ pub use config::{Finality, L1Config};
 pub use coordinators::Coordinators;
 pub use deployment::{ContractConfig, ContractRelease, read_config};
 pub use endpoint::{Answer, EndpointStatus, Params, Standing};
-pub use error::{DeploymentError, L1Error};
+pub use error::{DeploymentError, L1Error, unless_refused};
 pub use forks::{AnnouncedFork, ContractForks, ForkContract};
 pub use log_span::LogSpan;
 pub use pace::Pace;

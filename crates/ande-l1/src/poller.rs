@@ -306,12 +306,16 @@ impl Poller {
             next.bridge = Some(BridgeView::read(client, bridge, at).await?);
         }
         let coordinator = self.coordinators.present();
-        next.tip = Some(read_tip(client, coordinator, latest.hash).await?);
+        let tip = read_tip(client, coordinator, latest.hash).await?;
+        let is_same_epoch =
+            next.tip.replace(tip).zip(next.config).is_some_and(|(before, config)| {
+                config.rules.epoch_of(before.end_height) == config.rules.epoch_of(tip.end_height)
+            });
         next.queued = forced_tail(client, coordinator, latest).await?;
         next.last_term = Term(client.call(coordinator, &Coordinator::lastTermCall {}, at).await?);
         next.validators = read_validators(client, self.config.consensus, at).await?;
-        // Parameters are fixed by the launch.
-        if next.config.is_none() || !next.launched {
+        // After the launch parameters change only with an epoch.
+        if !next.launched || !is_same_epoch {
             next.config = Some(read_config(client, self.config.consensus).await?);
         }
         Ok(())

@@ -2,6 +2,13 @@
 
 use std::time::Duration;
 
+use alloy::eips::BlockNumberOrTag;
+
+use crate::{Finality, L1Client, L1Error, unless_refused};
+
+/// Blocks over which the settlement chain's block time is measured.
+const SAMPLE: u64 = 8;
+
 /// The times of a deployment that depend on each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
@@ -18,12 +25,50 @@ pub struct Timing {
 }
 
 impl Timing {
-    /// The same on a settlement chain whose blocks come at once and are final at once: times that do
-    /// not fit there fit nowhere.
+    /// On a settlement chain whose blocks come at once and are final at once: times that do not fit there fit nowhere.
     #[must_use]
-    pub const fn at_best(self) -> Self {
-        Self { l1_block_time: Duration::ZERO, l1_final_depth: 0, ..self }
+    pub const fn at_best(
+        block_time: Duration,
+        batch_interval: Duration,
+        poll_interval: Duration,
+    ) -> Self {
+        Self {
+            block_time,
+            batch_interval,
+            l1_block_time: Duration::ZERO,
+            l1_final_depth: 0,
+            poll_interval,
+        }
     }
+
+    /// The same with the settlement chain's block time and finality depth, as they are now.
+    ///
+    /// # Errors
+    /// The chain cannot be asked.
+    pub async fn measured(self, client: &L1Client, finality: Finality) -> Result<Self, L1Error> {
+        let latest = client.block(BlockNumberOrTag::Latest).await?;
+        let latest = latest.ok_or_else(|| L1Error::UnknownBlock("latest".to_owned()))?.number;
+        let mut times = Vec::new();
+        for number in latest.saturating_sub(SAMPLE)..=latest {
+            let block = client.block(number.into()).await?;
+            times.push(block.ok_or_else(|| L1Error::UnknownBlock(number.to_string()))?.timestamp);
+        }
+        let l1_final_depth = match finality {
+            Finality::Depth(depth) => depth,
+            named => {
+                let block = unless_refused(client.block(named.tag(latest)).await)?.flatten();
+                block.map_or(0, |block| latest.saturating_sub(block.number))
+            }
+        };
+        Ok(Self { l1_block_time: median_gap(&times), l1_final_depth, ..self })
+    }
+}
+
+/// The usual time between blocks: an outage or a pause of the chain must not count.
+fn median_gap(times: &[u64]) -> Duration {
+    let mut gaps: Vec<u64> = times.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).collect();
+    gaps.sort_unstable();
+    Duration::from_secs(gaps.get(gaps.len() / 2).copied().unwrap_or(0))
 }
 
 /// Times with which the chain would stop at every epoch boundary.
@@ -72,6 +117,12 @@ mod tests {
     use super::*;
 
     #[test]
+    fn an_outage_does_not_count_as_block_time() {
+        assert_eq!(median_gap(&[10, 11, 12, 400, 401, 402, 403]), Duration::from_secs(1));
+        assert_eq!(median_gap(&[5]), Duration::ZERO);
+    }
+
+    #[test]
     fn an_epoch_must_outlast_batch_and_finality() {
         let timing = Timing {
             block_time: Duration::from_secs(2),
@@ -81,8 +132,10 @@ mod tests {
             poll_interval: Duration::from_secs(1),
         };
         assert_eq!(check_timing(600, &timing), Ok(()));
-        assert_eq!(check_timing(60, &timing.at_best()), Ok(()), "no fault of the configuration");
-        assert!(check_timing(6, &timing.at_best()).is_err());
+        let at_best =
+            Timing::at_best(timing.block_time, timing.batch_interval, timing.poll_interval);
+        assert_eq!(check_timing(60, &at_best), Ok(()), "no fault of the configuration");
+        assert!(check_timing(6, &at_best).is_err());
         let error = check_timing(60, &timing).unwrap_err();
         assert_eq!((error.epoch_ms, error.need_ms), (120_000, 12_000 + 24_000 + 769_000));
         assert!(error.to_string().contains("lasts 120000 ms"), "{error}");

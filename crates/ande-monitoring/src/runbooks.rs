@@ -22,7 +22,11 @@ const PLACES: [(&str, &str, &str); 11] = [
     ("LB_STATS", "http://127.0.0.1:8404", "statistics listener of HAProxy"),
     ("L1", "http://127.0.0.1:18545", "JSON-RPC of the settlement chain"),
     ("CONSENSUS", "0x...", "`AndeConsensus`, `.l1.consensus` of `/status`"),
-    ("COORDINATOR", "0x...", "`AndeSequencerCoordinator`, `.l1.coordinator` of `/status`"),
+    (
+        "COORDINATOR",
+        "0x...",
+        "the present one: `cast call $CONSENSUS 'coordinator()(address)' --rpc-url $L1`",
+    ),
 ];
 
 pub(crate) fn index() -> String {

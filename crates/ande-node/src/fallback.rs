@@ -187,6 +187,13 @@ pub(crate) async fn begin(config: NodeConfig) -> Result<NodeConfig, NodeError> {
     }
     let (first, era) = (cluster.first, cluster.era);
     if next_height(Some(&chain)).await? < first {
+        let signed_in = cluster.fallback.as_ref().map(|fallback| fallback.contract_era);
+        if chain.eras().await?.iter().any(|start| Some(start.era) > signed_in) {
+            warn!(
+                "the contract began a new era after the fallback was signed, and gave up blocks that lead to it; if \
+                 the others have gone over, begin with their state: `ande snapshot fetch`, or a copy of a data directory"
+            );
+        }
         info!(
             first = first.0,
             "a [[cluster]] is to make the chain from this height on, without the contract"

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use alloy::eips::{BlockId, BlockNumberOrTag};
+use alloy::eips::BlockId;
 use alloy_primitives::B256;
 use ande_l1::{
-    DeploymentError, Finality, L1Client, L1Error, L1Reader, L1View, Pace, ReaderError, Timing,
-    can_stage, check_timing, read_beginning,
+    DeploymentError, L1Client, L1Error, L1Reader, L1View, Pace, ReaderError, Timing, can_stage,
+    check_timing, read_beginning, unless_refused,
 };
 use ande_primitives::{Height, with_causes};
 use ande_store::Store;
@@ -21,8 +21,6 @@ const RETRY: Duration = Duration::from_secs(2);
 /// Attempts after which a node that has validator sets says that it goes on from them, and its pause from then on.
 const ATTEMPTS_WITH_SETS: u32 = 2;
 const RETRY_WITH_SETS: Duration = Duration::from_secs(30);
-/// Blocks over which the settlement chain's block time is measured.
-const SAMPLE: u64 = 8;
 
 /// What the services of a node use of the settlement chain.
 pub(crate) struct Settlement {
@@ -109,7 +107,7 @@ async fn verify(
                 // keep validators away.
                 if let Err(error) = fits {
                     let error = with_causes(&error);
-                    warn!(%error, "as the settlement chain is now, the chain will stop to wait for it");
+                    warn!(%error, "the settings do not fit the settlement chain as it is now");
                 }
                 return Ok(());
             }
@@ -172,9 +170,12 @@ pub(crate) async fn verify_once(
     if config.keys.validator.is_none() {
         return Ok(missing.map_or(Ok(()), |missing| Err(missing.into())));
     }
-    let timing = measure(reader, config).await.map_err(DeploymentError::L1)?;
+    let at_best =
+        Timing::at_best(config.chain.block_time, config.batcher.interval, config.l1.poll_interval);
+    let timing =
+        at_best.measured(&client, config.l1.finality).await.map_err(DeploymentError::L1)?;
     let epoch_blocks = contract.rules.epoch_length();
-    check_timing(epoch_blocks, &timing.at_best())?;
+    check_timing(epoch_blocks, &at_best)?;
     info!(
         consensus = %config.l1.consensus,
         coordinator = %config.l1.coordinator,
@@ -183,19 +184,10 @@ pub(crate) async fn verify_once(
         l1_final_depth = timing.l1_final_depth,
         "deployment checked"
     );
-    Ok(match missing {
+    Ok(match missing.or_else(|| halts_too_soon(config, contract.halt_timeout)) {
         Some(missing) => Err(missing.into()),
         None => check_timing(epoch_blocks, &timing).map_err(NodeError::from),
     })
-}
-
-/// An answer, none when the chain refuses the question.
-fn unless_refused<T>(answer: Result<T, L1Error>) -> Result<Option<T>, L1Error> {
-    match answer {
-        Ok(answer) => Ok(Some(answer)),
-        Err(L1Error::Rpc { .. }) => Ok(None),
-        Err(error) => Err(error),
-    }
 }
 
 /// What the settings need and the settlement chain does not have.
@@ -213,46 +205,10 @@ async fn missing(
     Ok(missing.then_some(DeploymentError::NoBlobs))
 }
 
-/// The settlement chain's block time and finality depth, as they are now.
-async fn measure(reader: &L1Reader, config: &NodeConfig) -> Result<Timing, L1Error> {
-    let client = reader.client().by_majority();
-    let latest = client.block(BlockNumberOrTag::Latest).await?;
-    let latest = latest.ok_or_else(|| L1Error::UnknownBlock("latest".to_owned()))?.number;
-    let mut times = Vec::new();
-    for number in latest.saturating_sub(SAMPLE)..=latest {
-        let block = client.block(number.into()).await?;
-        times.push(block.ok_or_else(|| L1Error::UnknownBlock(number.to_string()))?.timestamp);
-    }
-    let final_depth = match config.l1.finality {
-        Finality::Depth(depth) => depth,
-        named => {
-            let block = unless_refused(client.block(named.tag(latest)).await)?.flatten();
-            block.map_or(0, |block| latest.saturating_sub(block.number))
-        }
-    };
-    Ok(Timing {
-        block_time: config.chain.block_time,
-        batch_interval: config.batcher.interval,
-        l1_block_time: median_gap(&times),
-        l1_final_depth: final_depth,
-        poll_interval: config.l1.poll_interval,
-    })
-}
-
-/// The usual time between blocks: an outage or a pause of the chain must not count.
-fn median_gap(times: &[u64]) -> Duration {
-    let mut gaps: Vec<u64> = times.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).collect();
-    gaps.sort_unstable();
-    Duration::from_secs(gaps.get(gaps.len() / 2).copied().unwrap_or(0))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_outage_does_not_count_as_block_time() {
-        assert_eq!(median_gap(&[10, 11, 12, 400, 401, 402, 403]), Duration::from_secs(1));
-        assert_eq!(median_gap(&[5]), Duration::ZERO);
-    }
+/// Whether one lost batch would let anybody halt the chain.
+fn halts_too_soon(config: &NodeConfig, halt_timeout: Duration) -> Option<DeploymentError> {
+    let batcher = &config.batcher;
+    let pause = batcher.idle_interval.unwrap_or(batcher.interval) + config.chain.heartbeat;
+    let (pause_secs, halt_secs) = (pause.as_secs(), halt_timeout.as_secs());
+    (pause > halt_timeout / 2).then_some(DeploymentError::HaltTooSoon { pause_secs, halt_secs })
 }

@@ -18,11 +18,24 @@ impl Keeper {
     /// After a halt: says that this validator is there, without which the relaunch does not seat it.
     pub(super) async fn confirm_presence(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         let halted = !view.launched && view.era > Era(0) && keeps_votes(view);
+        if !halted || self.turns.present == Some(view.era) {
+            return Ok(false);
+        }
         let has_place = |own: &&ValidatorInfo| {
             matches!(own.status, ValidatorStatus::Active | ValidatorStatus::Jailed)
         };
-        let own = view.validator_of(self.own).filter(has_place);
-        let Some(own) = own.filter(|_| halted && self.turns.present != Some(view.era)) else {
+        let Some(own) = view.validator_of(self.own).filter(has_place) else {
+            let set = self.store.last_set().await?;
+            let member = set.as_ref().and_then(|set| set.committee.get(self.own));
+            if let Some(own) = member.and_then(|it| view.endpoint_of(it)).filter(has_place) {
+                warn!(
+                    validator = own.id,
+                    key = %own.signer,
+                    "the chain is halted, and a relaunch seats this validator with its new key: restart \
+                     the node with that key now, or the validator loses its place"
+                );
+                self.turns.present = Some(view.era);
+            }
             return Ok(false);
         };
         let input = AndeConsensus::confirmPresenceCall { id: own.id }.abi_encode();

@@ -10,12 +10,22 @@ use ande_l1::{
     Finality, L1Config, L1Reader, ValidatorStatus,
     test_support::{Liar, Lie, TestValidator, eventually},
 };
-use ande_primitives::{Checkpoint, Epoch, EpochSet, Era, Height, Round, Vote, VoteKind};
+use ande_primitives::{Checkpoint, Epoch, EpochSet, Era, Height, Round, SignerKey, Vote, VoteKind};
 use ande_store::BatchState;
+use tempfile::NamedTempFile;
 use tokio_util::sync::CancellationToken;
+use tracing::subscriber::DefaultGuard;
 use tracing_subscriber::fmt::{TestWriter, writer::MakeWriterExt as _};
 
 use crate::common::{Cluster, ROTATION, config, log, open_store};
+
+/// What the test's thread logs while the guard lives.
+fn log_to_file() -> (NamedTempFile, DefaultGuard) {
+    let said = NamedTempFile::new().unwrap();
+    let writer = Arc::new(said.reopen().unwrap()).and(TestWriter::new());
+    let log = tracing_subscriber::fmt().with_env_filter("info").with_writer(writer).finish();
+    (said, tracing::subscriber::set_default(log))
+}
 
 impl Cluster {
     /// Two precommits of a validator for one round of height 2.
@@ -278,14 +288,74 @@ async fn a_new_node_gets_the_present_sets_while_those_of_an_ended_era_cannot_be_
     reader.await.unwrap().unwrap();
 }
 
+#[tokio::test]
+async fn nodes_learn_a_new_halt_timeout_and_after_a_halt_ask_for_the_key_that_will_be_seated() {
+    let (said, _log) = log_to_file();
+    let mut cluster = Cluster::start(4, config()).await;
+    let owner = AndeConsensus::new(cluster.l1.consensus, cluster.l1.bank());
+    let set = owner.setParam(B256::right_padding_from(b"haltTimeout"), U256::from(7_200));
+    set.send().await.unwrap().get_receipt().await.unwrap();
+    let view = cluster.nodes[0].running.as_ref().unwrap().view.clone();
+    eventually("the parameter is known", async || {
+        cluster.blocks(1).await;
+        cluster.l1.mine(1).await;
+        view.borrow().config.filter(|it| it.halt_timeout.as_secs() == 7_200)
+    })
+    .await;
+
+    let (old, new) = (&cluster.nodes[3].validator, TestValidator::new(9, "").key);
+    let consensus = AndeConsensus::new(cluster.l1.consensus, cluster.l1.provider(&old.key));
+    let proof = SignerKey {
+        owner: old.key.address(),
+        signer: new.address(),
+        p2p_peer_id: old.node.id().0,
+        nonce: consensus.nonces(old.key.address()).call().await.unwrap(),
+        deadline: U256::MAX,
+    };
+    let signature = new.sign_digest(cluster.chain.domain.signer_key_digest(&proof)).unwrap();
+    let id = consensus.idOfSigner(proof.owner).call().await.unwrap();
+    // The node sends with that key too.
+    cluster.nodes[3].crash().await;
+    let signature = signature.as_bytes().to_vec().into();
+    let rotate = consensus.rotateSigner(id, proof.signer, proof.deadline, signature);
+    rotate.send().await.unwrap().get_receipt().await.unwrap();
+    cluster.restart(3).await;
+    cluster.declare_halt().await;
+    eventually("the node asks for the new key", async || {
+        cluster.l1.mine(1).await;
+        let said = std::fs::read_to_string(&said).unwrap();
+        let asks =
+            |line: &str| line.contains("new key") && line.contains(&proof.signer.to_string());
+        said.lines().any(asks).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn while_entries_are_a_day_overdue_the_advice_is_to_escape() {
+    let (said, _log) = log_to_file();
+    let mut cluster = Cluster::start(4, config()).await;
+    cluster.l1.force(&[1, 2, 3]).await;
+    cluster.halt().await;
+    let consensus = AndeConsensus::new(cluster.l1.consensus, cluster.l1.bank());
+    consensus.relaunch().call().await.expect("the contract would take a relaunch");
+    // A node that starts looks at once.
+    cluster.nodes[0].crash().await;
+    let before = std::fs::read_to_string(&said).unwrap().len();
+    cluster.restart(0).await;
+    let advice = eventually("there is advice", async || {
+        let said = std::fs::read_to_string(&said).unwrap();
+        said[before..].lines().find(|line| line.contains("cast send")).map(str::to_owned)
+    })
+    .await;
+    assert!(advice.contains(&format!("{} 'escapeBatch()'", cluster.l1.coordinator)), "{advice}");
+}
+
 /// The contract leaves freezing to its users from the 17th candidate on, while the running set still
 /// has four.
 #[tokio::test]
 async fn the_set_of_many_newcomers_is_frozen_once_though_the_first_keeper_is_down() {
-    let said = tempfile::NamedTempFile::new().unwrap();
-    let writer = Arc::new(said.reopen().unwrap()).and(TestWriter::new());
-    let log = tracing_subscriber::fmt().with_env_filter("info").with_writer(writer).finish();
-    let _log = tracing::subscriber::set_default(log);
+    let (said, _log) = log_to_file();
     let config = BatcherConfig { takeover: Duration::from_millis(700), ..config() };
     let mut cluster = Cluster::start(4, config).await;
     for number in 5..=17 {

@@ -300,6 +300,9 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
         fault("timing", "windows per epoch", |node| {
             node.set("batcher", "interval_ms", "80000000");
         }),
+        fault("timing", "anybody can halt", |node| {
+            node.set("batcher", "idle_interval_ms", "21600000");
+        }),
         fault("not-registered", "validator register", |node| node.write("validator.key", KEY)),
         fault("poster-balance", "wei", |node| {
             node.write("poster.key", &hex::encode([0x77; 32]));
@@ -417,7 +420,7 @@ async fn settlement() -> TestL1 {
     let genesis = ande_devnet::write_genesis(dir.path(), ande_devnet::Executor::Evm, 6174);
     let consensus = AndeConsensus::deploy(bank.clone()).await.unwrap();
     let mut rules = AndeConsensus::new(l1.consensus, bank.clone()).config().call().await.unwrap();
-    rules.l2GenesisHash = genesis.unwrap();
+    (rules.l2GenesisHash, rules.haltTimeout) = (genesis.unwrap(), 3_600);
     consensus.configure(rules).send().await.unwrap().get_receipt().await.unwrap();
     let coordinator =
         AndeSequencerCoordinator::deploy(bank.clone(), *consensus.address()).await.unwrap();

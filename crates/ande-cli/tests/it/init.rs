@@ -51,6 +51,18 @@ fn a_testnet_is_made_and_made_again() {
 }
 
 #[test]
+fn containers_can_read_a_testnet_that_was_made_with_a_strict_umask() {
+    let root = tempfile::tempdir().unwrap();
+    let make = ["-c", "umask 077; exec \"$0\" init testnet --dir net", env!("CARGO_BIN_EXE_ande")];
+    let made = Command::new("sh").args(make).current_dir(&root).output().unwrap();
+    assert!(made.status.success(), "{made:?}");
+    for name in [".", "testnet.json", "genesis.json", "nodes/node-1/node.toml"] {
+        let mode = std::fs::metadata(root.path().join("net").join(name)).unwrap().mode();
+        assert_eq!(mode & 0o044, 0o044, "{name}");
+    }
+}
+
+#[test]
 fn a_node_that_does_not_answer_is_not_healthy() {
     let closed = format!("http://127.0.0.1:{}", ande_ports::reserve().unwrap());
     let (ok, _, err) = ande(&["healthcheck", "--url", &closed]);
@@ -59,6 +71,36 @@ fn a_node_that_does_not_answer_is_not_healthy() {
     assert!(ok && out.contains("none of 1 nodes answers"), "{out}{err}");
     let (ok, _, err) = ande(&["init", "contracts", "--dir", "/nonexistent", "--l1-rpc", &closed]);
     assert!(!ok && err.contains("ande init testnet"), "{err}");
+}
+
+#[test]
+fn no_change_is_signed_after_which_the_chain_would_stand() {
+    let root = tempfile::tempdir().unwrap();
+    let [a, b] = [(); 2].map(|()| format!("http://127.0.0.1:{}", ande_ports::reserve().unwrap()));
+    let dir = root.path().to_str().unwrap();
+    assert!(ande(&["init", "cluster", "--dir", dir, "--mode", "raft", &a, &b]).0);
+    let file = root.path().join("node-1/node.toml");
+    let remove = ["cluster", "remove", "--config", file.to_str().unwrap(), &a];
+    let (ok, _, err) = ande(&remove);
+    assert!(!ok && err.contains(&format!("would stand without {b}")), "{err}");
+    let (_, _, err) = ande(&[&remove[..], &["--force"]].concat());
+    assert!(err.contains("the node on this machine does not answer"), "{err}");
+}
+
+#[test]
+fn a_mistyped_address_gets_nothing() {
+    let mistyped = "0x70997970C51812dc3A010C7d01b50e0d17dc79C9";
+    for words in [
+        "bridge deposit 1 --to",
+        "bridge withdraw 1 --to",
+        "bridge genesis a --bridge",
+        "validator offer",
+    ] {
+        let said = |address| ande(&words.split(' ').chain([address]).collect::<Vec<_>>()).2;
+        let without_checksum = mistyped.to_lowercase();
+        assert!(said(mistyped).contains("checksum is wrong"), "{words}");
+        assert!(!said(&without_checksum).contains("checksum"), "{words}");
+    }
 }
 
 #[test]

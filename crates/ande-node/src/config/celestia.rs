@@ -13,7 +13,7 @@ pub struct RawCelestia {
     /// JSON-RPC of a Celestia node, one that the operator trusts: its own.
     pub url: Option<String>,
     /// File with the token of that node, which allows reading, and writing on a node that posts;
-    /// none for a node that asks for none.
+    /// none for a node that asks for none. It is read at the start.
     pub token: Option<PathBuf>,
     /// Namespace of the chain's blobs, 20 hexadecimal digits; made of chain ids and contract when
     /// absent. Must be equal on all nodes.

@@ -26,6 +26,14 @@ pub(crate) struct Checker {
     memory: Option<u64>,
 }
 
+/// Whether an address was mistyped. Letters of both cases are a checksum (EIP-55).
+#[must_use]
+pub fn has_wrong_checksum(address: Address, text: &str) -> bool {
+    let digits = text.trim_start_matches("0x").trim_start_matches("0X");
+    let is_mixed = digits.contains(char::is_uppercase) && digits.contains(char::is_lowercase);
+    is_mixed && !address.to_string().ends_with(digits)
+}
+
 impl Checker {
     pub(crate) fn new(base: &Path, memory: Option<u64>) -> Self {
         Self { problems: Vec::new(), remarks: Vec::new(), base: base.into(), memory }
@@ -94,12 +102,10 @@ impl Checker {
         whole
     }
 
-    /// An address other than zero. Letters of both cases are a checksum (EIP-55).
+    /// An address other than zero.
     pub(super) fn address(&mut self, key: &str, text: &str) -> Option<Address> {
         let address = text.parse::<Address>().ok().filter(|address| !address.is_zero())?;
-        let digits = &text[text.len() - 2 * Address::len_bytes()..];
-        let is_mixed = digits.contains(char::is_uppercase) && digits.contains(char::is_lowercase);
-        if is_mixed && !address.to_string().ends_with(digits) {
+        if has_wrong_checksum(address, text) {
             self.remarks
                 .push(format!("{key} = \"{text}\" has a wrong checksum; is a digit mistyped?"));
         }

@@ -36,9 +36,9 @@ use std::path::{Path, PathBuf};
 pub(crate) use celestia::RawCelestia;
 pub use chain::{ChainConfig, ExecutorConfig};
 pub(crate) use checker::Checker;
-pub use checker::ConfigProblems;
 #[cfg(test)]
 pub(crate) use checker::checked;
+pub use checker::{ConfigProblems, has_wrong_checksum};
 pub(crate) use cluster::RawCluster;
 pub use cluster::{ClusterConfig, ClusterMember, Fallback};
 pub use consensus::ConsensusTimeouts;

@@ -7,7 +7,7 @@ use ande_primitives::NodeId;
 use tokio::sync::watch;
 
 /// Validators take transactions from each other only. And blocks that are in no batch become void in a
-/// new era, which can begin a day after the last batch: so no transaction is acknowledged when posting has
+/// new era, which can begin a day after the last batch, or after the halt timeout: so no transaction is acknowledged when posting has
 /// stood still for too long.
 #[derive(Debug)]
 pub(crate) struct Inclusion {
@@ -29,13 +29,21 @@ impl Inclusion {
                     .to_owned(),
             );
         }
-        let since = since_last_batch(&view).filter(|since| *since > self.limit)?;
+        let halt_timeout = view.config.map(|config| config.halt_timeout);
+        let limit = limit_before(halt_timeout, self.limit);
+        let since = since_last_batch(&view).filter(|since| *since > limit)?;
         Some(format!(
-            "as far as this node knows the settlement chain has accepted no batch for {} hours, so what is sent now could become \
+            "as far as this node knows the settlement chain has accepted no batch for {} minutes, so what is sent now could become \
              void; send it again when batches are accepted",
-            since.as_secs() / 3_600
+            since.as_secs() / 60
         ))
     }
+}
+
+/// The configured limit counts on a day. Where a halt can come sooner, at most half of that time passes.
+fn limit_before(halt_timeout: Option<Duration>, configured: Duration) -> Duration {
+    let short = halt_timeout.filter(|timeout| *timeout < Duration::from_secs(86_400));
+    short.map_or(configured, |timeout| configured.min(timeout / 2))
 }
 
 /// By the clock of the settlement chain, which goes on when it shows no new block; by the own one before its first.
@@ -62,6 +70,14 @@ mod tests {
         let (_, l1) = watch::channel(view);
         let limit = Duration::from_secs(12 * HOUR);
         Inclusion { l1, me: NodeId(B256::ZERO), limit }.refusal().is_some()
+    }
+
+    #[test]
+    fn a_short_halt_timeout_shortens_the_limit() {
+        let hours = |count| Duration::from_secs(count * HOUR);
+        for (halt, configured, limit) in [(2, 12, 1), (20, 1, 1), (24, 20, 20), (168, 25, 25)] {
+            assert_eq!(limit_before(Some(hours(halt)), hours(configured)), hours(limit));
+        }
     }
 
     #[test]

@@ -18,7 +18,11 @@ use crate::{
 const LIMIT: Duration = Duration::from_secs(30);
 
 /// Runs `ande cluster` on the machine of a node, with a key that can pay. Whether it did it, and what it said.
-async fn change(cluster: &TestCluster, at: usize, words: &[&str]) -> Result<(bool, String)> {
+pub(crate) async fn change(
+    cluster: &TestCluster,
+    at: usize,
+    words: &[&str],
+) -> Result<(bool, String)> {
     let payer = cluster.cluster().config().dir.join("payer.key");
     if !payer.exists() {
         ande_node::write_secret(&payer, BANK_KEY)?;
@@ -76,7 +80,10 @@ async fn one_node_becomes_three_and_their_leader_leaves() -> Result<()> {
             ensure!(cluster.observe(2).await?.mode() == "raft", "another mode");
             cluster.kill(0).await?;
             cluster.wait_height(1, cluster.height().await + 3, LIMIT).await?;
+            let (done, said) = change(cluster, 1, &["remove", &urls[2]]).await?;
+            ensure!(!done && said.contains("would stand"), "{said}");
             cluster.restart(0)?;
+            cluster.wait_height(0, cluster.height().await, LIMIT).await?;
             changed(cluster, 1, &["promote", &urls[2]]).await?;
             leads(cluster, 2).await?;
             changed(cluster, 1, &["remove", &urls[2]]).await?;

@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fs::File,
+    fs::{self, File},
     io::Write as _,
     ops::Range,
     time::{Duration, Instant},
@@ -10,6 +10,7 @@ use std::{
 
 use alloy::{
     primitives::{B256, U256, utils::parse_ether},
+    providers::Provider as _,
     signers::local::PrivateKeySigner,
 };
 use ande_contracts::AndeConsensus;
@@ -18,9 +19,10 @@ use ande_devnet::{
 };
 use ande_testkit::{Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, bail, ensure};
+use serde_json::Value;
 
 use crate::{
-    cluster_changes::changed,
+    cluster_changes::{change, changed},
     documents::{fenced, path, read, run},
     forced::{consumed, force},
     rebuild::{lose_data, restore_one, restored, verify_up_to, wait_final},
@@ -89,7 +91,7 @@ async fn a_majority_of_an_operators_cluster_settles() -> Result<()> {
             ensure!(!named(0) && (named(1) || named(2)), "{turns}");
             cluster.restart(0)?;
             cluster.wait_height(0, cluster.height().await, LIMIT).await?;
-            let last = cluster.height().await;
+            let last = cluster.rpc(1)?.height().await?;
             let chain = cluster.chain(1)?;
             for height in top + 5..=last {
                 let header = chain.block(height).await?.wrap_err("no block")?.header;
@@ -121,7 +123,9 @@ async fn open(cluster: &mut TestCluster, owner: &Account) -> Result<usize> {
     let epoch = seated(cluster, newcomer).await?;
     let (first, last) = cluster.heights_of(epoch);
     cluster.say(&format!("open from epoch {epoch} on: height {first}"));
-    cluster.wait_height(newcomer, last, LIMIT).await?;
+    for node in [newcomer, 1] {
+        cluster.wait_height(node, last, LIMIT).await?;
+    }
 
     let chain = cluster.chain(1)?;
     let mut times = Vec::new();
@@ -156,12 +160,20 @@ async fn fall_back(cluster: &mut TestCluster, members: Range<usize>) -> Result<u
     let dirs: Vec<_> = nodes.iter().map(|node| node.dir().to_owned()).collect();
     let variables =
         BTreeMap::from([("PATH".to_owned(), path()?), ("MEMBERS".to_owned(), urls.join(" "))]);
+    // The chain goes on, beyond a height that is too near.
+    let hasty =
+        |block: &str| block.replace("--in 30m", "--in 0s").replace("fallback.toml", "hasty.toml");
+    run(&hasty(propose), &variables, &dirs[0]).await?;
+    cluster.wait_height(0, cluster.height().await + 2, LIMIT).await?;
+    let refused =
+        run(&hasty(agree), &variables, &dirs[0]).await.err().wrap_err("blocks were given up")?;
+    ensure!(refused.to_string().contains("--void-blocks"), "{refused}");
     let mut said = run(&propose.replace("--in 30m", "--in 20s"), &variables, &dirs[0]).await?;
     let mut signed = dirs[0].join("fallback.toml");
     for dir in &dirs {
         ensure!(!said.contains("cat fallback.toml"), "too few agree: {said}");
         if *dir != dirs[0] {
-            std::fs::copy(&signed, dir.join("fallback.toml"))?;
+            fs::copy(&signed, dir.join("fallback.toml"))?;
             signed = dir.join("fallback.toml");
         }
         said = run(agree, &variables, dir).await?;
@@ -169,12 +181,12 @@ async fn fall_back(cluster: &mut TestCluster, members: Range<usize>) -> Result<u
             break;
         }
     }
-    let text = std::fs::read_to_string(&signed)?;
+    let text = fs::read_to_string(&signed)?;
     let first = text.lines().find_map(|line| line.strip_prefix("first_height = "));
     let first = first.wrap_err_with(|| text.clone())?.parse()?;
     for (node, dir) in dirs.iter().enumerate() {
         if signed != dir.join("fallback.toml") {
-            std::fs::copy(&signed, dir.join("fallback.toml"))?;
+            fs::copy(&signed, dir.join("fallback.toml"))?;
         }
         run(append, &variables, dir).await?;
         cluster.stop(node).await?;
@@ -213,20 +225,34 @@ async fn settle(cluster: &mut TestCluster) -> Result<u64> {
     let owner = ande_node::read_validator_key(&dirs[0].join("owner/validator.key"))?.address();
     Account::bank(&l1)?.send_ether(owner, parse_ether("1100")?).await?;
     let soon = "--in 20s --rotation-interval 5 --windows-per-epoch 6";
+    let refused = run(&first_machine.replace("--in 2h", soon), &variables, &dirs[0]).await;
+    let refused = format!("{:#}", refused.err().wrap_err("short epochs were taken")?);
+    ensure!(refused.contains("raise --windows-per-epoch"), "{refused}");
+    let sent = Account::bank(&l1)?.provider().get_transaction_count(owner).await?;
+    ensure!(sent == 0, "contracts were made with short epochs");
+    let soon = format!("{soon} --allow-short-epochs");
     for (index, dir) in dirs.iter().enumerate() {
         let block =
-            if index == 0 { first_machine.replace("--in 2h", soon) } else { others.to_owned() };
+            if index == 0 { first_machine.replace("--in 2h", &soon) } else { others.to_owned() };
         let said = run(&block, &variables, dir).await?;
-        ensure!(
-            index > 0 || said.contains("lower batcher.interval_ms"),
-            "no warning of its short epochs: {said}"
-        );
         let consensus = said.lines().find_map(|line| line.strip_prefix("consensus "));
         let consensus = consensus.wrap_err_with(|| said.clone())?.trim();
         variables.insert("CONSENSUS".to_owned(), consensus.to_owned());
         let config = cluster.cluster().nodes()[index].config_file();
         File::options().append(true).open(config)?.write_all(LOCAL.as_bytes())?;
     }
+    let (done, said) = change(cluster, 0, &["promote", &cluster.node(1)?.rpc_url()]).await?;
+    ensure!(!done && said.contains("will seat the members"), "{said}");
+    // The same key for another chain.
+    let mut genesis: Value =
+        serde_json::from_slice(&fs::read(cluster.dir().join("genesis.json"))?)?;
+    genesis["gasLimit"] = "0x2000000".into();
+    fs::write(cluster.dir().join("other.json"), genesis.to_string())?;
+    let config = fs::read_to_string(cluster.node(0)?.config_file())?;
+    fs::write(dirs[0].join("other.toml"), config.replace("genesis.json", "other.json"))?;
+    let again = first_machine.replace("node.toml", "other.toml").replace("--in 2h", &soon);
+    let refused = run(&again, &variables, &dirs[0]).await.err().wrap_err("it was taken")?;
+    ensure!(refused.to_string().contains("of another chain"), "{refused}");
     cluster.processes().has_contracts(variables["CONSENSUS"].parse()?).await?;
     cluster.processes().anvil().mine_in_intervals().await?;
     for node in 0..cluster.size() {

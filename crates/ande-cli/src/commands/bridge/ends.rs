@@ -198,7 +198,12 @@ impl Ends {
             Ok(amount) => {
                 Ok((!amount.is_zero()).then_some(OwedTokens { by: message.to, to, amount }))
             }
-            Err(CallError::TransportError(error)) if !error.is_error_resp() => Err(error.into()),
+            // No answer, or one to ask again after.
+            Err(CallError::TransportError(error))
+                if error.as_error_resp().is_none_or(|it| it.is_retry_err()) =>
+            {
+                Err(error.into())
+            }
             Err(_) => Ok(None),
         }
     }

@@ -9,6 +9,7 @@ use eyre::{Context as _, Result};
 use serde_json::json;
 
 use crate::{
+    address::parse_address,
     amount::format_tokens,
     output::{Output, note},
 };
@@ -18,7 +19,7 @@ pub(super) struct GenesisArgs {
     /// Genesis file without the gate
     file: PathBuf,
     /// Where AndeBridge will be: `cast compute-address DEPLOYER --nonce 0`
-    #[arg(long, value_name = "ADDRESS")]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     bridge: Address,
     /// Chain id of the settlement chain
     #[arg(long, value_name = "ID")]

@@ -4,6 +4,7 @@ use std::{path::PathBuf, time::Duration};
 
 use alloy::{
     contract::RawCallBuilder,
+    eips::BlockId,
     primitives::{Address, B256, Bytes, U256},
     providers::{DynProvider, Provider as _},
     rpc::types::{TransactionReceipt, TransactionRequest},
@@ -18,6 +19,7 @@ use serde::Serialize;
 
 use super::ends::{Deposit, Endpoints, Ends, OwedTokens, State, Withdrawal, claimed_ether};
 use crate::{
+    address::parse_address,
     amount::parse_tokens,
     deployment::signer,
     output::{BadNews, Output, note},
@@ -57,7 +59,7 @@ pub(super) struct TransferArgs {
     #[arg(value_parser = parse_tokens)]
     amount: U256,
     /// Who gets it on the other chain [default: the same account]
-    #[arg(long, value_name = "ADDRESS")]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     to: Option<Address>,
     /// Send although the ether may be lost: the receiver is a contract on this chain only or refuses it, or the bridge
     /// has a successor
@@ -227,6 +229,10 @@ impl TransferArgs {
         (there, payer): (&DynProvider, Address),
     ) -> Result<Address> {
         let to = self.to.or(own).wrap_err("say who gets it: --to")?;
+        ensure!(
+            self.force || !to.is_zero(),
+            "nobody has the zero address; --force sends it anyway"
+        );
         // Not the code of a delegated account, which has a key.
         let is_contract = |code: Bytes| code.first().is_some_and(|first| *first != 0xef);
         let is_lost =
@@ -291,6 +297,14 @@ impl TransferArgs {
         let Ends { bridge, gate } = &ends;
         let to =
             self.receiver(own, gate.provider(), (bridge.provider(), *bridge.address())).await?;
+        let moves_at = bridge.movesAt().call().await?;
+        let now = bridge.provider().get_block(BlockId::latest()).await?;
+        let now = now.wrap_err("the settlement chain has no block")?.header.timestamp;
+        ensure!(
+            self.force || moves_at == 0 || now + bridge.state().call().await?.delay < moves_at,
+            "a successor takes the bridge over at {}, before this could be claimed, and may not pay it; --force sends it anyway",
+            date(moves_at)
+        );
         let held = bridge.provider().get_balance(*bridge.address()).await?;
         ensure!(
             self.amount <= held,

@@ -25,6 +25,7 @@ use url::Url;
 
 use super::{ANSWER, newcomer, rpc};
 use crate::{
+    address::parse_address,
     config_file::ConfigFile,
     output::{Output, note},
 };
@@ -61,11 +62,14 @@ pub(crate) struct Agree {
     #[command(flatten)]
     config: ConfigFile,
     /// The contract's owner, if you know it and the settlement chain does not answer
-    #[arg(long, value_name = "ADDRESS")]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     owner: Option<Address>,
     /// Say what would be and who agrees, and sign nothing
     #[arg(long)]
     dry_run: bool,
+    /// Sign although the chain has passed the height: its blocks from there on become void
+    #[arg(long)]
+    void_blocks: bool,
     /// What `ande cluster fallback` has written
     #[arg(value_name = "FILE")]
     file: PathBuf,
@@ -151,6 +155,10 @@ impl Agree {
             note(&format!(
                 "the chain has gone on: this fallback makes blocks {first} to {latest} void"
             ));
+            ensure!(
+                self.dry_run || self.void_blocks,
+                "nothing is signed: ask for a file with a later height, or give --void-blocks"
+            );
         }
         if !self.dry_run {
             let key = config.keys.validator.as_ref().wrap_err("this node has no validator key")?;

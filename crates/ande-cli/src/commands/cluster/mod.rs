@@ -114,6 +114,9 @@ pub(crate) struct Change {
     /// Say who the members would be, and change nothing
     #[arg(long)]
     dry_run: bool,
+    /// Change although the chain may stand: too few of the new voters answer, or contracts wait for the old ones
+    #[arg(long)]
+    force: bool,
     /// Longest wait for the block that has the change
     #[arg(long, value_name = "TIME", default_value = "30s", value_parser = parse_duration)]
     timeout: Duration,
@@ -179,16 +182,32 @@ fn position(members: &[ClusterMember], who: &str) -> Result<usize> {
 
 /// The first release takes a change for an ordinary transaction. A majority of such nodes would go on with a chain of
 /// its own.
-async fn all_read_changes(members: impl Iterator<Item = &ClusterMember>) -> Result<()> {
-    let http = reqwest::Client::builder().timeout(ANSWER).build()?;
-    let endpoints: BTreeSet<String> = members.map(|it| it.endpoint.to_string()).collect();
-    for Asked { url, document, .. } in ask_all(&http, endpoints).await {
+fn all_read_changes(asked: &[Asked]) -> Result<()> {
+    for Asked { url, document, .. } in asked {
         ensure!(
-            document.is_none_or(|status| status.get("forks").is_some()),
+            document.as_ref().is_none_or(|status| status.get("forks").is_some()),
             "{url} runs the first release, which would not follow the change: upgrade all members first"
         );
     }
     Ok(())
+}
+
+/// Taking a change back needs a block.
+fn can_go_on(voters: &[ClusterMember], asked: &[Asked]) -> Result<()> {
+    let is_up = |url: &&str| asked.iter().any(|it| it.url == *url && it.answer.is_ok());
+    let (up, down): (Vec<_>, Vec<_>) =
+        voters.iter().map(|it| it.endpoint.as_str()).partition(is_up);
+    ensure!(
+        up.len() > down.len(),
+        "the chain would stand without {}, from where no answer comes; --force changes it anyway",
+        down.join(", ")
+    );
+    Ok(())
+}
+
+/// The members with a vote: in mode single the others have none.
+fn voters(mode: Mode, members: &[ClusterMember]) -> &[ClusterMember] {
+    if mode == Mode::Single { &members[..1] } else { members }
 }
 
 /// The node at an endpoint, which has to be one of this chain.
@@ -213,13 +232,7 @@ async fn newcomer(config: &NodeConfig, endpoint: Url) -> Result<ClusterMember> {
 impl Change {
     /// The configuration, and its last cluster.
     async fn read(&self) -> Result<(NodeConfig, ClusterConfig)> {
-        let mut config = self.config.node().await?;
-        // Not every node can write its configuration, and not every user can read its data.
-        if !config.settles()
-            && let Ok(clusters) = ande_node::known_clusters(&config).await
-        {
-            config.clusters = clusters;
-        }
+        let config = self.config.node_with_members().await?;
         let last = config.clusters.last().cloned().wrap_err(
             "the contract names the validators of this chain: see `ande validator register`",
         )?;
@@ -229,8 +242,19 @@ impl Change {
     /// Has the chain take these members after a time under load, and waits until all know it.
     async fn make(&self, members: Vec<ClusterMember>, delay: Duration) -> Result<Cluster> {
         let (config, last) = self.read().await?;
-        all_read_changes(last.members.iter().chain(&members)).await?;
         let mode = self.mode.unwrap_or(last.mode);
+        let http = reqwest::Client::builder().timeout(ANSWER).build()?;
+        let endpoints = last.members.iter().chain(&members).map(|it| it.endpoint.to_string());
+        let asked = ask_all(&http, endpoints.collect::<BTreeSet<_>>()).await;
+        all_read_changes(&asked)?;
+        if !self.force {
+            ensure!(
+                config.later_contract.is_none(),
+                "the contracts of [l1] will seat the members that registered there, whatever changes before; --force \
+                 changes it until then"
+            );
+            can_go_on(voters(mode, &members), &asked)?;
+        }
         let provider = ProviderBuilder::new().connect_http(rpc(&config)?);
         let latest = provider.get_block_number().await;
         let latest = latest.wrap_err("the node on this machine does not answer")?;

@@ -11,18 +11,19 @@ use alloy::{
 };
 use ande_contracts::{AndeConsensus, AndeToken, RunningChainCoordinator};
 use ande_devnet::{Account, Contracts, DeployPlan, deploy, parse_duration};
-use ande_l1::{Timing, check_timing};
+use ande_l1::{Finality, L1Client, Timing, check_timing};
 use ande_node::{
-    config::{self, ClusterConfig, ClusterMember, Mode, NodeConfig, Overrides},
+    config::{self, ClusterConfig, ClusterMember, NodeConfig, Overrides},
     read_configured_key, read_text, read_validator_key, replace_text,
 };
 use clap::Args;
-use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
+use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use super::rpc;
+use super::{rpc, voters};
 use crate::{
+    address::parse_address,
     amount::parse_tokens,
     config_file::ConfigFile,
     deployment::signer,
@@ -53,7 +54,7 @@ pub(crate) struct Settle {
     #[arg(long, value_name = "FILE", required_unless_present = "consensus")]
     owner_key: Option<PathBuf>,
     /// The contract that this command made on another machine
-    #[arg(long, value_name = "ADDRESS", conflicts_with = "owner_key")]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address, conflicts_with = "owner_key")]
     consensus: Option<Address>,
     /// Time until the contracts name the validators, at the earliest: all nodes must be restarted by then
     #[arg(long = "in", value_name = "TIME", default_value = "2h", value_parser = parse_duration)]
@@ -64,6 +65,10 @@ pub(crate) struct Settle {
     /// Such runs of blocks for which the validators stay the same
     #[arg(long, value_name = "NUMBER", default_value_t = 6)]
     windows_per_epoch: u32,
+    /// Make the contracts although an epoch is shorter than a batch takes to be final: with another l1.finality or
+    /// batcher.interval_ms to come
+    #[arg(long)]
+    allow_short_epochs: bool,
     /// Ether that each member gets from the owner, to pay for batches
     #[arg(long, value_name = "ETHER", default_value = "0.5", value_parser = parse_tokens)]
     ether: U256,
@@ -96,7 +101,7 @@ struct Step {
 
 impl Settle {
     pub(super) async fn run(self, output: Output) -> Result<()> {
-        let config = self.config.node().await?;
+        let config = self.config.node_with_members().await?;
         let last = config.clusters.last().cloned().wrap_err(
             "this chain has contracts already: see `ande validator` and the modes in the documentation",
         )?;
@@ -104,26 +109,37 @@ impl Settle {
             config.clusters.iter().all(|cluster| cluster.fallback.is_none()),
             "this chain has left a contract, and cannot get another: the queue of forced transactions would begin anew"
         );
-        // In mode single the others have no vote, and keep none.
-        let voters = if last.mode == Mode::Single { 1 } else { last.members.len() };
-        let last = ClusterConfig { members: last.members[..voters].to_vec(), ..last };
+        let last = ClusterConfig { members: voters(last.mode, &last.members).to_vec(), ..last };
         let provider = ProviderBuilder::new().connect_http(rpc(&config)?);
         let latest = provider.get_block_number().await;
         let latest = latest.wrap_err("the node on this machine does not answer")?;
         if self.dry_run {
             let first = self.first_height(&config, latest)?;
+            if let Err(error) = self.check_epochs(&config).await {
+                note(&format!("{error:#}"));
+            }
             return output.show(&steps(&last, first), |steps| lines(steps));
         }
-        let contracts = match (&config.later_contract, &self.consensus, &self.owner_key) {
-            (_, _, Some(key)) => self.make_contracts(&config, &last, key, latest).await?,
-            (Some(later), None, None) => self.find(later.l1.consensus).await?,
-            (_, Some(consensus), None) => self.find(*consensus).await?,
-            (None, None, None) => bail!("name the contract with --consensus"),
-        };
+        let owner = self.owner_key.as_deref().map(read_validator_key).transpose()?;
+        let owner =
+            owner.map(|key| Account::new(self.l1_rpc.as_str(), signer(&key))).transpose()?;
+        let configured = config.later_contract.as_ref().map(|later| later.l1.consensus);
+        let made = owner.as_ref().map(|owner| Contracts::first_of(owner.address()).0);
+        let consensus = made.or(self.consensus).or(configured);
+        let consensus = consensus.wrap_err("name the contract with --consensus")?;
+        ensure!(
+            configured.is_none_or(|configured| configured == consensus),
+            "[l1] of {} names other contracts: correct it, or take it out and try again",
+            self.config.path.display()
+        );
+        if let Some(owner) = &owner {
+            self.make_contracts(&config, &last, owner, latest).await?;
+        }
+        let (contracts, first) = self.find(&config, consensus, latest).await?;
+        if let Some(owner) = &owner {
+            self.equip(&last, owner, &contracts).await?;
+        }
         let l1 = ProviderBuilder::new().connect_http(self.l1_rpc.clone());
-        let coordinator = RunningChainCoordinator::new(contracts.coordinator, &l1);
-        let first = coordinator.firstHeight().call().await;
-        let first = first.wrap_err("these contracts are not for a chain that runs already")?;
         self.register(&config, &last, &contracts).await?;
         let chain_id = l1.get_chain_id().await?;
         self.write(&config, &contracts, chain_id, first)?;
@@ -145,37 +161,47 @@ impl Settle {
         output.show(&settling, |it| it.lines(&self.l1_rpc))
     }
 
+    fn epoch_blocks(&self) -> u64 {
+        u64::from(self.rotation_interval) * u64::from(self.windows_per_epoch)
+    }
+
+    /// The contracts fix the length of an epoch for ever. With one that is too short nodes wait in each, or do not start.
+    async fn check_epochs(&self, config: &NodeConfig) -> Result<()> {
+        if self.allow_short_epochs {
+            return Ok(());
+        }
+        let chain_id =
+            ProviderBuilder::new().connect_http(self.l1_rpc.clone()).get_chain_id().await;
+        let chain_id = chain_id.wrap_err("the settlement chain does not answer")?;
+        let client =
+            L1Client::new(std::slice::from_ref(&self.l1_rpc), chain_id, config.l1.timeout)?;
+        let timing = Timing::at_best(
+            config.chain.block_time,
+            config.batcher.interval,
+            config.l1.poll_interval,
+        );
+        let timing = timing.measured(&client, Finality::Finalized).await?;
+        check_timing(self.epoch_blocks(), &timing).wrap_err(
+            "the contracts would fix epochs that are too short: raise --windows-per-epoch, or give --allow-short-epochs",
+        )
+    }
+
     /// The first height of an epoch that the chain does not reach before the time.
     fn first_height(&self, config: &NodeConfig, latest: u64) -> Result<u64> {
-        let epoch = u64::from(self.rotation_interval) * u64::from(self.windows_per_epoch);
+        let epoch = self.epoch_blocks();
         ensure!(epoch > 0, "an epoch has at least one block");
-        // The contracts fix it, and nodes would refuse it only when they are bound to them.
-        let timing = Timing {
-            block_time: config.chain.block_time,
-            batch_interval: config.batcher.interval,
-            l1_block_time: Duration::ZERO,
-            l1_final_depth: 0,
-            poll_interval: Duration::ZERO,
-        };
-        if let Err(error) = check_timing(epoch, &timing) {
-            note(&format!(
-                "nodes will not start at that height: {error}. Raise --windows-per-epoch before the contracts are made, or lower batcher.interval_ms on all nodes"
-            ));
-        }
         let blocks = self.time.as_millis().div_ceil(config.chain.block_time.as_millis().max(1));
         Ok((latest + 1 + u64::try_from(blocks)?).next_multiple_of(epoch))
     }
 
-    /// Makes contracts in which only these members can register, and gives the members what they need for it.
-    /// What an interrupted call has done is not done again.
+    /// Makes contracts in which only these members can register. What an interrupted call has done is not done again.
     async fn make_contracts(
         &self,
         config: &NodeConfig,
         last: &ClusterConfig,
-        key: &Path,
+        owner: &Account,
         latest: u64,
-    ) -> Result<Contracts> {
-        let owner = Account::new(self.l1_rpc.as_str(), signer(&read_validator_key(key)?))?;
+    ) -> Result<()> {
         let plan = DeployPlan {
             l2_chain_id: config.chain.l2_chain_id,
             genesis_hash: ande_node::genesis_hash(config)?,
@@ -186,7 +212,17 @@ impl Settle {
             first_height: self.first_height(config, latest)?,
             first_era: last.era.0 + ROOM,
         };
-        let contracts = deploy(&owner, &plan).await?;
+        self.check_epochs(config).await?;
+        deploy(owner, &plan).await.map(|_| ())
+    }
+
+    /// Gives the members what they lack to register.
+    async fn equip(
+        &self,
+        last: &ClusterConfig,
+        owner: &Account,
+        contracts: &Contracts,
+    ) -> Result<()> {
         let consensus = AndeConsensus::new(contracts.consensus, owner.provider());
         let token = AndeToken::new(contracts.token, owner.provider());
         let stake = U256::from(consensus.config().call().await?.minStake);
@@ -207,17 +243,37 @@ impl Settle {
                 owner.send_ether(signer, self.ether).await?;
             }
         }
-        Ok(contracts)
+        Ok(())
     }
 
-    /// Contracts that were made on another machine.
-    async fn find(&self, consensus: Address) -> Result<Contracts> {
+    /// Contracts that this chain can still get, and their first height. A key that was used before has made others.
+    async fn find(
+        &self,
+        config: &NodeConfig,
+        consensus: Address,
+        latest: u64,
+    ) -> Result<(Contracts, u64)> {
         let provider = ProviderBuilder::new().connect_http(self.l1_rpc.clone());
-        let contract = AndeConsensus::new(consensus, provider);
+        let contract = AndeConsensus::new(consensus, &provider);
         let coordinator = contract.coordinator().call().await;
         let coordinator = coordinator
             .wrap_err_with(|| format!("{consensus} is not AndeConsensus on this chain"))?;
-        Ok(Contracts { token: contract.stakeToken().call().await?, consensus, coordinator })
+        let rules = contract.config().call().await?;
+        ensure!(
+            (rules.l2ChainId, rules.l2GenesisHash)
+                == (config.chain.l2_chain_id, ande_node::genesis_hash(config)?),
+            "{consensus} is the contract of another chain; new contracts need a new owner's key"
+        );
+        let first = RunningChainCoordinator::new(coordinator, &provider).firstHeight().call().await;
+        let first = first.wrap_err("these contracts are not for a chain that runs already")?;
+        ensure!(
+            latest < first,
+            "the chain has passed height {first}, from which {consensus} counts; new contracts need a new owner's key"
+        );
+        Ok((
+            Contracts { token: contract.stakeToken().call().await?, consensus, coordinator },
+            first,
+        ))
     }
 
     /// Registers the member on this machine, unless it is, or the node there has no vote.
@@ -254,10 +310,9 @@ impl Settle {
         first: u64,
     ) -> Result<()> {
         if let Some(later) = &config.later_contract {
-            let named = (later.l1.consensus, later.first.0);
             ensure!(
-                named == (contracts.consensus, first),
-                "[l1] of {} names other contracts: correct it, or take it out and try again",
+                later.first.0 == first,
+                "l1.first_height of {} is not {first}, as in the contracts: correct it",
                 self.config.path.display()
             );
             return Ok(());

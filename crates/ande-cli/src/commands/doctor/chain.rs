@@ -38,6 +38,7 @@ pub(super) async fn settlement(
                             DeploymentError::NoFinalBlock(_)
                                 | DeploymentError::NoBlobs
                                 | DeploymentError::NoStaging
+                                | DeploymentError::HaltTooSoon { .. }
                         )
                 );
                 refused(url, &error, findings);
@@ -87,6 +88,9 @@ fn refused(url: &Url, error: &NodeError, findings: &mut Findings) {
         }
         NodeError::Deployment(DeploymentError::NoStaging) => {
             ("l1-blobs", "set batcher.max_blobs = 6 on all validators at the same time")
+        }
+        NodeError::Deployment(DeploymentError::HaltTooSoon { .. }) => {
+            ("timing", "shorten these on all validators, or have the owner raise haltTimeout")
         }
         _ => ("l1-unreachable", "correct l1.rpc_urls, or start the settlement node"),
     };

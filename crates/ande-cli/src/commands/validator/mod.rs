@@ -11,6 +11,7 @@ use serde::Serialize;
 
 use self::owner::{Duty, Owner, OwnerKey, node_key};
 use crate::{
+    address::parse_address,
     amount::parse_tokens,
     deployment::ChainArgs,
     output::{Output, note},
@@ -95,7 +96,7 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
         /// The next owner
-        #[arg(value_name = "ADDRESS")]
+        #[arg(value_name = "ADDRESS", value_parser = parse_address)]
         to: Address,
     },
     /// Become the owner of a validator that was offered to this key

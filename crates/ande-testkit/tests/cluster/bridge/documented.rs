@@ -206,6 +206,12 @@ async fn guardians_night(
     refused("paused").await?;
     cluster.pass_on_l1(HOUR * 24 * 12).await?;
     refused("handed over").await?;
+    ensure!(
+        reader
+            .run(&late.replace("deposit", "withdraw"))
+            .await?
+            .contains("before this could be claimed")
+    );
     ensure!(l1.get_balance(*bridge.address()).await? == held, "something was lost");
     reader.run(&leaving).await?;
     let paid = held - l1.get_balance(bridge.successor().call().await?).await?;

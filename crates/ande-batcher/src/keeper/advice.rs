@@ -1,0 +1,61 @@
+//! What can be done when the contract stands still. An escape, a halt and a relaunch give up blocks or take new sets, so
+//! people decide on them and no node does.
+
+use std::time::Instant;
+
+use alloy::{eips::BlockId, primitives::Address};
+use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
+use ande_l1::{L1Error, L1View};
+use ande_primitives::Era;
+use tracing::warn;
+
+use super::{Keeper, LOOK_EVERY};
+
+/// Nothing is said of a standstill before it is this long, in settlement seconds.
+const STANDSTILL: u64 = 3_600;
+/// Between the two calls of an escape.
+const ESCAPE_NOTICE: u64 = 3_600;
+
+impl Keeper {
+    /// Logs the command for the next step, once.
+    pub(super) async fn advise(&mut self, view: &L1View) {
+        let Some(tip) = view.tip else { return };
+        let still = view.latest_time.saturating_sub(tip.accepted_at) >= STANDSTILL;
+        let looked = self.turns.standstill.is_some_and(|at| at.elapsed() < LOOK_EVERY);
+        let never_launched = !view.launched && view.era == Era(0);
+        if !still || looked || never_launched {
+            return;
+        }
+        self.turns.standstill = Some(Instant::now());
+        let Ok((contract, function)) = self.way_out(view).await else { return };
+        let advice = Some((view.era, tip.index, function));
+        if std::mem::replace(&mut self.turns.advised, advice) != advice {
+            warn!(
+                batch = tip.index,
+                era = view.era.0,
+                command = format!(
+                    "cast send {contract} '{function}' --rpc-url <settlement> --private-key <key>"
+                ),
+                "no batch is accepted any more; anyone may end that, and no node does"
+            );
+        }
+    }
+
+    /// The escape comes first. The first batch after a relaunch has one block, and is refused for good unless that has room
+    /// for all entries that are a day overdue.
+    async fn way_out(&self, view: &L1View) -> Result<(Address, &'static str), L1Error> {
+        let (client, at) = (self.transactions.client(), BlockId::latest());
+        let coordinator = view.coordinators.present();
+        let from =
+            client.call(coordinator, &AndeSequencerCoordinator::escapableAtCall {}, at).await?;
+        if (1..=view.latest_time.saturating_add(ESCAPE_NOTICE)).contains(&from) {
+            Ok((coordinator, "escapeBatch()"))
+        } else if view.launched {
+            client.call(self.consensus, &AndeConsensus::declareHaltCall {}, at).await?;
+            Ok((self.consensus, "declareHalt()"))
+        } else {
+            client.call(self.consensus, &AndeConsensus::relaunchCall {}, at).await?;
+            Ok((self.consensus, "relaunch()"))
+        }
+    }
+}
