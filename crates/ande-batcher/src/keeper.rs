@@ -86,7 +86,7 @@ pub(crate) struct Turns {
     recorded: Option<u64>,
     /// When it was last asked whether an escape, a halt or a relaunch is possible, and what was said.
     standstill: Option<Instant>,
-    advised: Option<(Era, u64, &'static str)>,
+    advised: Option<(Era, u64, advice::Advice)>,
     /// Epoch whose downtime is looked at next; none before the first look.
     unsettled: Option<Epoch>,
     /// Era of the halt after which this validator said that it is there.

@@ -59,6 +59,7 @@ impl Preparer {
             return Ok(None);
         }
         let validators = set.committee.size();
+        let Some(row) = self.with_own_attempt(row, set).await? else { return Ok(None) };
         // Other data under the attempt of a certificate would be slashed.
         let attempt = match row.qc {
             Some(_) => attempt::next(&set.committee, row.attempt),
@@ -100,6 +101,26 @@ impl Preparer {
         };
         let row = self.ledger.update(index, row.header.content_hash(), change).await?;
         Ok(row.map(|row| (row, bundle)))
+    }
+
+    /// A batch that was cut while the node had another key has an attempt for which nobody answers this one.
+    async fn with_own_attempt(
+        &self,
+        row: BatchRow,
+        set: &EpochSet,
+    ) -> Result<Option<BatchRow>, BatcherError> {
+        let (committee, own) = (&set.committee, self.signer.address());
+        if row.qc.is_some()
+            || attempt::poster(committee, row.attempt).is_some_and(|it| it.signer == own)
+        {
+            return Ok(Some(row));
+        }
+        let change = |row: &mut BatchRow| {
+            if row.qc.is_none() {
+                row.attempt = attempt::first(committee, own);
+            }
+        };
+        self.ledger.update(row.header.batch_index, row.header.content_hash(), change).await
     }
 
     /// Whether this node has signed the row's attempt with its place.

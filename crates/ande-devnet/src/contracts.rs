@@ -60,10 +60,20 @@ impl Contracts {
 
 /// Position of the transaction that makes the consensus contract.
 const CONSENSUS_STEP: u64 = 0;
+/// Position of the transaction that configures it.
+const CONFIGURE_STEP: u64 = 1;
 /// Position of the transaction that makes the coordinator.
 const COORDINATOR_STEP: u64 = 2;
 /// Transactions of a deployment.
 pub(crate) const STEPS: u64 = 4;
+
+/// Whether an earlier run of [`deploy`] has fixed the plan.
+///
+/// # Errors
+/// The settlement chain does not answer.
+pub async fn has_configured(bank: &Account) -> Result<bool> {
+    Ok(bank.nonce().await? > CONFIGURE_STEP)
+}
 
 /// Deploys and configures the contracts with the first transactions of the bank. Its nonce says how
 /// far an earlier run came.
@@ -84,7 +94,7 @@ pub async fn deploy(bank: &Account, plan: &DeployPlan) -> Result<Contracts> {
         AndeConsensus::deploy(provider.clone()).await.wrap_err("deploy AndeConsensus")?;
     }
     let contract = AndeConsensus::new(consensus, provider.clone());
-    if done <= CONSENSUS_STEP + 1 {
+    if done <= CONFIGURE_STEP {
         let mut config = contract.config().call().await?;
         config.l2ChainId = plan.l2_chain_id;
         config.l2GenesisHash = plan.genesis_hash;

@@ -43,7 +43,7 @@ pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID};
 pub use bridge::{BridgeContracts, with_gate};
 pub use cluster::{Cluster, ClusterConfig};
 pub use command::{Options, Voice, operate, parse_duration};
-pub use contracts::{Contracts, DeployPlan, deploy, fund, register, wei};
+pub use contracts::{Contracts, DeployPlan, deploy, fund, has_configured, register, wei};
 pub use deployment::{Deployment, Registered};
 pub use genesis::{
     CREATE2_FACTORY, CREATE2_FACTORY_CODE, Executor, FUNDED_ACCOUNTS, L2_CHAIN_ID, account_key,

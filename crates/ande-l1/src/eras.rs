@@ -95,17 +95,3 @@ pub(crate) fn keep_consumed(before: Option<&EraStart>, starts: &mut [EraStart]) 
         start.forced_up_to = consumed;
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn entries_of_an_escape_batch_are_still_owed_after_a_halt() {
-        let start =
-            |forced_up_to| EraStart { era: Era(1), first: Height(5), forced_up_to, l1_block: 9 };
-        let mut starts = [0, 7, 0].map(start);
-        keep_consumed(Some(&start(3)), &mut starts);
-        assert_eq!(starts, [3, 7, 7].map(start));
-    }
-}

@@ -184,9 +184,11 @@ pub(crate) async fn verify_once(
         l1_final_depth = timing.l1_final_depth,
         "deployment checked"
     );
-    Ok(match missing.or_else(|| halts_too_soon(config, contract.halt_timeout)) {
+    Ok(match missing {
         Some(missing) => Err(missing.into()),
-        None => check_timing(epoch_blocks, &timing).map_err(NodeError::from),
+        None => check_timing(epoch_blocks, &timing)
+            .map_err(NodeError::from)
+            .and_then(|()| Ok(check_pauses(config, contract.halt_timeout)?)),
     })
 }
 
@@ -205,10 +207,13 @@ async fn missing(
     Ok(missing.then_some(DeploymentError::NoBlobs))
 }
 
-/// Whether one lost batch would let anybody halt the chain.
-fn halts_too_soon(config: &NodeConfig, halt_timeout: Duration) -> Option<DeploymentError> {
+/// One lost batch must not let anybody halt the chain.
+fn check_pauses(config: &NodeConfig, halt_timeout: Duration) -> Result<(), DeploymentError> {
     let batcher = &config.batcher;
     let pause = batcher.idle_interval.unwrap_or(batcher.interval) + config.chain.heartbeat;
     let (pause_secs, halt_secs) = (pause.as_secs(), halt_timeout.as_secs());
-    (pause > halt_timeout / 2).then_some(DeploymentError::HaltTooSoon { pause_secs, halt_secs })
+    if pause > halt_timeout / 2 {
+        return Err(DeploymentError::HaltTooSoon { pause_secs, halt_secs });
+    }
+    Ok(())
 }

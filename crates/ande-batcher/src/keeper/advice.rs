@@ -4,7 +4,7 @@
 use std::time::Instant;
 
 use alloy::{eips::BlockId, primitives::Address};
-use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
+use ande_contracts::{AndeConsensus, AndeSequencerCoordinator as Coordinator};
 use ande_l1::{L1Error, L1View};
 use ande_primitives::Era;
 use tracing::warn;
@@ -13,8 +13,15 @@ use super::{Keeper, LOOK_EVERY};
 
 /// Nothing is said of a standstill before it is this long, in settlement seconds.
 const STANDSTILL: u64 = 3_600;
-/// Between the two calls of an escape.
-const ESCAPE_NOTICE: u64 = 3_600;
+
+/// A call that somebody should make.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Advice {
+    contract: Address,
+    function: &'static str,
+    /// Settlement time before which the contract refuses it, where that may be to come.
+    not_before: Option<u64>,
+}
 
 impl Keeper {
     /// Logs the command for the next step, once.
@@ -27,12 +34,14 @@ impl Keeper {
             return;
         }
         self.turns.standstill = Some(Instant::now());
-        let Ok((contract, function)) = self.way_out(view).await else { return };
-        let advice = Some((view.era, tip.index, function));
-        if std::mem::replace(&mut self.turns.advised, advice) != advice {
+        let Ok(advice) = self.way_out(view).await else { return };
+        let said = Some((view.era, tip.index, advice));
+        if std::mem::replace(&mut self.turns.advised, said) != said {
+            let Advice { contract, function, not_before } = advice;
             warn!(
                 batch = tip.index,
                 era = view.era.0,
+                not_before,
                 command = format!(
                     "cast send {contract} '{function}' --rpc-url <settlement> --private-key <key>"
                 ),
@@ -43,19 +52,23 @@ impl Keeper {
 
     /// The escape comes first. The first batch after a relaunch has one block, and is refused for good unless that has room
     /// for all entries that are a day overdue.
-    async fn way_out(&self, view: &L1View) -> Result<(Address, &'static str), L1Error> {
+    async fn way_out(&self, view: &L1View) -> Result<Advice, L1Error> {
         let (client, at) = (self.transactions.client(), BlockId::latest());
         let coordinator = view.coordinators.present();
-        let from =
-            client.call(coordinator, &AndeSequencerCoordinator::escapableAtCall {}, at).await?;
-        if (1..=view.latest_time.saturating_add(ESCAPE_NOTICE)).contains(&from) {
-            Ok((coordinator, "escapeBatch()"))
-        } else if view.launched {
+        let queue = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?;
+        let delay = client.call(coordinator, &Coordinator::escapeDelayCall {}, at).await?;
+        if queue.head < queue.tail && queue.firstDueAt.saturating_add(delay) <= view.latest_time {
+            let not_before =
+                Some(client.call(coordinator, &Coordinator::escapableAtCall {}, at).await?);
+            return Ok(Advice { contract: coordinator, function: "escapeBatch()", not_before });
+        }
+        let function = if view.launched {
             client.call(self.consensus, &AndeConsensus::declareHaltCall {}, at).await?;
-            Ok((self.consensus, "declareHalt()"))
+            "declareHalt()"
         } else {
             client.call(self.consensus, &AndeConsensus::relaunchCall {}, at).await?;
-            Ok((self.consensus, "relaunch()"))
-        }
+            "relaunch()"
+        };
+        Ok(Advice { contract: self.consensus, function, not_before: None })
     }
 }

@@ -15,6 +15,23 @@ fn rehash(request: &mut CheckpointRequest) {
 }
 
 #[tokio::test]
+async fn a_batch_that_was_cut_with_another_key_is_posted() {
+    log();
+    let mut cluster = Cluster::start(4, BatcherConfig { enabled: false, ..config() }).await;
+    cluster.blocks(5).await;
+    for index in 0..4 {
+        let node = &mut cluster.nodes[index];
+        let mut row = eventually("the batch is cut", async || node.row(1).await).await;
+        row.attempt = (row.attempt + 1) % 4;
+        node.store().update_batch(&row).await.unwrap();
+        node.crash().await;
+        node.config.enabled = true;
+        cluster.restart(index).await;
+    }
+    cluster.until(1, ande_store::BatchState::Included).await;
+}
+
+#[tokio::test]
 async fn only_the_chains_own_batches_are_signed() {
     only_own_batches_are_signed_in(1).await;
     only_own_batches_are_signed_in(2).await;

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use alloy_primitives::{Address, B256, U256};
 use ande_batcher::BatcherConfig;
 use ande_consensus::{CheckpointEvidence, Evidence, SignedCheckpoint, SignedVote};
-use ande_contracts::{AndeConsensus, AndeToken, checkpoint_to_sol};
+use ande_contracts::{AndeConsensus, AndeSequencerCoordinator, AndeToken, checkpoint_to_sol};
 use ande_l1::{
     Finality, L1Config, L1Reader, ValidatorStatus,
     test_support::{Liar, Lie, TestValidator, eventually},
@@ -349,6 +349,23 @@ async fn while_entries_are_a_day_overdue_the_advice_is_to_escape() {
     })
     .await;
     assert!(advice.contains(&format!("{} 'escapeBatch()'", cluster.l1.coordinator)), "{advice}");
+
+    // What an escape consumed is owed also after a later halt.
+    let coordinator = AndeSequencerCoordinator::new(cluster.l1.coordinator, cluster.l1.bank());
+    for _ in 0..2 {
+        coordinator.escapeBatch().gas(2_000_000).send().await.unwrap().get_receipt().await.unwrap();
+        cluster.l1.rpc("evm_increaseTime", (3_600,)).await;
+    }
+    let consensus = AndeConsensus::new(cluster.l1.consensus, cluster.l1.bank());
+    consensus.relaunch().send().await.unwrap().get_receipt().await.unwrap();
+    cluster.declare_halt().await;
+    let store = cluster.nodes[0].store();
+    eventually("the third era is final", async || {
+        cluster.l1.mine(1).await;
+        (store.era() == Era(3)).then_some(())
+    })
+    .await;
+    assert_eq!(store.escaped_up_to(Height(1)), 1);
 }
 
 /// The contract leaves freezing to its users from the 17th candidate on, while the running set still

@@ -43,6 +43,23 @@ pub(super) fn missing<'a>(
             }
             continue;
         }
+        // At its endpoint, or at an ops listener with a name that no other validator has.
+        let is_unique =
+            best.validators().iter().filter(|it| it.name == validator.name).count() == 1;
+        let is_its = |asked: &Asked, node: &NodeStatus| {
+            endpoint_of(asked, validator)
+                || (is_unique && validator.name.as_ref() == Some(&node.node.name))
+        };
+        let other_key = nodes.iter().find_map(|asked| {
+            let signer =
+                asked.answer.as_ref().ok().filter(|node| is_its(asked, node))?.node.signer?;
+            best.validators().iter().all(|member| member.signer != signer).then_some(signer)
+        });
+        if let Some(key) = other_key {
+            let why = format!("runs with the key {key}, and this epoch needs {}", validator.signer);
+            add(Cause::QuorumMissing, why);
+            continue;
+        }
         let asked = failed.iter().find(|asked| endpoint_of(asked, validator));
         let connected = answers
             .iter()

@@ -127,7 +127,7 @@ fn waiting_for_set(facts: &Facts<'_>, since: &str) -> (Cause, String) {
         let reason = format!(
             "contract halted: {since}: era {} waits without a timer until somebody, whoever it \
              is, sends relaunch() to {}, which takes enough validators that said they are there; \
-             with many overdue forced transactions read docs/eras.md first",
+             with overdue forced transactions read docs/eras.md first",
             l1.era, l1.consensus
         );
         return (Cause::ContractHalted, reason);

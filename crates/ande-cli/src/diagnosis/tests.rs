@@ -115,6 +115,18 @@ fn two_of_four_are_down() {
 }
 
 #[test]
+fn two_of_four_run_with_keys_of_another_epoch() {
+    let mut all = nodes(|id, document| {
+        if id > 2 {
+            document["node"]["signer"] = json!(signer(id + 10));
+        }
+    });
+    all[3].url = "http://10.0.0.4:9090/".to_owned();
+    let words = [3, 4].map(|id| format!("(node-{id}) runs with the key {}", signer(id + 10)));
+    expect(&all, Cause::QuorumMissing, &[&words[0], &words[1]]);
+}
+
+#[test]
 fn a_timer_that_ran_out_is_said_to_have() {
     let mut all = nodes(|_, document| document["consensus"]["round_ms"] = json!(20_000));
     all[1] = silent(2);

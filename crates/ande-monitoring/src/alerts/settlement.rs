@@ -228,6 +228,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "\"insufficient funds\": see AndeSignerBalanceLow.",
             "A refusal by the contract: `settlement.last_error` names it; see AndeBatchRefused.",
             "No quorum for the checkpoint: validators differ in `batcher.interval_ms`, `batcher.idle_interval_ms` or `batcher.max_data_bytes`; the log says which. Give them the same values and restart them. If some have signed the batch already, the others need their values until it is posted.",
+            "No quorum for the last batch of an epoch, after validators changed their keys: run the old keys with their guards until it is posted.",
             "Very high fees on the settlement chain: the node replaces its transaction by itself, up to `l1.max_fee_wei` and `l1.max_blob_fee_wei`.",
         ],
         hides: &["AndeBatchesPile", "AndeSafeHeadStuck", "AndeEpochNotFrozen"],
@@ -298,6 +299,7 @@ pub(super) const ALERTS: &[Alert] = &[
                   again; a certificate that is not believed is collected anew.",
         look: &["curl -s $OPS/status | jq .settlement", "grep 'posting failed' $LOG | tail -n 5"],
         act: &[
+            "`ForcedOverdue`: a forced transaction waited too long behind unposted blocks. The batch passes half an hour after the last accepted one, unless that is a day overdue (docs/eras.md). Lower `batcher.max_unposted_bytes` if it repeats.",
             "`last_error` is the contract's own error. If it repeats, keep the log and the data directory: node and contract disagree.",
         ],
         hides: &[],

@@ -69,7 +69,7 @@ pub struct RawBatcher {
     /// Time without an accepted batch after which this node refuses transactions of clients,
     /// milliseconds, by the clock of the settlement chain: a day after the last batch blocks that are
     /// in none can become void. When absent twelve hours, or `interval_ms` and an hour if that is longer.
-    /// With a `haltTimeout` below a day in the contract, at most half of that.
+    /// With a `haltTimeout` below a day in the contract, at most five sixths of that.
     pub max_unposted_ms: Option<u64>,
     /// Time after which the next validator in the schedule posts instead, milliseconds.
     pub takeover_ms: u64,

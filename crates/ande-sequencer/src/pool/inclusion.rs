@@ -40,10 +40,10 @@ impl Inclusion {
     }
 }
 
-/// The configured limit counts on a day. Where a halt can come sooner, at most half of that time passes.
+/// The configured limit counts on a day. Where a halt can come sooner, a sixth of that time is left for posting.
 fn limit_before(halt_timeout: Option<Duration>, configured: Duration) -> Duration {
     let short = halt_timeout.filter(|timeout| *timeout < Duration::from_secs(86_400));
-    short.map_or(configured, |timeout| configured.min(timeout / 2))
+    short.map_or(configured, |timeout| configured.min(timeout / 6 * 5))
 }
 
 /// By the clock of the settlement chain, which goes on when it shows no new block; by the own one before its first.
@@ -60,7 +60,8 @@ mod tests {
     use std::time::Instant;
 
     use alloy_primitives::{Address, B256, U256};
-    use ande_l1::{ValidatorInfo, ValidatorStatus};
+    use ande_l1::{ContractConfig, ContractRelease, ValidatorInfo, ValidatorStatus};
+    use ande_primitives::{QuorumFraction, ScheduleMode, ScheduleRules};
 
     use super::*;
 
@@ -74,9 +75,25 @@ mod tests {
 
     #[test]
     fn a_short_halt_timeout_shortens_the_limit() {
-        let hours = |count| Duration::from_secs(count * HOUR);
-        for (halt, configured, limit) in [(2, 12, 1), (20, 1, 1), (24, 20, 20), (168, 25, 25)] {
-            assert_eq!(limit_before(Some(hours(halt)), hours(configured)), hours(limit));
+        let view = |halt_hours: u64, minutes: u64| L1View {
+            latest_time: minutes * 60,
+            latest_seen: Some(Instant::now() + Duration::from_secs(HOUR)),
+            accepted_at: Some(0),
+            config: Some(ContractConfig {
+                release: ContractRelease::V0_3,
+                l2_chain_id: 1,
+                rules: ScheduleRules::new(ScheduleMode::RoundRobin, 2, 2, 1).unwrap(),
+                quorum: QuorumFraction::MAJORITY,
+                min_validators: 1,
+                max_validators: 1,
+                min_stake: 1,
+                auto_launch: true,
+                halt_timeout: Duration::from_secs(halt_hours * HOUR),
+            }),
+            ..L1View::default()
+        };
+        for (halt_hours, minutes) in [(1, 50), (20, 720), (168, 720)] {
+            assert!(!refused(view(halt_hours, minutes)) && refused(view(halt_hours, minutes + 1)));
         }
     }
 

@@ -300,8 +300,9 @@ impl TransferArgs {
         let moves_at = bridge.movesAt().call().await?;
         let now = bridge.provider().get_block(BlockId::latest()).await?;
         let now = now.wrap_err("the settlement chain has no block")?.header.timestamp;
+        let state = bridge.state().call().await?;
         ensure!(
-            self.force || moves_at == 0 || now + bridge.state().call().await?.delay < moves_at,
+            self.force || moves_at == 0 || (now + state.delay).max(state.pauseEnd) < moves_at,
             "a successor takes the bridge over at {}, before this could be claimed, and may not pay it; --force sends it anyway",
             date(moves_at)
         );

@@ -10,8 +10,8 @@ use alloy::{
     providers::{Provider as _, ProviderBuilder},
 };
 use ande_contracts::{AndeConsensus, AndeToken, RunningChainCoordinator};
-use ande_devnet::{Account, Contracts, DeployPlan, deploy, parse_duration};
-use ande_l1::{Finality, L1Client, Timing, check_timing};
+use ande_devnet::{Account, Contracts, DeployPlan, deploy, has_configured, parse_duration};
+use ande_l1::{L1Client, Timing, check_timing};
 use ande_node::{
     config::{self, ClusterConfig, ClusterMember, NodeConfig, Overrides},
     read_configured_key, read_text, read_validator_key, replace_text,
@@ -63,7 +63,7 @@ pub(crate) struct Settle {
     #[arg(long, value_name = "BLOCKS", default_value_t = 100)]
     rotation_interval: u32,
     /// Such runs of blocks for which the validators stay the same
-    #[arg(long, value_name = "NUMBER", default_value_t = 6)]
+    #[arg(long, value_name = "NUMBER", default_value_t = 12)]
     windows_per_epoch: u32,
     /// Make the contracts although an epoch is shorter than a batch takes to be final: with another l1.finality or
     /// batcher.interval_ms to come
@@ -180,7 +180,7 @@ impl Settle {
             config.batcher.interval,
             config.l1.poll_interval,
         );
-        let timing = timing.measured(&client, Finality::Finalized).await?;
+        let timing = timing.measured(&client, config.l1.finality).await?;
         check_timing(self.epoch_blocks(), &timing).wrap_err(
             "the contracts would fix epochs that are too short: raise --windows-per-epoch, or give --allow-short-epochs",
         )
@@ -212,7 +212,9 @@ impl Settle {
             first_height: self.first_height(config, latest)?,
             first_era: last.era.0 + ROOM,
         };
-        self.check_epochs(config).await?;
+        if !has_configured(owner).await? {
+            self.check_epochs(config).await?;
+        }
         deploy(owner, &plan).await.map(|_| ())
     }
 

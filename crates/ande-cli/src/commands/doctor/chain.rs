@@ -29,6 +29,11 @@ pub(super) async fn settlement(
         one.l1.rpc_urls = vec![url.clone()];
         match ande_node::check_settlement(&one, genesis).await {
             Ok(()) => served = true,
+            Err(NodeError::Deployment(rare @ DeploymentError::HaltTooSoon { .. })) => {
+                served = true;
+                let remedy = "shorten these on all validators, or have the owner raise haltTimeout";
+                findings.warning("timing", rare.to_string(), remedy);
+            }
             Err(error) => {
                 // Something answers for this chain even if the settings do not fit it.
                 served |= matches!(
@@ -38,7 +43,6 @@ pub(super) async fn settlement(
                             DeploymentError::NoFinalBlock(_)
                                 | DeploymentError::NoBlobs
                                 | DeploymentError::NoStaging
-                                | DeploymentError::HaltTooSoon { .. }
                         )
                 );
                 refused(url, &error, findings);
@@ -88,9 +92,6 @@ fn refused(url: &Url, error: &NodeError, findings: &mut Findings) {
         }
         NodeError::Deployment(DeploymentError::NoStaging) => {
             ("l1-blobs", "set batcher.max_blobs = 6 on all validators at the same time")
-        }
-        NodeError::Deployment(DeploymentError::HaltTooSoon { .. }) => {
-            ("timing", "shorten these on all validators, or have the owner raise haltTimeout")
         }
         _ => ("l1-unreachable", "correct l1.rpc_urls, or start the settlement node"),
     };
@@ -150,6 +151,13 @@ pub(super) async fn validator(
     if !status.is_empty() {
         findings.fault("validator-status", format!("validator {id} is {status}"), remedy);
     }
+    if view.signer != signer {
+        findings.warning(
+            "key-replaced",
+            format!("validator {id} has replaced the key {signer} by {}", view.signer),
+            "restart with the new key when the last block before its epoch is safe, and not sooner",
+        );
+    }
     if view.p2pPeerId != node.0 {
         findings.fault(
             "node-id",
@@ -181,7 +189,7 @@ pub(super) async fn validator(
         );
     }
     match ask_one(http, url.as_str()).await {
-        Ok(status) if status.node.signer != Some(signer) => findings.fault(
+        Ok(status) if !keys.are_of(&status) => findings.fault(
             "endpoint-of-other",
             format!(
                 "node \"{}\" answers at the registered endpoint {endpoint}, not this one",

@@ -11,6 +11,7 @@ use ande_primitives::NodeId;
 use ande_store::{ChainReader, GuardError, check_guard};
 
 use super::finding::{Findings, whole};
+use crate::nodes::NodeStatus;
 
 /// What the key files say.
 #[derive(Clone, Copy, Debug, Default)]
@@ -18,6 +19,14 @@ pub(super) struct Identities {
     pub(super) validator: Option<Address>,
     pub(super) node: Option<NodeId>,
     pub(super) poster: Option<Address>,
+}
+
+impl Identities {
+    /// Whether a running node has these keys. Around a rotation it has only the node key.
+    pub(super) fn are_of(&self, status: &NodeStatus) -> bool {
+        status.node.signer == self.validator
+            || (self.node.is_some() && status.node.node_id == self.node)
+    }
 }
 
 /// Reads all keys as the node would.

@@ -24,7 +24,7 @@ pub(super) async fn running(
     let answer = ask_one(http, &local_url(config.ops_listen)).await;
     // Whose key cannot be read here would else be told to stop its only node.
     let is_unknown = config.keys.validator.is_some() && keys.validator.is_none();
-    answer.ok().filter(|status| is_unknown || status.node.signer == keys.validator)
+    answer.ok().filter(|status| is_unknown || keys.are_of(status))
 }
 
 /// Ports that are taken, doubled, or open to everybody.

@@ -76,8 +76,8 @@ pub(crate) enum ValidatorCommand {
     },
     /// Replace the key that votes; once per epoch
     ///
-    /// The old key votes until the first epoch whose set has the new one: stop its node only then,
-    /// and never run two nodes with one key.
+    /// The old key votes until the first epoch whose set has the new one, and signs the batch of the last block
+    /// before: stop its node only when that block is safe, and never run two nodes with one key.
     #[command(after_help = "Example:\n  \
         ande validator rotate-signer --config node.toml --new-key keys/next.key")]
     RotateSigner {
@@ -257,7 +257,7 @@ impl Done {
         }
         text.extend(
             self.new_key_from_epoch
-                .map(|epoch| format!("the new key votes from epoch {epoch} on\n")),
+                .map(|epoch| format!("the new key votes from epoch {epoch} on\nrestart the node with it when the last block before is safe\n")),
         );
         text.extend(self.leaves.iter().map(|words| format!("it leaves {words}\n")));
         text

@@ -202,16 +202,12 @@ async fn guardians_night(
     reader.run(&succeeding).await?;
     let late = "ande bridge deposit 1 --key my.key --node $L2 --l1-rpc $L1 || true";
     ensure!(reader.run(late).await?.contains("a successor takes the bridge over"));
+    let said = reader.run(&late.replace("deposit", "withdraw")).await?;
+    ensure!(said.contains("before this could be claimed"), "the pause is longer: {said}");
     cluster.pass_on_l1(HOUR * 24 * 59).await?;
     refused("paused").await?;
     cluster.pass_on_l1(HOUR * 24 * 12).await?;
     refused("handed over").await?;
-    ensure!(
-        reader
-            .run(&late.replace("deposit", "withdraw"))
-            .await?
-            .contains("before this could be claimed")
-    );
     ensure!(l1.get_balance(*bridge.address()).await? == held, "something was lost");
     reader.run(&leaving).await?;
     let paid = held - l1.get_balance(bridge.successor().call().await?).await?;

@@ -25,6 +25,11 @@ async fn a_validator_that_the_chain_waits_for_goes_on_with_a_new_key() -> Result
             let key = dir.join("next/validator.key");
             let address = ande_node::read_validator_key(&key)?.address();
             Account::bank(&cluster.cluster().l1_url())?.send_ether(address, wei(10)).await?;
+            let said = run("ande doctor --config node.toml || true", &variables, &dir).await?;
+            ensure!(said.contains("has replaced the key"), "{said}");
+            let said = run("ANDE_KEYS__VALIDATOR=next/validator.key ande doctor --json --config node.toml || true", &variables, &dir).await?;
+            let faults = ["key-", "port-taken", "endpoint-of-other"];
+            ensure!(!faults.iter().any(|check| said.contains(&format!("\"{check}"))), "{said}");
             let load = cluster.load(20).await?;
             cluster.wait_batched(first - 1, BUSY).await?;
             ensure!(cluster.height().await == first - 1, "the old key went on");
