@@ -37,8 +37,8 @@ pub struct SequencerConfig {
     /// How long this node has known a forced transaction to be final before it puts it into a
     /// block though some of the others do not say that they know it.
     pub forced_settling: Duration,
-    /// Whether each block built here has a second of its own, which nodes with an external
-    /// execution client insist on. For block times of at least a second.
+    /// Whether each block that this node builds or votes for has a second of its own, which external
+    /// execution clients insist on. For block times of at least a second.
     pub own_second: bool,
 }
 

@@ -7,6 +7,11 @@ use ande_primitives::{Epoch, Era, Height, Round};
 
 use crate::{BatchState, ChainIdentity, KvError, STORAGE_VERSION};
 
+/// An old log of the engine may not know the last vote.
+const AFTER_DAMAGE: &str = "move the data directory away, and keep it and the sign guard. Then let the node fetch the \
+    chain from its peers, or restore a backup without its directory `engine`. If no other node has the blocks, \
+    see \"When something is lost\" in the operator's guide";
+
 /// Why the store did not do what it was asked to.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
@@ -79,11 +84,7 @@ pub enum StoreError {
         source: sqlx::Error,
     },
     /// The database file is damaged.
-    #[error(
-        "the database file is damaged (noticed while trying to {doing}): restore the data \
-         directory from a backup, or move it away and let the node fetch the chain from its peers; \
-         keep the sign guard file in either case"
-    )]
+    #[error("the database file is damaged (noticed while trying to {doing}): {AFTER_DAMAGE}")]
     Damaged {
         /// What was tried.
         doing: &'static str,
@@ -92,11 +93,7 @@ pub enum StoreError {
         source: sqlx::Error,
     },
     /// A stored value is not what was written.
-    #[error(
-        "table {table}, row {row}: {reason}. The database is damaged: restore the data directory \
-         from a backup, or move it away and let the node fetch the chain from its peers; keep the \
-         sign guard file in either case"
-    )]
+    #[error("table {table}, row {row}: {reason}. The database is damaged: {AFTER_DAMAGE}")]
     Corrupt {
         /// Table of the value.
         table: &'static str,

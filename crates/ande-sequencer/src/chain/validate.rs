@@ -50,6 +50,12 @@ impl Chain {
         check_candidate(config.l2_chain_id, start, tip.forced, candidate)?;
         if stage == Stage::Candidate {
             check_time(candidate, now_ms(), config.clock_tolerance)?;
+            // Certified, it would stop every execution client at this height for good.
+            let second = candidate.block.header.timestamp_ms / 1_000;
+            if config.own_second && second <= tip.parent.timestamp_ms / 1_000 {
+                let reason = "the block is in its parent's second: does its proposer have another chain.block_time_ms?";
+                return Err(Verdict::Invalid(reason.into()));
+            }
         }
         let bytes = candidate.block.transactions.length();
         // The quorum may have had larger batches than this node is configured for.

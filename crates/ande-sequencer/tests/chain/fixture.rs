@@ -190,12 +190,21 @@ pub struct Node {
 impl Node {
     /// With the executor that executes nothing.
     pub async fn open(dir: &Path) -> Self {
+        Self::open_with(dir, false).await
+    }
+
+    /// The same for a chain whose blocks are a second or more apart.
+    pub async fn slow_with_sets(dir: &Path) -> Self {
+        Self::open_with(dir, true).await.and_sets().await
+    }
+
+    async fn open_with(dir: &Path, own_second: bool) -> Self {
         let genesis = NoneGenesis::new(L2_CHAIN);
         let store = open_store(dir, genesis.hash()).await;
         let index = Arc::new(StoreIndex(store.clone()));
         let executor = Arc::new(NoneExecutor::new(genesis, index));
         let pool = Pool::new(PoolLimits::default(), Arc::new(UnknownAccounts));
-        Self::assemble(store, executor, pool, Arc::default(), Ordering::Arrival, None).await
+        Self::assemble(store, executor, pool, Arc::default(), own_second, None).await
     }
 
     pub async fn with_sets(dir: &Path) -> Self {
@@ -224,7 +233,7 @@ impl Node {
         let limits = PoolLimits { block_gas_limit: reader.gas_limit(), ..limits };
         let pool = Pool::new(limits, accounts);
         let executor = wrap(executor);
-        Self::assemble(store, executor, pool, senders, Ordering::TipDescending, Some(reader)).await
+        Self::assemble(store, executor, pool, senders, false, Some(reader)).await
     }
 
     pub async fn evm_with_sets(dir: &Path) -> Self {
@@ -260,12 +269,13 @@ impl Node {
         executor: Arc<dyn Executor>,
         pool: Pool,
         senders: Arc<SenderCache>,
-        ordering: Ordering,
+        own_second: bool,
         evm: Option<EvmReader>,
     ) -> Self {
         let config = SequencerConfig {
             heartbeat: Duration::from_secs(3600),
-            ordering,
+            ordering: if evm.is_some() { Ordering::TipDescending } else { Ordering::Arrival },
+            own_second,
             bridge: evm.as_ref().and_then(EvmReader::bridge).map(|link| link.bridge),
             fee_recipient: Some(TIPS),
             ..SequencerConfig::new(L2_CHAIN)

@@ -36,6 +36,26 @@ async fn transactions_go_through_blocks_once_and_in_order() {
 }
 
 #[tokio::test]
+async fn where_blocks_are_slow_one_in_its_parents_second_gets_no_vote_and_is_followed() {
+    let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let (hasty, node) =
+        (Node::with_sets(dirs[0].path()).await, Node::slow_with_sets(dirs[1].path()).await);
+    let mut second = 0;
+    loop {
+        let (start, commit) = (node.chain.start_height().await.unwrap(), hasty.decide().await);
+        let before = std::mem::replace(&mut second, commit.block.header.timestamp_ms / 1_000);
+        let candidate = candidate(commit.block.clone(), Round(0));
+        let verdict = node.chain.validate(&start, &candidate).await;
+        assert_eq!(verdict == Verdict::Valid, second > before, "{verdict:?}");
+        assert_eq!(node.chain.adopt(&start, &candidate).await, Verdict::Valid);
+        node.chain.commit(commit).await.unwrap();
+        if second == before {
+            break;
+        }
+    }
+}
+
+#[tokio::test]
 async fn the_same_turn_gives_the_same_block_also_after_a_restart() {
     let dir = tempfile::tempdir().unwrap();
     let node = Node::with_sets(dir.path()).await;

@@ -43,7 +43,8 @@ pub enum GuardError {
     /// The guard of another key.
     #[error(
         "the sign guard {path} belongs to validator key {stored}, the configured key is {given}: \
-         every key needs a guard file of its own"
+         every key needs a guard file of its own. Keep this one with its key; after a rotation let keys.guard \
+         (ANDE_KEYS__GUARD under systemd) name the one beside the new key"
     )]
     WrongKey {
         /// The guard file.

@@ -14,7 +14,7 @@ use super::{
     finding::{Findings, whole},
     network::host,
 };
-use crate::{diagnosis::CLOCK_SKEW_MS, nodes::ask_one, output::plain};
+use crate::{diagnosis::CLOCK_SKEW_MS, nodes::ask_one, output::plain, send::quoted};
 
 /// Asks every endpoint what a node asks at its start. Whether one of them serves this chain.
 pub(super) async fn settlement(
@@ -87,11 +87,12 @@ fn refused(url: &Url, error: &NodeError, findings: &mut Findings) {
             "wait until the chain finalises; on one that does not know finality count blocks, as many as \
              it may ever take back",
         ),
-        NodeError::Deployment(DeploymentError::NoBlobs) => {
-            ("l1-blobs", "set batcher.max_blobs = 0 on all validators at the same time")
-        }
+        NodeError::Deployment(DeploymentError::NoBlobs) => (
+            "l1-blobs",
+            "try another endpoint first; if the chain has no blobs, change it as docs/batches.md says",
+        ),
         NodeError::Deployment(DeploymentError::NoStaging) => {
-            ("l1-blobs", "set batcher.max_blobs = 6 on all validators at the same time")
+            ("l1-blobs", "change it on one validator after the other, as docs/batches.md says")
         }
         _ => ("l1-unreachable", "correct l1.rpc_urls, or start the settlement node"),
     };
@@ -155,7 +156,7 @@ pub(super) async fn validator(
         findings.warning(
             "key-replaced",
             format!("validator {id} has replaced the key {signer} by {}", view.signer),
-            "restart with the new key when the last block before its epoch is safe, and not sooner",
+            "restart with the new key when the last block before its epoch is safe; after a halt at once",
         );
     }
     if view.p2pPeerId != node.0 {
@@ -165,7 +166,7 @@ pub(super) async fn validator(
                 "validator {id} is registered with node {}, keys.node is {node}",
                 ande_primitives::NodeId(view.p2pPeerId)
             ),
-            "use the node key that was registered, or `ande validator update --node-id`",
+            format!("use the node key that was registered, or, once per epoch: ande validator update --node-id {node} --endpoint {}", quoted(&plain(&view.rpcEndpoint))),
         );
     }
     let endpoint = plain(&view.rpcEndpoint);

@@ -41,7 +41,7 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
         match ande_node::read_configured_key(key) {
             Ok(key) => Some(key.address()),
             Err(error) => {
-                key_file(&error, "ande keys new --dir keys", findings);
+                key_file(&error, "ande keys new --dir new", findings);
                 None
             }
         }
@@ -54,7 +54,7 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
     let node = match config.keys.node.as_deref().map(ande_node::read_node_key).transpose() {
         Ok(key) => key.map(|key| key.id()),
         Err(error) => {
-            key_file(&error, "ande keys new --dir keys", findings);
+            key_file(&error, "ande keys new --dir new", findings);
             None
         }
     };
@@ -87,7 +87,9 @@ fn key_file(error: &KeyFileError, make: &str, findings: &mut Findings) {
     let (check, remedy) = match error {
         KeyFileError::Read { .. } | KeyFileError::Write { .. } => (
             "key-missing",
-            format!("correct the path under [keys], restore the file, or make one: `{make}`"),
+            format!(
+                "correct the path under [keys], restore the file, or take this one of the keys that `{make}` makes, and register it"
+            ),
         ),
         KeyFileError::Permissions { path, .. } => {
             ("key-permissions", format!("run: chmod 600 {}", path.display()))
@@ -104,7 +106,7 @@ fn key_file(error: &KeyFileError, make: &str, findings: &mut Findings) {
             "key-format",
             format!(
                 "restore the file from its backup, correct its path and password under [keys], or \
-                 make one: `{make}`"
+                 take this one of the keys that `{make}` makes, and register it"
             ),
         ),
     };
@@ -150,7 +152,8 @@ pub(super) fn guard(config: &NodeConfig, running: bool, findings: &mut Findings)
         Some(Err(error @ GuardError::Io { .. })) => findings.warning(
             "guard-file",
             whole(&error),
-            "correct keys.guard, or make its directory unless systemd does at the first start",
+            "if this key has ever signed, mount or move its guard here, or correct keys.guard; else make the \
+             directory, unless systemd does at the first start",
         ),
         Some(Err(error)) => findings.fault(
             "guard-file",
