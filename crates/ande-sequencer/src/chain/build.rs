@@ -65,7 +65,8 @@ impl Chain {
             return Err(AppError::Unavailable(format!("the tip moved to {}", tip.parent.height)));
         }
         let config = &self.parts.config;
-        let timestamp_ms = block_timestamp(now_ms(), tip.parent.timestamp_ms, config.own_second);
+        let (executed, now) = (self.parts.executor.head().await, now_ms());
+        let timestamp_ms = block_timestamp(now, tip.time_before(now, &executed), config.own_second);
         let fork = self.fork_at(timestamp_ms).map_err(AppError::Unavailable)?;
         let chosen = config.fee_recipient.filter(|_| fork >= Fork::Prague);
         let attributes = tip.attributes(timestamp_ms, chosen.unwrap_or(self.parts.signer));
@@ -333,7 +334,17 @@ fn block_timestamp(now_ms: u64, parent_ms: u64, own_second: bool) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use ande_execution::ExecHead;
+
     use super::*;
+
+    #[test]
+    fn the_first_block_is_not_in_the_second_of_the_genesis() {
+        let (hash, state_root) = (B256::ZERO, B256::ZERO);
+        let genesis = ExecHead { number: 0, hash, state_root, timestamp: 5 };
+        let first = |now| block_timestamp(now, Tip::genesis(hash).time_before(now, &genesis), true);
+        assert_eq!([4_999, 5_000, 5_999, 6_400].map(first), [4_999, 6_000, 6_000, 6_400]);
+    }
 
     #[test]
     fn blocks_get_a_second_of_their_own_where_it_is_asked_for() {

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use alloy_primitives::{Address, B256};
 use ande_consensus::Parent;
-use ande_execution::{Attributes, Payload};
+use ande_execution::{Attributes, ExecHead, Payload};
 use ande_primitives::Header;
 
 use super::candidate_rules::ForcedPosition;
@@ -36,6 +36,13 @@ impl Tip {
             forced: ForcedPosition { up_to: header.forced_up_to, acc: header.forced_acc },
             since: Instant::now(),
         }
+    }
+
+    /// The time that a block made at `at_ms` comes after. The genesis has its own only in the executor; while that is to come,
+    /// no block is executed.
+    pub(crate) fn time_before(&self, at_ms: u64, executed: &ExecHead) -> u64 {
+        let is_genesis_past = executed.number == 0 && executed.timestamp <= at_ms / 1_000;
+        if is_genesis_past { executed.timestamp * 1_000 } else { self.parent.timestamp_ms }
     }
 
     /// What a block that was made on this one is executed with. Its proposer chose who gets the tips.

@@ -51,8 +51,9 @@ impl Chain {
         if stage == Stage::Candidate {
             check_time(candidate, now_ms(), config.clock_tolerance)?;
             // Certified, it would stop every execution client at this height for good.
-            let second = candidate.block.header.timestamp_ms / 1_000;
-            if config.own_second && second <= tip.parent.timestamp_ms / 1_000 {
+            let time = candidate.block.header.timestamp_ms;
+            let before = tip.time_before(time, &self.parts.executor.head().await);
+            if config.own_second && time / 1_000 <= before / 1_000 {
                 let reason = "the block is in its parent's second: does its proposer have another chain.block_time_ms?";
                 return Err(Verdict::Invalid(reason.into()));
             }
