@@ -13,6 +13,8 @@ use super::{Keeper, LOOK_EVERY};
 
 /// Nothing is said of a standstill before it is this long, in settlement seconds.
 const STANDSTILL: u64 = 3_600;
+/// A relaunch may take so long to be final and have a batch.
+const UNTIL_FIRST_BATCH: u64 = 3_600;
 
 /// A call that somebody should make.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,7 +59,8 @@ impl Keeper {
         let coordinator = view.coordinators.present();
         let queue = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?;
         let delay = client.call(coordinator, &Coordinator::escapeDelayCall {}, at).await?;
-        if queue.head < queue.tail && queue.firstDueAt.saturating_add(delay) <= view.latest_time {
+        let first_batch = view.latest_time.saturating_add(UNTIL_FIRST_BATCH);
+        if queue.head < queue.tail && queue.firstDueAt.saturating_add(delay) <= first_batch {
             let not_before =
                 Some(client.call(coordinator, &Coordinator::escapableAtCall {}, at).await?);
             return Ok(Advice { contract: coordinator, function: "escapeBatch()", not_before });

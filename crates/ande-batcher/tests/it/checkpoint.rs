@@ -19,13 +19,14 @@ async fn a_batch_that_was_cut_with_another_key_is_posted() {
     log();
     let mut cluster = Cluster::start(4, BatcherConfig { enabled: false, ..config() }).await;
     cluster.blocks(5).await;
-    for index in 0..4 {
-        let node = &mut cluster.nodes[index];
+    for node in &mut cluster.nodes {
         let mut row = eventually("the batch is cut", async || node.row(1).await).await;
         row.attempt = (row.attempt + 1) % 4;
         node.store().update_batch(&row).await.unwrap();
         node.crash().await;
         node.config.enabled = true;
+    }
+    for index in 0..4 {
         cluster.restart(index).await;
     }
     cluster.until(1, ande_store::BatchState::Included).await;

@@ -299,7 +299,7 @@ pub(super) const ALERTS: &[Alert] = &[
                   again; a certificate that is not believed is collected anew.",
         look: &["curl -s $OPS/status | jq .settlement", "grep 'posting failed' $LOG | tail -n 5"],
         act: &[
-            "`ForcedOverdue`: a forced transaction waited too long behind unposted blocks. The batch passes half an hour after the last accepted one, unless that is a day overdue (docs/eras.md). Lower `batcher.max_unposted_bytes` if it repeats.",
+            "`ForcedOverdue`: a forced transaction waited too long behind unposted blocks. The batch passes half an hour after the last accepted one, unless the transaction is a day overdue (docs/eras.md). Lower `batcher.max_unposted_bytes` if it repeats.",
             "`last_error` is the contract's own error. If it repeats, keep the log and the data directory: node and contract disagree.",
         ],
         hides: &[],

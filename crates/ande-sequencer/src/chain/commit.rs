@@ -51,7 +51,7 @@ impl Chain {
         if let Some(membership) = &self.parts.membership {
             membership.follow(&commit.block).await?;
         }
-        *self.tip.lock() = Tip::of(header);
+        self.tip.lock().advance(header);
         let accepted = self.parts.store.heads().borrow().safe;
         {
             let mut unposted = self.unposted.lock();

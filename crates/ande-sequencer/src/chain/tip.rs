@@ -17,6 +17,8 @@ pub(crate) struct Tip {
     pub(crate) forced: ForcedPosition,
     /// When this node committed it.
     pub(crate) since: Instant,
+    /// Whether this process has seen a block certified in its parent's second. No execution client can follow such a chain.
+    pub(crate) shares_seconds: bool,
 }
 
 impl Tip {
@@ -26,6 +28,7 @@ impl Tip {
             execution_hash: genesis_hash,
             forced: ForcedPosition::default(),
             since: Instant::now(),
+            shares_seconds: false,
         }
     }
 
@@ -35,7 +38,14 @@ impl Tip {
             execution_hash: header.execution_hash,
             forced: ForcedPosition { up_to: header.forced_up_to, acc: header.forced_acc },
             since: Instant::now(),
+            shares_seconds: false,
         }
+    }
+
+    /// Moves on to the next block.
+    pub(crate) fn advance(&mut self, header: &Header) {
+        let is_same = header.timestamp_ms / 1_000 == self.parent.timestamp_ms / 1_000;
+        *self = Self { shares_seconds: self.shares_seconds || is_same, ..Self::of(header) };
     }
 
     /// The time that a block made at `at_ms` comes after. The genesis has its own only in the executor; while that is to come,

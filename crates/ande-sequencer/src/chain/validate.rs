@@ -53,8 +53,8 @@ impl Chain {
             // Certified, it would stop every execution client at this height for good.
             let time = candidate.block.header.timestamp_ms;
             let before = tip.time_before(time, &self.parts.executor.head().await);
-            if config.own_second && time / 1_000 <= before / 1_000 {
-                let reason = "the block is in its parent's second: does its proposer have another chain.block_time_ms?";
+            if config.own_second && !tip.shares_seconds && time / 1_000 <= before / 1_000 {
+                let reason = "the block is in its parent's second: chain.block_time_ms is a second or more here; is it equal on all validators?";
                 return Err(Verdict::Invalid(reason.into()));
             }
         }

@@ -40,18 +40,17 @@ async fn where_blocks_are_slow_one_in_its_parents_second_gets_no_vote_and_is_fol
     let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let (hasty, node) =
         (Node::with_sets(dirs[0].path()).await, Node::slow_with_sets(dirs[1].path()).await);
-    let mut second = 0;
-    loop {
+    let (mut second, mut shared) = (0, 0);
+    // After the first there is no client left to protect.
+    while shared < 2 {
         let (start, commit) = (node.chain.start_height().await.unwrap(), hasty.decide().await);
         let before = std::mem::replace(&mut second, commit.block.header.timestamp_ms / 1_000);
         let candidate = candidate(commit.block.clone(), Round(0));
         let verdict = node.chain.validate(&start, &candidate).await;
-        assert_eq!(verdict == Verdict::Valid, second > before, "{verdict:?}");
+        assert_eq!(verdict == Verdict::Valid, second > before || shared > 0, "{verdict:?}");
         assert_eq!(node.chain.adopt(&start, &candidate).await, Verdict::Valid);
         node.chain.commit(commit).await.unwrap();
-        if second == before {
-            break;
-        }
+        shared += usize::from(second == before);
     }
 }
 

@@ -13,6 +13,10 @@ use ande_store::{ChainReader, GuardError, check_guard};
 use super::finding::{Findings, whole};
 use crate::nodes::NodeStatus;
 
+/// That command refuses a directory that has the other key.
+const NEW_KEY: &str =
+    "take only this key from `ande keys new --dir new`; a validator must register it";
+
 /// What the key files say.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Identities {
@@ -41,7 +45,7 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
         match ande_node::read_configured_key(key) {
             Ok(key) => Some(key.address()),
             Err(error) => {
-                key_file(&error, "ande keys new --dir new", findings);
+                key_file(&error, findings);
                 None
             }
         }
@@ -54,7 +58,7 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
     let node = match config.keys.node.as_deref().map(ande_node::read_node_key).transpose() {
         Ok(key) => key.map(|key| key.id()),
         Err(error) => {
-            key_file(&error, "ande keys new --dir new", findings);
+            key_file(&error, findings);
             None
         }
     };
@@ -83,13 +87,11 @@ fn password_file(error: &KeyFileError, findings: &mut Findings) {
     findings.fault(check, whole(error), remedy);
 }
 
-fn key_file(error: &KeyFileError, make: &str, findings: &mut Findings) {
+fn key_file(error: &KeyFileError, findings: &mut Findings) {
     let (check, remedy) = match error {
         KeyFileError::Read { .. } | KeyFileError::Write { .. } => (
             "key-missing",
-            format!(
-                "correct the path under [keys], restore the file, or take this one of the keys that `{make}` makes, and register it"
-            ),
+            format!("correct the path under [keys], restore the file, or {NEW_KEY}"),
         ),
         KeyFileError::Permissions { path, .. } => {
             ("key-permissions", format!("run: chmod 600 {}", path.display()))
@@ -106,7 +108,7 @@ fn key_file(error: &KeyFileError, make: &str, findings: &mut Findings) {
             "key-format",
             format!(
                 "restore the file from its backup, correct its path and password under [keys], or \
-                 take this one of the keys that `{make}` makes, and register it"
+                 {NEW_KEY}"
             ),
         ),
     };
