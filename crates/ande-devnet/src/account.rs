@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use alloy::{
     network::{Ethereum, EthereumWallet, TransactionBuilder as _},
-    primitives::{Address, U256},
+    primitives::{Address, B256, U256},
     providers::{DynProvider, Provider, ProviderBuilder},
     rpc::types::{TransactionReceipt, TransactionRequest},
     signers::local::PrivateKeySigner,
@@ -86,7 +86,9 @@ impl Account {
                 revert.map_or_else(|| error.to_string(), |d| Reverted::decode(d).to_string())
             )
         })?;
-        let receipt = pending.get_receipt().await.wrap_err_with(|| what.to_owned())?;
+        let receipt = wait_for_receipt(&self.provider, *pending.tx_hash())
+            .await
+            .wrap_err_with(|| what.to_owned())?;
         if !receipt.status() {
             bail!("{what}: transaction {} reverted", receipt.transaction_hash);
         }
@@ -100,5 +102,18 @@ impl Account {
     pub async fn send_ether(&self, to: Address, wei: U256) -> Result<()> {
         let request = TransactionRequest::default().with_to(to).with_value(wei);
         self.send("send ether", request).await.map(|_| ())
+    }
+}
+
+/// Waits until a transaction is in a block. The library's way gives up when an endpoint shows the block before the receipt.
+///
+/// # Errors
+/// When the chain does not answer.
+pub async fn wait_for_receipt(provider: &impl Provider, hash: B256) -> Result<TransactionReceipt> {
+    loop {
+        if let Some(receipt) = provider.get_transaction_receipt(hash).await? {
+            return Ok(receipt);
+        }
+        tokio::time::sleep(provider.client().poll_interval()).await;
     }
 }

@@ -36,7 +36,7 @@ mod tools;
 mod transaction;
 mod wait;
 
-pub use account::Account;
+pub use account::{Account, wait_for_receipt};
 pub use ande_forks::Fork;
 pub use ande_node::config::Mode;
 pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID};

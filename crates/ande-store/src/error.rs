@@ -8,7 +8,7 @@ use ande_primitives::{Epoch, Era, Height, Round};
 use crate::{BatchState, ChainIdentity, KvError, STORAGE_VERSION};
 
 /// An old log of the engine may not know the last vote.
-const AFTER_DAMAGE: &str = "move the data directory away, and keep it and the sign guard. Then let the node fetch the \
+const AFTER_DAMAGE: &str = "keep the sign guard, and move the data directory away. Then let the node fetch the \
     chain from its peers, or restore a backup without its directory `engine`. If no other node has the blocks, \
     see \"When something is lost\" in the operator's guide";
 

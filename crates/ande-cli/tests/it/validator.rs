@@ -320,6 +320,28 @@ async fn nonces_of_a_top_up(replace: fn(TransactionRequest) -> TransactionReques
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_receipt_that_comes_after_its_block_is_waited_for() {
+    let l1 = TestL1::start(PLAN).await;
+    let endpoint = Liar::start(l1.anvil.url()).await;
+    endpoint.tell(Lie::NoReceipts);
+    l1.automine(false).await;
+    let bank = ande_devnet::Account::bank(endpoint.url().as_str()).unwrap();
+    let sending =
+        tokio::spawn(
+            async move { bank.send_ether(Address::repeat_byte(7), parse_ether("1")?).await },
+        );
+    for _ in 0..2 {
+        let before = endpoint.asked();
+        let has_looked =
+            async || (endpoint.asked() > before + 20 || sending.is_finished()).then_some(());
+        eventually("it has looked often", has_looked).await;
+        l1.mine(1).await;
+    }
+    endpoint.tell(Lie::None);
+    sending.await.unwrap().unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_transaction_that_is_not_shown_or_confirmed_is_not_signed_again() {
     let dir = tempfile::tempdir().unwrap();
     let l1 = TestL1::start(PLAN).await;

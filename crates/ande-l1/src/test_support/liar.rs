@@ -53,6 +53,8 @@ pub enum Lie {
     Gateway,
     /// Transactions that wait are not shown, as in a private pool.
     Private,
+    /// Blocks are shown before the receipts of their transactions.
+    NoReceipts,
     /// It takes transactions, and its answers to them get lost.
     Mute,
     /// Blocks have numbers that are so much higher than what contracts see, as on Arbitrum's chains.
@@ -285,7 +287,8 @@ fn bend_answer(method: &str, result: &mut Value, lie: Lie, ahead: bool) {
         (Lie::Private, "eth_getTransactionByHash") if result["blockNumber"].is_null() => {
             *result = Value::Null;
         }
-        (Lie::Forgetful(_), "eth_getTransactionByHash") => *result = Value::Null,
+        (Lie::Forgetful(_), "eth_getTransactionByHash")
+        | (Lie::NoReceipts, "eth_getTransactionReceipt") => *result = Value::Null,
         (Lie::OneLog, "eth_getLogs") => result.as_array_mut().unwrap().truncate(1),
         (Lie::State, "eth_call") => flip(result),
         (Lie::State, "eth_getLogs") => *result = json!([]),

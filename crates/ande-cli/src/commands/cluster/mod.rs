@@ -15,7 +15,7 @@ use alloy::{
     providers::{Provider as _, ProviderBuilder},
     rpc::types::TransactionRequest,
 };
-use ande_devnet::parse_duration;
+use ande_devnet::{parse_duration, wait_for_receipt};
 use ande_node::{
     CLUSTER_ADDRESS, ClusterChange,
     config::{ClusterConfig, ClusterMember, Mode, NodeConfig},
@@ -316,8 +316,9 @@ impl Change {
             payer.address()
         );
         let request = TransactionRequest::default().with_to(CLUSTER_ADDRESS).with_input(input);
-        let sent = provider.send_transaction(request).await?.with_timeout(Some(self.timeout));
-        let receipt = sent.get_receipt().await.wrap_err("the change is in no block yet")?;
+        let hash = *provider.send_transaction(request).await?.tx_hash();
+        let receipt = tokio::time::timeout(self.timeout, wait_for_receipt(&provider, hash)).await;
+        let receipt = receipt.wrap_err("the change is in no block yet")??;
         Ok(receipt.transaction_hash)
     }
 }
