@@ -98,13 +98,7 @@ impl NodeSettings {
         blocks: u64,
         block_time: Duration,
     ) -> Result<(), TimingError> {
-        let timing = Timing {
-            block_time,
-            batch_interval: self.batch_interval,
-            l1_block_time: Duration::ZERO,
-            l1_final_depth: 0,
-            poll_interval: self.l1_poll_interval,
-        };
+        let timing = Timing::at_best(block_time, self.batch_interval, self.l1_poll_interval);
         check_timing(blocks, &timing)
     }
 }
