@@ -21,6 +21,7 @@ pub(crate) fn build() -> Result<()> {
 /// The built program, with what it is to do.
 pub(crate) fn command(args: &[&str]) -> Command {
     let mut command = Command::new(root().join(target_dir()).join("debug/ande-generate"));
-    command.args(args).current_dir(root());
+    // It finds the repository as if cargo had started it.
+    command.args(args).current_dir(root()).env("CARGO_MANIFEST_DIR", root().join("xtask/generate"));
     command
 }

@@ -16,9 +16,10 @@ static DONE: Mutex<Vec<(String, Duration)>> = Mutex::new(Vec::new());
 /// Checks that this machine cannot run, each with the reason.
 static LEFT_OUT: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-/// Root of the repository.
+/// Root of the repository. What cargo says now counts: checkouts that share a target directory share this program.
 pub(crate) fn root() -> PathBuf {
-    let manifest = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let manifest = std::env::var_os("CARGO_MANIFEST_DIR");
+    let manifest = manifest.as_deref().map_or(Path::new(env!("CARGO_MANIFEST_DIR")), Path::new);
     manifest.parent().unwrap_or(manifest).to_path_buf()
 }
 

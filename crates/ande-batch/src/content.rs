@@ -16,12 +16,6 @@ pub struct BatchContent {
 }
 
 impl BatchContent {
-    /// Hashes of all transactions, in order.
-    #[must_use]
-    pub fn transaction_hashes(&self) -> Vec<B256> {
-        transaction_hashes(&self.blocks)
-    }
-
     /// Checks every rule that needs nothing but the content.
     ///
     /// # Errors

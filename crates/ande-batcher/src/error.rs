@@ -1,6 +1,6 @@
 //! What goes wrong with batches.
 
-use alloy_primitives::{Address, B256};
+use alloy_primitives::B256;
 use ande_batch::BatchError;
 use ande_consensus::{DataLayerError, SignError};
 use ande_l1::{L1Error, TxError};
@@ -147,9 +147,6 @@ pub enum BatcherError {
         /// Hash of that block here.
         own: B256,
     },
-    /// The poster is not in the committee.
-    #[error("{0} is not in the committee of the batch")]
-    NotAMember(Address),
 }
 
 impl BatcherError {

@@ -66,12 +66,6 @@ impl Ledger {
         &self.inner.store
     }
 
-    /// The rules that decide where batches end.
-    #[must_use]
-    pub fn rules(&self) -> &CutRules {
-        &self.inner.rules
-    }
-
     /// The batch before batch 1.
     #[must_use]
     pub fn genesis(&self) -> BatchTip {

@@ -53,12 +53,6 @@ impl Observation {
         self.count("/consensus/window")
     }
 
-    /// Epoch of the height being decided.
-    #[must_use]
-    pub fn epoch(&self) -> Option<u64> {
-        self.count("/consensus/epoch")
-    }
-
     /// Peers with an open consensus connection.
     #[must_use]
     pub fn peers(&self) -> u64 {

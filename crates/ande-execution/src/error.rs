@@ -76,12 +76,4 @@ pub enum PayloadError {
     /// One transaction twice.
     #[error("transaction {0} is twice in the block")]
     Duplicate(B256),
-    /// The header commits to other transactions.
-    #[error("the transactions have root {got}, the header says {expected}")]
-    TransactionsRoot {
-        /// Root in the header.
-        expected: B256,
-        /// Root of the transactions.
-        got: B256,
-    },
 }

@@ -90,14 +90,6 @@ impl Payload {
         outcomes.collect::<Result<_, _>>().map_err(|_| PayloadError::Shape("extraData"))
     }
 
-    /// State root after the block.
-    ///
-    /// # Errors
-    /// As [`decode_header`](Self::decode_header).
-    pub fn state_root(&self) -> Result<B256, PayloadError> {
-        Ok(self.decode_header()?.state_root)
-    }
-
     /// The decoded header of a payload that is one, whatever its parent.
     ///
     /// # Errors

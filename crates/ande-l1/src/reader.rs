@@ -71,12 +71,6 @@ impl L1Reader {
         &self.client
     }
 
-    /// The configuration.
-    #[must_use]
-    pub const fn config(&self) -> &L1Config {
-        &self.config
-    }
-
     /// Says how often to look.
     #[must_use]
     pub fn pace(&self) -> Pace {

@@ -124,12 +124,6 @@ impl PeerClient {
         Ok(Self { key, l2_chain_id, timeouts, http, sent: Arc::default() })
     }
 
-    /// Identity of this client.
-    #[must_use]
-    pub fn node_id(&self) -> NodeId {
-        self.key.id()
-    }
-
     /// Transactions that peers took from this client and its clones, once per peer.
     #[must_use]
     pub fn transactions_sent(&self) -> u64 {

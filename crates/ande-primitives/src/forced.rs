@@ -1,16 +1,33 @@
 //! Forced transactions: queued on the settlement chain, consumed in order by blocks.
 
-use alloy_primitives::{Address, B256, Bytes};
+use alloy_primitives::{Address, B256, Bytes, keccak256};
 use alloy_rlp::{RlpDecodable, RlpEncodable};
+use alloy_sol_types::SolValue as _;
 use serde::{Deserialize, Serialize};
 
-use crate::{Canonical, DecodeError, forced_accumulator};
+use crate::{Canonical, DecodeError};
 
 /// Most entries of the queue that one batch, and so one block, consumes (the coordinator's
 /// `maxForcedPerBatch`).
 pub const MAX_FORCED_PER_BATCH: u64 = 32;
 /// Largest raw transaction in the queue.
 pub const MAX_FORCED_BYTES: usize = 32_768;
+
+/// Accumulator of the forced queue after entry `index`:
+/// `keccak256(abi.encode(previous, sender, index, l1Block, l1Timestamp, keccak256(rawTx)))`.
+/// `previous` is that of the entry before, zero for entry 0.
+#[must_use]
+pub fn forced_accumulator(
+    previous: B256,
+    sender: Address,
+    index: u64,
+    l1_block: u64,
+    l1_timestamp: u64,
+    raw_transaction: &[u8],
+) -> B256 {
+    let entry = (previous, sender, index, l1_block, l1_timestamp, keccak256(raw_transaction));
+    keccak256(entry.abi_encode_params())
+}
 
 /// An entry of the forced queue.
 #[derive(Clone, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]

@@ -89,14 +89,3 @@ impl Term {
         Skip((self.0 & 0xffff) as u32)
     }
 }
-
-impl Height {
-    /// The height before this one, none for genesis.
-    #[must_use]
-    pub const fn previous(self) -> Option<Self> {
-        match self.0.checked_sub(1) {
-            Some(height) => Some(Self(height)),
-            None => None,
-        }
-    }
-}

@@ -25,8 +25,7 @@ mod typed_data;
 
 pub use batch::{
     BATCH_HEADER_VERSION, BatchHeader, DaKind, DaPointer, MAX_SKIP_RECORDS, SkipRecord,
-    SkipRecordError, blob_commitment, decode_skip_records, encode_skip_records, forced_accumulator,
-    genesis_batch_hash,
+    SkipRecordError, blob_commitment, decode_skip_records, encode_skip_records, genesis_batch_hash,
 };
 pub use block::{
     Block, BlockError, Header, MAX_BLOCK_BYTES, MAX_BLOCK_TRANSACTIONS, MAX_EXECUTION_HEADER_BYTES,
@@ -40,7 +39,9 @@ pub use committee::{
     Committee, CommitteeError, MAX_COMMITTEE, MAX_TOTAL_WEIGHT, Member, QuorumFraction,
 };
 pub use epoch_set::EpochSet;
-pub use forced::{ForcedOutcome, ForcedTransaction, MAX_FORCED_BYTES, MAX_FORCED_PER_BATCH};
+pub use forced::{
+    ForcedOutcome, ForcedTransaction, MAX_FORCED_BYTES, MAX_FORCED_PER_BATCH, forced_accumulator,
+};
 pub use ids::{Epoch, Era, Height, Round, Skip, Term, Window};
 pub use keys::{KeyError, NodeId, NodeKey, NodeSignature, ValidatorKey};
 pub use lineage::{Lineage, MAX_BATCH_BLOCKS, MAX_BATCH_TRANSACTIONS};

@@ -40,19 +40,6 @@ impl Store {
         Ok(done.rows_affected() > 0)
     }
 
-    /// Up to `limit` proofs, oldest first.
-    ///
-    /// # Errors
-    /// The database cannot be read or a row is damaged.
-    pub async fn evidence(&self, limit: usize) -> Result<Vec<Evidence>, StoreError> {
-        let rows = sqlx::query("SELECT id, slot, body FROM evidence ORDER BY id LIMIT ?")
-            .bind(limit_to_sql(limit))
-            .fetch_all(&self.inner.readers)
-            .await
-            .map_err(StoreError::sql("read evidence"))?;
-        rows.iter().map(decode).collect()
-    }
-
     /// Up to `limit` proofs that are not marked as reported, oldest first.
     ///
     /// # Errors

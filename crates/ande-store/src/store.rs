@@ -48,7 +48,6 @@ pub struct Store {
 
 #[derive(Debug)]
 pub(crate) struct Inner {
-    pub(crate) dir: PathBuf,
     pub(crate) identity: ChainIdentity,
     pub(crate) writer: SqlitePool,
     pub(crate) readers: SqlitePool,
@@ -110,7 +109,6 @@ impl Store {
         let journal = Journal::start(writer.clone(), &readers).await?;
         let heads = watch::Sender::new(heads_of(tip.height, settled));
         let inner = Inner {
-            dir: dir.to_owned(),
             identity,
             writer,
             readers,
@@ -135,12 +133,6 @@ impl Store {
     #[must_use]
     pub fn identity(&self) -> &ChainIdentity {
         &self.inner.identity
-    }
-
-    /// The data directory.
-    #[must_use]
-    pub fn dir(&self) -> &Path {
-        &self.inner.dir
     }
 
     /// The three heads. Changes after the data they name can be read.

@@ -45,9 +45,10 @@ enum What {
     },
 }
 
-/// Root of the repository.
+/// Root of the repository, also when another checkout has built this program.
 fn root() -> PathBuf {
-    let manifest = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let manifest = std::env::var_os("CARGO_MANIFEST_DIR");
+    let manifest = manifest.as_deref().map_or(Path::new(env!("CARGO_MANIFEST_DIR")), Path::new);
     manifest.ancestors().nth(2).unwrap_or(manifest).to_path_buf()
 }
 

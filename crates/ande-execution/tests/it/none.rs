@@ -101,7 +101,6 @@ async fn headers_are_cancun_headers() {
     let hashes = payload.transactions.hashes();
     let running = [genesis.state_root.as_slice(), hashes[0].as_slice(), hashes[1].as_slice()];
     assert_eq!(header.state_root, keccak256(running.concat()));
-    assert_eq!(payload.state_root(), Ok(header.state_root));
     let head = executor.head().await;
     assert_eq!((head.number, head.hash, head.state_root), (1, payload.hash(), header.state_root));
 }

@@ -19,7 +19,7 @@ use super::{
     forced_entries::{ForcedPlan, count_included},
     ordering::{judge_order, reorder},
     pace::{LITTLE_GAS, Pace},
-    tip::Tip,
+    tip::{Tip, next_second},
     unavailable,
     unposted::room,
 };
@@ -65,8 +65,8 @@ impl Chain {
             return Err(AppError::Unavailable(format!("the tip moved to {}", tip.parent.height)));
         }
         let config = &self.parts.config;
-        let (executed, now) = (self.parts.executor.head().await, now_ms());
-        let timestamp_ms = block_timestamp(now, tip.time_before(now, &executed), config.own_second);
+        let now = now_ms();
+        let timestamp_ms = block_timestamp(now, tip.time_before(now), config.own_second);
         let fork = self.fork_at(timestamp_ms).map_err(AppError::Unavailable)?;
         let chosen = config.fee_recipient.filter(|_| fork >= Fork::Prague);
         let attributes = tip.attributes(timestamp_ms, chosen.unwrap_or(self.parts.signer));
@@ -328,21 +328,20 @@ fn refused(chosen: &[Bytes], included: &[Bytes], forced: usize) -> Vec<B256> {
 /// has one of its own. With blocks a second or more apart that is at most a few milliseconds ahead
 /// of the clock.
 fn block_timestamp(now_ms: u64, parent_ms: u64, own_second: bool) -> u64 {
-    let earliest = if own_second { (parent_ms / 1_000 + 1) * 1_000 } else { parent_ms };
+    let earliest = if own_second { next_second(parent_ms) } else { parent_ms };
     now_ms.max(earliest)
 }
 
 #[cfg(test)]
 mod tests {
-    use ande_execution::ExecHead;
+    use ande_execution::NoneGenesis;
 
     use super::*;
 
     #[test]
     fn the_first_block_is_not_in_the_second_of_the_genesis() {
-        let (hash, state_root) = (B256::ZERO, B256::ZERO);
-        let genesis = ExecHead { number: 0, hash, state_root, timestamp: 5 };
-        let first = |now| block_timestamp(now, Tip::genesis(hash).time_before(now, &genesis), true);
+        let genesis = Tip::genesis(&NoneGenesis { timestamp: 5, ..NoneGenesis::new(1) }.payload());
+        let first = |now| block_timestamp(now, genesis.time_before(now), true);
         assert_eq!([4_999, 5_000, 5_999, 6_400].map(first), [4_999, 6_000, 6_000, 6_400]);
     }
 

@@ -20,7 +20,7 @@ impl<'a, E: Executor + ?Sized> Replay<'a, E> {
     /// From block 0 on, for an executor that has nothing but it.
     #[must_use]
     pub fn from_genesis(executor: &'a E) -> Self {
-        Self { executor, tip: Tip::genesis(executor.genesis().hash()) }
+        Self { executor, tip: Tip::genesis(&executor.genesis()) }
     }
 
     pub(crate) const fn after(executor: &'a E, tip: Tip) -> Self {

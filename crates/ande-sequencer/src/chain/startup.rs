@@ -39,7 +39,7 @@ pub(super) async fn catch_up(
     store: &Store,
     executor: &dyn Executor,
 ) -> Result<Tip, SequencerError> {
-    let genesis = Tip::genesis(executor.genesis().hash());
+    let genesis = Tip::genesis(&executor.genesis());
     let stored = store.tip().await?;
     let tip = stored.as_ref().map_or(genesis, |commit| Tip::of(&commit.block.header));
     let payload = stored.as_ref().map(|commit| Payload::of_block(&commit.block));

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use alloy_primitives::{Address, B256};
 use ande_consensus::Parent;
-use ande_execution::{Attributes, ExecHead, Payload};
+use ande_execution::{Attributes, Payload};
 use ande_primitives::Header;
 
 use super::candidate_rules::ForcedPosition;
@@ -17,16 +17,20 @@ pub(crate) struct Tip {
     pub(crate) forced: ForcedPosition,
     /// When this node committed it.
     pub(crate) since: Instant,
+    /// Time of the genesis while that is the tip. [`Parent`] has none for it.
+    genesis_ms: Option<u64>,
     /// Whether this process has seen a block certified in its parent's second. No execution client can follow such a chain.
     pub(crate) shares_seconds: bool,
 }
 
 impl Tip {
-    pub(crate) fn genesis(genesis_hash: B256) -> Self {
+    pub(crate) fn genesis(genesis: &Payload) -> Self {
+        let genesis_hash = genesis.hash();
         Self {
             parent: Parent::genesis(genesis_hash),
             execution_hash: genesis_hash,
             forced: ForcedPosition::default(),
+            genesis_ms: genesis.decode_header().ok().map(|it| it.timestamp.saturating_mul(1_000)),
             since: Instant::now(),
             shares_seconds: false,
         }
@@ -37,6 +41,7 @@ impl Tip {
             parent: Parent::of(header),
             execution_hash: header.execution_hash,
             forced: ForcedPosition { up_to: header.forced_up_to, acc: header.forced_acc },
+            genesis_ms: None,
             since: Instant::now(),
             shares_seconds: false,
         }
@@ -44,15 +49,13 @@ impl Tip {
 
     /// Moves on to the next block.
     pub(crate) fn advance(&mut self, header: &Header) {
-        let is_same = header.timestamp_ms / 1_000 == self.parent.timestamp_ms / 1_000;
+        let is_same = header.timestamp_ms < next_second(self.parent.timestamp_ms);
         *self = Self { shares_seconds: self.shares_seconds || is_same, ..Self::of(header) };
     }
 
-    /// The time that a block made at `at_ms` comes after. The genesis has its own only in the executor; while that is to come,
-    /// no block is executed.
-    pub(crate) fn time_before(&self, at_ms: u64, executed: &ExecHead) -> u64 {
-        let is_genesis_past = executed.number == 0 && executed.timestamp <= at_ms / 1_000;
-        if is_genesis_past { executed.timestamp * 1_000 } else { self.parent.timestamp_ms }
+    /// The time that a block made at `at_ms` comes after. While that of the genesis is to come, no block is executed.
+    pub(crate) fn time_before(&self, at_ms: u64) -> u64 {
+        self.genesis_ms.filter(|genesis| *genesis <= at_ms).unwrap_or(self.parent.timestamp_ms)
     }
 
     /// What a block that was made on this one is executed with. Its proposer chose who gets the tips.
@@ -71,4 +74,9 @@ impl Tip {
             parent_consensus_hash: self.parent.hash,
         }
     }
+}
+
+/// When the second after that of a time begins.
+pub(crate) const fn next_second(time_ms: u64) -> u64 {
+    (time_ms / 1_000 + 1) * 1_000
 }

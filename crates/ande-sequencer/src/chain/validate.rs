@@ -15,7 +15,7 @@ use super::{
     candidate_rules::{check_candidate, check_time},
     forced_entries::check_outcomes,
     ordering::{base_fee, judge_order},
-    tip::Tip,
+    tip::{Tip, next_second},
 };
 
 /// What is being judged.
@@ -52,8 +52,8 @@ impl Chain {
             check_time(candidate, now_ms(), config.clock_tolerance)?;
             // Certified, it would stop every execution client at this height for good.
             let time = candidate.block.header.timestamp_ms;
-            let before = tip.time_before(time, &self.parts.executor.head().await);
-            if config.own_second && !tip.shares_seconds && time / 1_000 <= before / 1_000 {
+            if config.own_second && !tip.shares_seconds && time < next_second(tip.time_before(time))
+            {
                 let reason = "the block is in its parent's second: chain.block_time_ms is a second or more here; is it equal on all validators?";
                 return Err(Verdict::Invalid(reason.into()));
             }

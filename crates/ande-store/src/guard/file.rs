@@ -28,7 +28,7 @@ const MAGIC: &[u8; 8] = b"ANDEGRD\n";
 const BLOCK: usize = 512;
 const SUM: usize = 32;
 const CONTENT: usize = BLOCK - SUM;
-/// Blocks after the first: 2 MiB, a day of votes at two seconds a block.
+/// Blocks after the first: 2 MiB, an hour of votes at two seconds a block.
 const CAPACITY: usize = 4095;
 const FILE_BYTES: usize = BLOCK * (1 + CAPACITY);
 /// How often an open is retried when another process replaces the file meanwhile.

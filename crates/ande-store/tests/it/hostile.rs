@@ -86,7 +86,6 @@ async fn read_all(dir: &Path) -> Vec<StoreError> {
         store.batch_of_height(Height(3)),
         store.open_l1_txs(Address::repeat_byte(4)),
         store.l1_txs_for("batch:1"),
-        store.evidence(100),
         store.unreported_evidence(100),
         store.peers(),
         store.meta("key"),

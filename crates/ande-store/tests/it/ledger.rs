@@ -201,8 +201,8 @@ async fn evidence_is_stored_once_and_bounded() {
     for height in 6..80 {
         store.put_evidence(&evidence(1, height)).await.unwrap();
     }
-    assert_eq!(store.evidence(1).await.unwrap(), vec![proof]);
-    assert_eq!(store.evidence(1000).await.unwrap().len(), 65);
+    assert_eq!(store.unreported_evidence(1).await.unwrap(), vec![proof]);
+    assert_eq!(store.unreported_evidence(1000).await.unwrap().len(), 65);
     store.mark_reported(&proof).await.unwrap();
     assert_eq!(store.unreported_evidence(1).await.unwrap(), vec![evidence(2, 5)]);
     store.close().await;
