@@ -167,7 +167,7 @@ pub fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if error.is::<BadNews>() => ExitCode::from(BAD_NEWS),
         Err(error) => {
-            note(&ande_node::without_secrets(&format!("{error:#}")));
+            note(&format!("{error:#}"));
             ExitCode::from(FAILED)
         }
     }

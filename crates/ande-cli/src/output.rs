@@ -15,10 +15,14 @@ pub(crate) struct Output {
 impl Output {
     /// An answer that is the same in both forms.
     pub(crate) fn text(self, text: &str) -> Result<()> {
+        self.offer(text).map(drop)
+    }
+
+    /// The same; false when the reader of a pipe has seen enough.
+    pub(crate) fn offer(self, text: &str) -> Result<bool> {
         match std::io::stdout().write_all(text.as_bytes()) {
-            // The reader of a pipe has seen enough.
-            Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(()),
-            result => Ok(result?),
+            Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(false),
+            result => Ok(result.map(|()| true)?),
         }
     }
 
@@ -57,10 +61,10 @@ fn visible(c: char) -> char {
     if c.is_control() { '\u{fffd}' } else { c }
 }
 
-/// What the user should know beside the answer.
+/// What the user should know beside the answer, without the keys of endpoints.
 #[allow(clippy::print_stderr, reason = "notes belong on standard error")]
 pub(crate) fn note(text: &str) {
-    eprintln!("ande: {text}");
+    eprintln!("ande: {}", ande_node::without_secrets(text));
 }
 
 /// Columns of text, each as wide as its widest cell; the last one is not padded.

@@ -28,8 +28,9 @@ pub(crate) struct Step {
 }
 
 impl Step {
-    /// A step that is in a block.
-    pub(crate) const fn done(cast: String, receipt: &TransactionReceipt) -> Self {
+    /// A step that is in a block. Nobody runs its line any more, so that has no key of an endpoint.
+    pub(crate) fn done(cast: &str, receipt: &TransactionReceipt) -> Self {
+        let cast = ande_node::without_secrets(cast);
         Self { cast, transaction: Some(receipt.transaction_hash), gas: Some(receipt.gas_used) }
     }
 
@@ -63,7 +64,7 @@ pub(crate) async fn send<P: Provider, D: CallDecoder>(
     payer: &PrivateKeySigner,
     cast: String,
 ) -> Result<Step> {
-    Ok(Step::done(cast, &send_for_receipt(call, payer).await?))
+    Ok(Step::done(&cast, &send_for_receipt(call, payer).await?))
 }
 
 /// As [`send`], for who needs the events.

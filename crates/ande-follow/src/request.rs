@@ -16,7 +16,7 @@ const TRANSFER: Duration = Duration::from_secs(15);
 pub enum SourceError {
     /// It does not answer, or too slowly.
     #[error(transparent)]
-    Http(#[from] reqwest::Error),
+    Http(reqwest::Error),
     /// It has removed the block, or never had it.
     #[error(
         "it does not keep blocks that old; `ande snapshot fetch` gets the state of a newer one"
@@ -34,6 +34,13 @@ pub enum SourceError {
     /// It has fewer blocks than this node.
     #[error("its latest block is {0}")]
     Behind(Height),
+}
+
+impl From<reqwest::Error> for SourceError {
+    /// The address may have a password or the key of a provider.
+    fn from(error: reqwest::Error) -> Self {
+        Self::Http(error.without_url())
+    }
 }
 
 impl SourceError {

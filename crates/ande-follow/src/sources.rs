@@ -184,7 +184,7 @@ impl Sources {
         }
         self.resting.remove(source);
         if self.followed.as_ref() != Some(source) {
-            info!(%source, latest = self.latest.0, "following");
+            info!(source = shown(source), latest = self.latest.0, "following");
             self.followed = Some(source.clone());
         }
         Ok(commit)
@@ -226,7 +226,7 @@ impl Sources {
         let rest = REST[0].saturating_mul(1 << (*failures).min(6)).min(REST[1]);
         *failures = failures.saturating_add(1);
         *until = Instant::now() + rest;
-        warn!(%source, %error, "no block from this source, taking the next one");
+        warn!(source = shown(source), %error, "no block from this source, taking the next one");
         self.turn();
     }
 
@@ -288,7 +288,12 @@ impl Sources {
             let blocks: Vec<_> =
                 futures::stream::iter(blocks).buffered(AHEAD as usize).try_collect().await?;
             self.ahead = blocks.into_iter().map_while(|(_, block)| block).collect();
-            debug!(%source, height = height.0, blocks = self.ahead.len(), "catching up");
+            debug!(
+                source = shown(source),
+                height = height.0,
+                blocks = self.ahead.len(),
+                "catching up"
+            );
             return Ok(());
         }
         let (latest, block) = get(&self.http, source, height, wait).await?;
@@ -299,4 +304,9 @@ impl Sources {
         self.ahead.extend(block);
         Ok(())
     }
+}
+
+/// A source for the log: user, path and query may be secrets.
+fn shown(source: &Url) -> impl tracing::Value {
+    tracing::field::display(source.origin().ascii_serialization())
 }

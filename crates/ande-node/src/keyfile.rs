@@ -16,7 +16,7 @@ use eth_keystore::KeystoreError;
 use rand::RngCore as _;
 use zeroize::Zeroizing;
 
-use crate::{keystore::is_keystore, text_file::read_text};
+use crate::{keystore::is_keystore, secrets::is_secret, text_file::read_text};
 
 /// Directories whose files are secrets mounted by a supervisor that controls access itself.
 const SECRET_MOUNT: &str = "/run/secrets";
@@ -33,6 +33,9 @@ pub enum KeyFileError {
         #[source]
         source: std::io::Error,
     },
+    /// The secret itself in place of a file's name, which every other error shows.
+    #[error("a key or token stands in place of a file's name: write it into a file, and name that")]
+    NotAFile,
     /// Not writable by us, or there already: a key is never replaced.
     #[error("key file {path} cannot be made")]
     Write {
@@ -269,8 +272,11 @@ pub fn write_secret(path: &Path, text: &str) -> Result<(), KeyFileError> {
 /// Reads a file that nobody else can read.
 ///
 /// # Errors
-/// [`KeyFileError::Read`] and [`KeyFileError::Permissions`].
+/// [`KeyFileError::Read`], [`KeyFileError::NotAFile`] and [`KeyFileError::Permissions`].
 pub fn read_secret(path: &Path) -> Result<Zeroizing<String>, KeyFileError> {
+    if is_secret(path) {
+        return Err(KeyFileError::NotAFile);
+    }
     let failed = |source| KeyFileError::Read { path: path.into(), source };
     check_permissions(path).map_err(failed)??;
     read_text(path).map_err(failed)
@@ -306,6 +312,18 @@ fn digits(text: &str) -> &str {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
+
+    #[test]
+    fn a_secret_in_place_of_its_file_is_not_shown() {
+        let key = "ab".repeat(32);
+        for secret in [&format!("0x{key}"), &key, "eyJhbGciOiJIUzI1NiJ9.e30.c2ln"] {
+            let error = read_secret(&Path::new("/etc/ande").join(secret)).unwrap_err();
+            assert!(matches!(error, KeyFileError::NotAFile), "{error}");
+        }
+        let (dir, path) = key_file("1", 0o600);
+        std::fs::rename(path, dir.path().join(&key)).unwrap();
+        assert_eq!(*read_secret(&dir.path().join(&key)).unwrap(), "1", "a file may have any name");
+    }
 
     pub(crate) fn key_file(content: &str, mode: u32) -> (tempfile::TempDir, PathBuf) {
         let dir = tempfile::tempdir().unwrap();

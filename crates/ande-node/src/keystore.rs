@@ -1,6 +1,6 @@
 //! Keystores of wallets ("Web3 Secret Storage", version 3): a secp256k1 key under a password.
 
-use std::path::Path;
+use std::{fs::Permissions, os::unix::fs::PermissionsExt as _, path::Path};
 
 use ande_primitives::ValidatorKey;
 use eth_keystore::{EthKeystore, KdfparamsType};
@@ -93,8 +93,10 @@ pub fn write_keystore(path: &Path, key: &ValidatorKey, password: &str) -> Result
 
 /// A directory for the library's file, also in a container that may write nowhere else.
 fn scratch() -> std::io::Result<tempfile::TempDir> {
-    tempfile::tempdir().or_else(|error| {
-        tempfile::tempdir_in("/dev/shm").map_err(|_| {
+    let mut private = tempfile::Builder::new();
+    private.permissions(Permissions::from_mode(0o700));
+    private.tempdir().or_else(|error| {
+        private.tempdir_in("/dev/shm").map_err(|_| {
             std::io::Error::other(format!(
                 "a keystore needs a directory to write in; set TMPDIR: {error}"
             ))
@@ -161,9 +163,13 @@ fn check(text: &str) -> Result<(), &'static str> {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt as _;
-
     use super::*;
+
+    #[test]
+    fn nobody_else_sees_the_copy_of_a_keystore() {
+        let dir = scratch().unwrap();
+        assert_eq!(dir.path().metadata().unwrap().permissions().mode() & 0o077, 0);
+    }
 
     /// A test vector of the format's definition.
     const PBKDF2: &str = r#"{"crypto":{"cipher":"aes-128-ctr",

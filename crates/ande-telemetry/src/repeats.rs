@@ -1,4 +1,4 @@
-//! Lines that a library repeats while nothing changes.
+//! Lines that are repeated while nothing changes.
 
 use std::{
     collections::HashMap,

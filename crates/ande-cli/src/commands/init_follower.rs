@@ -90,6 +90,9 @@ coordinator = "{coordinator}"
             chain.l2_chain_id, chain.block_time_ms, chain.heartbeat_ms, self.l1_rpc,
         );
         std::fs::write(&file, text)?;
+        if ande_node::without_secrets(self.l1_rpc.as_str()) != self.l1_rpc.as_str() {
+            note(&format!("{} has the key of the endpoint: mind who can read it", file.display()));
+        }
         config::load(&file, &Overrides::default())
             .wrap_err("the node's answers make no configuration")?;
         note("compare the contracts with those that the operators of the chain publish");

@@ -9,6 +9,8 @@ use std::{
 use alloy_primitives::Address;
 use url::Url;
 
+use crate::secrets::address_shown;
+
 /// Everything that is wrong with a configuration.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("configuration is not usable:\n  - {}", .0.join("\n  - "))]
@@ -136,6 +138,7 @@ impl Checker {
     pub(crate) fn url(&mut self, key: &str, text: &str, example: &str) -> Option<Url> {
         let url = http_url(text);
         if url.is_none() {
+            let text = address_shown(text);
             self.problem(format!("{key} = \"{text}\" is not an http(s) URL such as {example}"));
         }
         url
@@ -146,7 +149,8 @@ impl Checker {
         for text in urls {
             match http_url(text) {
                 Some(url) => parsed.push(url),
-                None => self.problem(format!("{key}: \"{text}\" is not an http(s) URL")),
+                None => self
+                    .problem(format!("{key}: \"{}\" is not an http(s) URL", address_shown(text))),
             }
         }
         parsed

@@ -11,15 +11,19 @@ use super::{
     l2_variables::L2Variables,
     layers::{OLDER_NAMES, layers},
 };
+use crate::secrets::is_secret;
 
 /// Keys of endpoints: what follows the host, and what precedes it, may be a secret.
-const ENDPOINTS: [&str; 5] = [
+const ENDPOINTS: [&str; 6] = [
+    "follow.sources",
     "l1.rpc_urls",
     "l1.beacon_urls",
     "execution_client.url",
     "execution_client.builder_url",
     "celestia.url",
 ];
+/// Beginnings of the keys that name the file of a secret.
+const SECRET_FILES: [&str; 3] = ["keys.", "celestia.token", "execution_client.jwt_secret"];
 
 /// A value and where it was set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -60,7 +64,13 @@ pub fn explain(file: &Path) -> Result<Vec<Setting>, ConfigError> {
             Some(name) if name.contains("TOML") => "file",
             _ => "default",
         };
-        let value = if ENDPOINTS.contains(&key) { hidden(value) } else { value.clone() };
+        let is_shown = |name: &str| !is_secret(&file.with_file_name(name));
+        let names_file = SECRET_FILES.iter().any(|start| key.starts_with(start));
+        let value = match value {
+            _ if ENDPOINTS.contains(&key) => hidden(value),
+            Value::String(name) if names_file && !is_shown(name) => "(hidden)".into(),
+            _ => value.clone(),
+        };
         settings.push(Setting { key: key.to_owned(), value, origin });
     });
     Ok(settings)
@@ -86,7 +96,7 @@ fn hidden(value: &Value) -> Value {
 fn endpoint(text: &str) -> String {
     let Ok(url) = Url::parse(text) else { return "not a URL".to_owned() };
     let port = url.port().map_or_else(String::new, |port| format!(":{port}"));
-    let more = url.path() != "/" || url.query().is_some() || !url.username().is_empty();
+    let more = url.path() != "/" || url.query().is_some() || url.authority().contains('@');
     let rest = if more { "/(hidden)" } else { "" };
     format!("{}://{}{port}{rest}", url.scheme(), url.host_str().unwrap_or_default())
 }
@@ -100,7 +110,9 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("node.toml");
         let text = "mode = \"contract\"\n[l1]\nchain_id = 7\n\
-                    rpc_urls = [\"https://user:word@rpc.example:444/v3/token\", \"http://plain:1\"]\n";
+                    rpc_urls = [\"https://user:word@rpc.example:444/v3/token\", \"http://plain:1\"]\n\
+                    [follow]\nsources = [\"https://:word@node.example\"]\n\
+                    [celestia]\ntoken = \"eyJhbGciOiJIUzI1NiJ9.e30.c2ln\"\n[keys]\nnode = \"node.key\"\n";
         std::fs::write(&file, text).unwrap();
         let settings = explain(&file).unwrap();
         let of = |key: &str| settings.iter().find(|setting| setting.key == key).unwrap();
@@ -108,6 +120,8 @@ mod tests {
         assert_eq!(of("chain.block_time_ms").origin, "default");
         let urls = serde_json::json!(["https://rpc.example:444/(hidden)", "http://plain:1"]);
         assert_eq!(of("l1.rpc_urls").value, urls);
+        assert_eq!(of("follow.sources").value[0], "https://node.example/(hidden)");
+        assert_eq!([&of("celestia.token").value, &of("keys.node").value], ["(hidden)", "node.key"]);
         assert_eq!(of("keys.validator").value, Value::Null);
         std::fs::write(&file, "[l1]\nchain = 7").unwrap();
         assert!(explain(&file).unwrap_err().to_string().contains("chain"));

@@ -51,12 +51,11 @@ pub struct KeyConfig {
 
 impl Checker {
     pub(super) fn keys(&mut self, raw: RawKeys) -> KeyFiles {
-        // Every error about the file would show its name.
         for (key, file) in
             [("validator", &raw.validator), ("node", &raw.node), ("poster", &raw.poster)]
         {
-            let text = file.as_ref().and_then(|file| file.to_str()).unwrap_or_default();
-            if text.parse::<alloy_primitives::B256>().is_ok() && !self.path(text.into()).exists() {
+            if file.as_ref().is_some_and(|file| crate::secrets::is_secret(&self.path(file.clone())))
+            {
                 self.problem(format!("keys.{key} is a key: write it into a file, and name that"));
             }
         }

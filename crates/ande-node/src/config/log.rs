@@ -7,9 +7,18 @@ use tracing::level_filters::LevelFilter;
 
 use super::checker::Checker;
 
-/// What the log calls the engine library. It reports every try to reach a peer that is away.
-const ENGINE_TARGETS: &str = "arc_malachitebft";
-/// Its error for each message of a node without peers. The node itself says when it lacks some.
+/// Who says the same for each try or request while a fault lasts. The first is the engine library.
+const REPETITIVE: &[&str] = &[
+    "arc_malachitebft",
+    "ande_follow::blocks",
+    "ande_follow::engine",
+    "ande_http::server",
+    "ande_rpc::error",
+    "ande_sequencer::chain::application",
+    "ande_sequencer::pool::admission",
+    "ande_store::journal",
+];
+/// The library's error for each message of a node without peers. The node itself says when it lacks some.
 const ALONE: &str = "NoPeersSubscribedToTopic";
 
 /// `[log]`
@@ -42,12 +51,28 @@ impl Checker {
         let log = LogConfig {
             filter: raw.filter,
             format: raw.format,
-            repetitive: &[ENGINE_TARGETS],
+            repetitive: REPETITIVE,
             harmless: &[ALONE],
         };
         if let Err(error) = log.check() {
             self.problem(format!("log.filter: {error}"));
         }
         log
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+
+    #[test]
+    fn the_modules_that_repeat_themselves_exist() {
+        for (name, module) in REPETITIVE.iter().filter_map(|target| target.split_once("::")) {
+            let path = format!("../{}/src/{}", name.replace('_', "-"), module.replace("::", "/"));
+            let path = Path::new(&path);
+            assert!(path.is_dir() || path.with_extension("rs").is_file(), "{name}::{module}");
+        }
     }
 }

@@ -133,7 +133,7 @@ impl Sender {
         };
         let receipt = send_for_receipt(call, key).await?;
         let number = receipt.decoded_log::<E>().map(|event| number(event.data));
-        Ok(Done { steps: vec![Step::done(cast, &receipt)], number, ..Done::default() })
+        Ok(Done { steps: vec![Step::done(&cast, &receipt)], number, ..Done::default() })
     }
 
     /// Takes a withdrawal one step further; with `--wait` to its end.
@@ -177,7 +177,7 @@ impl Sender {
         };
         let call = RawCallBuilder::new_raw(ends.bridge.provider(), input).to(bridge);
         let receipt = send_for_receipt(call, key).await?;
-        done.steps.push(Step::done(cast, &receipt));
+        done.steps.push(Step::done(&cast, &receipt));
         done.number = Some(number);
         let held_back = held_back(&receipt, bridge);
         done.is_short = self.wait && held_back.is_some();

@@ -89,7 +89,7 @@ fn password_file(error: &KeyFileError, findings: &mut Findings) {
 
 fn key_file(error: &KeyFileError, findings: &mut Findings) {
     let (check, remedy) = match error {
-        KeyFileError::Read { .. } | KeyFileError::Write { .. } => (
+        KeyFileError::Read { .. } | KeyFileError::NotAFile | KeyFileError::Write { .. } => (
             "key-missing",
             format!("correct the path under [keys], restore the file, or {NEW_KEY}"),
         ),

@@ -208,7 +208,7 @@ impl Owner {
             self.address
         ));
         let scheduled = receipt.decoded_log::<SignerRotationScheduled>();
-        Ok((Step::done(cast, &receipt), scheduled.map(|event| event.fromEpoch)))
+        Ok((Step::done(&cast, &receipt), scheduled.map(|event| event.fromEpoch)))
     }
 
     /// What validators of this contract sign for.
