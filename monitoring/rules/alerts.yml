@@ -362,13 +362,13 @@ groups:
           description: "The chain runs in the last epoch whose set is known. If the next set does not become final before the epoch ends, the chain stops there."
           runbook: docs/runbooks/AndeEpochNotFrozen.md
       - alert: AndeForcedLate
-        expr: "max(ande_forced_oldest_age_seconds) > 2400"
+        expr: "min(ande_forced_due_in_seconds) < 1200"
         for: 1m
         labels:
           severity: page
         annotations:
-          summary: "a forced transaction waits for more than forty minutes"
-          description: "It is in the queue of the contract and final, and no block has consumed it. An hour after it was queued the contract refuses batches that leave it out, unless posting catches up after an outage, and a day later anybody may force it, which makes all blocks after the last batch void."
+          summary: "a forced transaction is in no batch, and due within twenty minutes"
+          description: "It is due an hour after it was queued, or later when many came together. Then the contract refuses batches that leave it out, unless posting catches up after an outage, and a day later anybody may force it, which makes all blocks after the last batch void."
           runbook: docs/runbooks/AndeForcedLate.md
       - alert: AndeBatchLag
         expr: "max(ande_da_waiting_seconds) > 3 * max(ande_da_interval_seconds) unless on () (max_over_time(ande:validators:too_few[1m]) == 1) unless on () (max(min_over_time(ande_l1_up[1m])) == 0)"

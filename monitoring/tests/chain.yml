@@ -37,8 +37,8 @@ tests:
       - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
@@ -166,10 +166,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -321,10 +321,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -475,10 +475,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -640,10 +640,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -800,10 +800,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -961,10 +961,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1120,10 +1120,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1279,10 +1279,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1436,10 +1436,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1592,10 +1592,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1748,10 +1748,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1905,10 +1905,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2060,10 +2060,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -2215,10 +2215,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -2380,10 +2380,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}

@@ -67,10 +67,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x21'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -224,10 +224,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x21'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}

@@ -111,10 +111,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x261'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x261'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x261'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x261'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x261'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}

@@ -52,9 +52,9 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -196,10 +196,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -352,10 +352,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -503,10 +503,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x37'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x37'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x37'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x37'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x37'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x37'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x37'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x37'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x37'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x37'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x37'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x37'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x37'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x37'}
@@ -664,10 +664,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -820,10 +820,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -977,10 +977,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1133,10 +1133,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1289,10 +1289,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x121'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -1446,10 +1446,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1611,10 +1611,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x281'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x281'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x281'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x281'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x281'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x281'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x281'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x281'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x281'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x281'}
@@ -1766,10 +1766,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x21'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -1921,10 +1921,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2080,10 +2080,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2238,10 +2238,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}

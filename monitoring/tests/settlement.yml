@@ -67,10 +67,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -223,10 +223,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -384,10 +384,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x121'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -545,10 +545,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x121'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -701,10 +701,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -855,10 +855,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1009,10 +1009,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x20 2500+15x180'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x20 1100-15x180'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1097,8 +1097,8 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "a forced transaction waits for more than forty minutes"
-              description: "It is in the queue of the contract and final, and no block has consumed it. An hour after it was queued the contract refuses batches that leave it out, unless posting catches up after an outage, and a day later anybody may force it, which makes all blocks after the last batch void."
+              summary: "a forced transaction is in no batch, and due within twenty minutes"
+              description: "It is due an hour after it was queued, or later when many came together. Then the contract refuses batches that leave it out, unless posting catches up after an outage, and a day later anybody may force it, which makes all blocks after the last batch void."
               runbook: docs/runbooks/AndeForcedLate.md
   - name: AndeBatchLag
     interval: 15s
@@ -1163,10 +1163,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1317,10 +1317,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1476,10 +1476,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1637,10 +1637,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1798,10 +1798,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1957,10 +1957,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2125,10 +2125,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -2287,10 +2287,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_forced_oldest_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}

@@ -84,6 +84,10 @@ impl Follower {
     /// false when there is more to do than one call does.
     pub(crate) async fn follow(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         let Some(tip) = view.tip else { return Ok(false) };
+        if view.lacks_sets {
+            // Without a final block the whole history would be searched for each new one.
+            return Ok(true);
+        }
         self.accepted.coordinators = view.coordinators.clone();
         self.take_back(&tip, view.latest).await?;
         self.followed.retain(|index, _| *index <= tip.index);
@@ -107,6 +111,7 @@ impl Follower {
                 continue;
             }
             if steps == MAX_STEPS {
+                self.keep_progress().await?;
                 return Ok(false);
             }
             steps += 1;
@@ -122,6 +127,24 @@ impl Follower {
         let finalized = view.final_tip.map_or(Height(0), |tip| tip.end_height);
         self.ledger.store().set_settled(tip.end_height, finalized).await?;
         Ok(true)
+    }
+
+    /// In a long history: neither a start nor the end of it shall read again what is final, and its blocks are settled.
+    async fn keep_progress(&mut self) -> Result<(), BatcherError> {
+        // Settled blocks may be pruned.
+        self.compare_final().await?;
+        let store = self.ledger.store();
+        self.known = self.known.split_off(&self.finalized);
+        if let Some(last) =
+            self.known.get(&self.finalized).filter(|it| it.block <= self.known_final)
+        {
+            // That block may have the next batches too.
+            store_cursor(store, last.block - 1).await?;
+        }
+        if let Some(row) = store.batch_summary(self.finalized).await? {
+            store.set_settled(row.header.end_height, row.header.end_height).await?;
+        }
+        Ok(())
     }
 
     /// A reorganisation can take an accepted batch away: its row waits to be posted again.
@@ -161,6 +184,8 @@ impl Follower {
     async fn read_acceptances(&mut self, view: &L1View) -> Result<(), BatcherError> {
         let stored = self.ledger.store().meta(CURSOR).await?;
         let cursor = stored.and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes);
+        // Block 0 says only that no final block was known.
+        let cursor = cursor.filter(|block| *block > 0);
         // Everything after the last final block is read again: it may have been reorganised.
         self.known = match cursor {
             Some(cursor) => self.accepted.in_range(cursor + 1, view.latest).await?,
@@ -171,7 +196,7 @@ impl Follower {
         let open = self.known.iter().filter(|(index, _)| **index > self.finalized);
         let first_open = open.map(|(_, acceptance)| acceptance.block).min();
         let next = first_open.map_or(view.final_block, |block| view.final_block.min(block - 1));
-        if Some(next) > cursor {
+        if next > cursor.unwrap_or(0) {
             store_cursor(self.ledger.store(), next).await?;
         }
         Ok(())

@@ -138,11 +138,12 @@ impl History {
         Ok(self.store.put_batch(&row).await?)
     }
 
-    /// Notes in the store that all batches are there, so that a node reads on from here.
+    /// Notes in the store that all batches are there and their blocks settled, so that a node reads on from here.
     ///
     /// # Errors
     /// When the store fails.
     pub async fn finish(self) -> Result<(), BatcherError> {
+        self.store.set_settled(self.previous.end_height, self.previous.end_height).await?;
         store_cursor(&self.store, self.until.number).await
     }
 

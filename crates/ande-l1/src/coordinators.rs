@@ -7,42 +7,49 @@ use ande_store::{Store, StoreError};
 
 use crate::{L1Block, L1Client, L1Error, LogSpan};
 
-/// Key in the store of those in a final block. To find them again takes the logs of the chain's whole life.
+/// Key in the store of those in a final block, with its number. To find them again takes the logs of the chain's whole life.
 const KEY: &str = "coordinators";
 
 /// The configured coordinator, and those that replaced it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Coordinators(Vec<Address>);
+pub struct Coordinators {
+    all: Vec<Address>,
+    /// A block at which the contract named the last of them. Endpoints may have dropped the event that made it so.
+    named_at: Option<u64>,
+}
 
 impl Coordinators {
     /// Of a chain that began with this one.
     #[must_use]
     pub fn first(address: Address) -> Self {
-        Self(vec![address])
+        Self { all: vec![address], named_at: None }
     }
 
     /// Those that a node has seen in a final block, of a chain that began with `first`.
     pub(crate) async fn stored(store: &Store, first: Address) -> Result<Self, StoreError> {
         let stored = store.meta(KEY).await?.unwrap_or_default();
-        let all: Vec<Address> = stored.as_chunks().0.iter().map(Address::from).collect();
-        Ok(if all.first() == Some(&first) { Self(all) } else { Self::first(first) })
+        let (all, block) = stored.as_chunks();
+        let all: Vec<Address> = all.iter().map(Address::from).collect();
+        let named_at = block.try_into().ok().map(u64::from_be_bytes);
+        Ok(if all.first() == Some(&first) { Self { all, named_at } } else { Self::first(first) })
     }
 
     pub(crate) async fn store(&self, store: &Store) -> Result<(), StoreError> {
-        let bytes: Vec<u8> = self.0.iter().flat_map(|address| address.into_array()).collect();
+        let mut bytes: Vec<u8> = self.all.iter().flat_map(|address| address.into_array()).collect();
+        bytes.extend(self.named_at.into_iter().flat_map(u64::to_be_bytes));
         store.put_meta(KEY, &bytes).await
     }
 
     /// The one that takes batches.
     #[must_use]
     pub fn present(&self) -> Address {
-        self.0.last().copied().unwrap_or_default()
+        self.all.last().copied().unwrap_or_default()
     }
 
     /// All of them, the oldest first.
     #[must_use]
     pub fn all(&self) -> Vec<Address> {
-        self.0.clone()
+        self.all.clone()
     }
 
     /// As they are at another block. They stay as they are where the contract names none that follows them.
@@ -56,27 +63,36 @@ impl Coordinators {
         block: &L1Block,
     ) -> Result<Self, L1Error> {
         let named = client.call(consensus, &coordinatorCall {}, BlockId::hash(block.hash)).await?;
-        if let Some(known) = self.up_to(named).or_else(|| named.is_zero().then(|| self.clone())) {
-            return Ok(known);
+        let with = |known: &[Address], later: &[Address]| Self {
+            all: known.iter().chain(later.iter().rev()).copied().collect(),
+            named_at: Some(block.number),
+        };
+        if let Some(known) = self.up_to(named) {
+            return Ok(with(known, &[]));
+        }
+        if named.is_zero() || self.named_at >= Some(block.number) {
+            return Ok(self.clone());
         }
         let filter =
             Filter::new().address(consensus).event_signature(CoordinatorSet::SIGNATURE_HASH);
-        let (mut later, mut end, mut span) = (Vec::new(), Some(block.number), LogSpan::default());
+        let mut span = LogSpan::down_to(self.named_at.map_or(0, |at| at + 1));
+        let (mut later, mut end) = (vec![named], Some(block.number));
         while let Some(logs) = span.back(client, &filter, &mut end).await? {
             for event in
                 logs.iter().rev().filter_map(|log| CoordinatorSet::decode_log(&log.inner).ok())
             {
-                if let Some(mut known) = self.up_to(event.coordinator) {
-                    known.0.extend(later.iter().rev());
-                    return Ok(known);
+                if let Some(known) = self.up_to(event.coordinator) {
+                    return Ok(with(known, &later));
                 }
-                later.push(event.coordinator);
+                if event.coordinator != named {
+                    later.push(event.coordinator);
+                }
             }
         }
-        Ok(self.clone())
+        Ok(if self.named_at.is_some() { with(&self.all, &later) } else { self.clone() })
     }
 
-    fn up_to(&self, last: Address) -> Option<Self> {
-        self.0.iter().position(|known| *known == last).map(|place| Self(self.0[..=place].to_vec()))
+    fn up_to(&self, last: Address) -> Option<&[Address]> {
+        self.all.iter().position(|known| *known == last).map(|place| &self.all[..=place])
     }
 }

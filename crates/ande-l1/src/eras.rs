@@ -78,7 +78,7 @@ impl EraSearch {
                 address: consensus,
                 call: "era()",
                 reason: format!(
-                    "era {now}, but there are {} events after era {known}",
+                    "era {now}, but there are {} events after era {known}; most of l1.rpc_urls must keep the logs of the contracts",
                     found.len()
                 ),
             });

@@ -13,13 +13,16 @@ use crate::{
     Coordinators, L1Block, L1Client, L1Error, L1View,
     beginning::read_beginning,
     eras::{EraSearch, keep_consumed},
-    forced::{forced_tail, read_forced},
+    forced::read_forced,
     read_set, read_tip,
     view::ForcedView,
 };
 
 /// Sets read again at the start to notice that the settlement chain was replaced.
 const SETS_CHECKED_AT_START: u64 = 3;
+/// Sets read in one look. Those of an old chain take hours: longer than endpoints keep the state of a block, and meanwhile
+/// the node needs the rest of the view to get its first blocks.
+const SETS_PER_LOOK: u64 = 16;
 /// Entries of the forced queue stored together, and read in one look at the chain.
 const FORCED_PAGE: u64 = 32;
 const FORCED_PER_LOOK: u64 = 128;
@@ -62,8 +65,8 @@ pub(crate) struct FinalState {
     lacks_ended_sets: bool,
     /// Whether the stored forced queue was compared with the contract's.
     forced_checked: bool,
-    /// Whether there are more final entries than were read in one look.
-    forced_behind: bool,
+    /// Whether more entries or sets are final than the last look has read.
+    is_behind: bool,
 }
 
 impl FinalState {
@@ -84,13 +87,13 @@ impl FinalState {
             next_epoch: None,
             lacks_ended_sets: false,
             forced_checked: false,
-            forced_behind: false,
+            is_behind: false,
         }
     }
 
     /// Whether there was more than one look reads.
     pub(crate) const fn is_behind(&self) -> bool {
-        self.forced_behind
+        self.is_behind
     }
 
     /// The highest final block that was ever seen: `now`, unless the endpoints have fallen behind. A
@@ -128,6 +131,7 @@ impl FinalState {
     ) -> Result<(), PollError> {
         let (client, consensus) = (self.client.clone(), self.consensus);
         let at = BlockId::hash(block.hash);
+        (self.is_behind, next.lacks_sets) = (false, false);
         if next.final_tip.is_none() && !self.are_deployed(at).await? {
             // Deployed a moment ago and not final: nothing is frozen at this block.
             debug!(block = block.number, "contracts are not in a final block yet");
@@ -143,15 +147,29 @@ impl FinalState {
         next.era = Era(client.call(consensus, &AndeConsensus::eraCall {}, at).await?);
         self.store_eras(next.era, block).await?;
         next.final_tip = Some(read_tip(&client, self.coordinators.present(), block.hash).await?);
-        self.store_forced(&mut next.forced, block).await?;
-        let Some(rules) = next.config.map(|config| config.rules).filter(|_| next.launched) else {
-            // Sets that a halt made void are never used again.
-            next.last_frozen_epoch = None;
-            return Ok(());
+        // Sets that a halt made void are never used again.
+        next.last_frozen_epoch = None;
+        if let Some(rules) = next.config.map(|config| config.rules).filter(|_| next.launched) {
+            let last = client.call(consensus, &AndeConsensus::lastFrozenEpochCall {}, at).await?;
+            next.lacks_sets = !self.store_sets(Epoch(last), &rules, block).await?;
+            next.last_frozen_epoch = Some(Epoch(last));
+        }
+        // An entry whose event the endpoints have dropped must not hold up the rest.
+        let failed = match self.store_forced(&mut next.forced, block).await {
+            Ok(()) => None,
+            Err(PollError::L1(error @ (L1Error::Rpc { .. } | L1Error::WrongAnswer { .. }))) => {
+                Some(error.to_string())
+            }
+            Err(error) => return Err(error),
         };
-        let last = client.call(consensus, &AndeConsensus::lastFrozenEpochCall {}, at).await?;
-        self.store_sets(Epoch(last), &rules, block).await?;
-        next.last_frozen_epoch = Some(Epoch(last));
+        if let Some(reason) = failed.as_ref().filter(|_| next.forced_error.is_none()) {
+            warn!(
+                reason,
+                "the forced queue cannot be read; blocks with its next entry get no vote"
+            );
+        }
+        next.forced_error = failed;
+        self.is_behind |= next.lacks_sets;
         Ok(())
     }
 
@@ -162,7 +180,8 @@ impl FinalState {
         block: &L1Block,
     ) -> Result<(), PollError> {
         let (client, coordinator) = (self.client.clone(), self.coordinators.present());
-        let tail = forced_tail(&client, coordinator, block).await?;
+        let at = BlockId::hash(block.hash);
+        let tail = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?.tail;
         let last = self.store.last_forced().await?;
         let (mut next, mut acc) = last.map_or((0, B256::ZERO), |last| (last.index + 1, last.acc));
         if tail < next {
@@ -173,7 +192,7 @@ impl FinalState {
         if !self.forced_checked {
             if let Some(last) = next.checked_sub(1) {
                 let call = Coordinator::forcedEntryCall { index: last };
-                let there = client.call(coordinator, &call, BlockId::hash(block.hash)).await?;
+                let there = client.call(coordinator, &call, at).await?;
                 if there.acc != acc {
                     return Err(StoreError::ForcedQueue { expected: next, got: last }.into());
                 }
@@ -192,7 +211,7 @@ impl FinalState {
             info!(from = view.tail, to = next, "forced transactions are final and stored");
         }
         view.grow(next);
-        self.forced_behind = next < tail;
+        self.is_behind = next < tail;
         Ok(())
     }
 
@@ -245,12 +264,13 @@ impl FinalState {
         Ok(())
     }
 
+    /// Stores the next sets; whether all up to `last` are there now.
     async fn store_sets(
         &mut self,
         last: Epoch,
         rules: &ScheduleRules,
         block: &L1Block,
-    ) -> Result<(), PollError> {
+    ) -> Result<bool, PollError> {
         if self.next_epoch.is_none() || self.lacks_ended_sets {
             self.try_ended_sets(rules).await?;
         }
@@ -258,7 +278,8 @@ impl FinalState {
             Some(epoch) => epoch,
             None => self.check_stored_sets(rules, block).await?,
         };
-        for epoch in first.0..=last.0 {
+        let until = last.0.min(first.0 + SETS_PER_LOOK - 1);
+        for epoch in first.0..=until {
             let set = self.read_set(Epoch(epoch), block).await?;
             self.store.put_set(&set).await?;
             info!(
@@ -270,7 +291,7 @@ impl FinalState {
             );
             self.next_epoch = Some(Epoch(epoch).next());
         }
-        Ok(())
+        Ok(until == last.0)
     }
 
     /// Compares the last stored sets with the chain, once; returns the first epoch not stored.

@@ -13,19 +13,6 @@ use ande_primitives::{Canonical as _, ForcedTransaction};
 
 use crate::{Coordinators, L1Block, L1Client, L1Error};
 
-/// Number of entries ever queued, at `block`.
-///
-/// # Errors
-/// When the chain cannot be asked.
-pub(crate) async fn forced_tail(
-    client: &L1Client,
-    coordinator: Address,
-    block: &L1Block,
-) -> Result<u64, L1Error> {
-    let at = BlockId::hash(block.hash);
-    Ok(client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?.tail)
-}
-
 /// Reads the entries `from..to` at `block`, which must be final. `previous` is the accumulator
 /// before `from`. The bytes are in events; the accumulator of the contract proves that they are the
 /// queued ones, in order, whoever answered. So many as `from..to` are read and held at once.

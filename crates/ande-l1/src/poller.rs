@@ -11,7 +11,7 @@ use alloy::{
     rpc::types::Filter,
 };
 use ande_contracts::AndeSequencerCoordinator as Coordinator;
-use ande_primitives::{Height, Term};
+use ande_primitives::Height;
 use ande_store::{Store, StoreError};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -20,7 +20,6 @@ use tracing::{debug, info, warn};
 use crate::{
     BridgeView, Coordinators, L1Block, L1Client, L1Config, L1Error, L1View, Pace,
     final_state::{FinalState, PollError},
-    forced::forced_tail,
     kept::{keep, kept},
     read_config, read_tip,
     validators::read_validators,
@@ -54,7 +53,7 @@ pub(crate) struct Poller {
     events: Option<B256>,
     /// Number of the final block up to which the final state was read.
     final_read: Option<u64>,
-    /// Whether the final state could not be read at the last look.
+    /// Whether the last look did not read all of the final state.
     final_due: bool,
     /// So many blocks at once no endpoint told the events of.
     refused_span: Option<u64>,
@@ -115,6 +114,9 @@ impl Poller {
                     failures = failures.saturating_add(1);
                     self.failed(&error);
                 }
+            }
+            if failures == 0 && self.final_state.is_behind() {
+                continue;
             }
             let config = &self.config;
             let view = self.view.borrow().clone();
@@ -178,7 +180,8 @@ impl Poller {
             self.read_latest(&mut next, &latest).await?;
         }
         self.events = seen;
-        if !fresh || self.final_due || events.is_none_or(|events| events.any_final) {
+        let is_due = self.final_due || next.forced_error.is_some();
+        if !fresh || is_due || events.is_none_or(|events| events.any_final) {
             self.read_final(&mut next, &final_block).await?;
         }
         if !self.final_due {
@@ -243,11 +246,12 @@ impl Poller {
             Err(PollError::L1(error @ L1Error::Rpc { .. })) => Some(error.to_string()),
             Err(error) => return Err(error),
         };
-        if let Some(reason) = failed.as_ref().filter(|_| !self.final_due) {
+        if let Some(reason) = failed.as_ref().filter(|_| next.final_error.is_none()) {
             let block = final_block.number;
             warn!(block, reason, "the state of the final settlement block cannot be read");
         }
-        self.final_due = failed.is_some();
+        next.lacks_sets = read.lacks_sets;
+        self.final_due = failed.is_some() || read.lacks_sets;
         if !self.final_due {
             *next = read;
         }
@@ -311,8 +315,9 @@ impl Poller {
             next.tip.replace(tip).zip(next.config).is_some_and(|(before, config)| {
                 config.rules.epoch_of(before.end_height) == config.rules.epoch_of(tip.end_height)
             });
-        next.queued = forced_tail(client, coordinator, latest).await?;
-        next.last_term = Term(client.call(coordinator, &Coordinator::lastTermCall {}, at).await?);
+        let queue = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?;
+        next.queued = queue.tail;
+        next.forced_due_at = (queue.head < queue.tail).then_some(queue.firstDueAt);
         next.validators = read_validators(client, self.config.consensus, at).await?;
         // After the launch parameters change only with an epoch.
         if !next.launched || !is_same_epoch {

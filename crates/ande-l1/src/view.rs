@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use alloy::primitives::{Address, B256};
-use ande_primitives::{Epoch, Era, Member, Term};
+use ande_primitives::{Epoch, Era, Member};
 
 use crate::{BatchTip, BridgeView, ContractConfig, Coordinators, EndpointStatus, ValidatorInfo};
 
@@ -68,6 +68,10 @@ pub struct L1View {
     pub error: Option<String>,
     /// Why what is final could not be read at the last look; it is that of an earlier block then.
     pub final_error: Option<String>,
+    /// Why the forced queue at the final block could not be read to its end.
+    pub forced_error: Option<String>,
+    /// Whether more sets are final than are stored yet; what is final is that of an earlier block then too.
+    pub lacks_sets: bool,
     /// Era at the final block.
     pub era: Era,
     /// Whether the sets are launched, at the final block.
@@ -89,8 +93,8 @@ pub struct L1View {
     pub forced: ForcedView,
     /// Entries ever queued there, at the latest block.
     pub queued: u64,
-    /// Lowest term that the next batch may carry, at the latest block.
-    pub last_term: Term,
+    /// Unix time from which the contract wants the first entry that is in no batch, at the latest block.
+    pub forced_due_at: Option<u64>,
     /// All registered validators at the latest block, by id. Their nodes take requests from each other.
     pub validators: Vec<ValidatorInfo>,
     /// Parameters at the latest block.

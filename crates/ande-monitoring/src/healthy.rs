@@ -52,6 +52,7 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_bridge_unverified_roots", "", "0"),
     ("ande_forced_waiting", "", "0"),
     ("ande_forced_oldest_age_seconds", "", "0"),
+    ("ande_forced_due_in_seconds", "", "3000"),
     ("ande_l1_signer_balance_wei", "", "1e18"),
     ("ande_l1_validators", "status=\"active\"", "4"),
     ("ande_l1_validators", "status=\"jailed\"", "0"),

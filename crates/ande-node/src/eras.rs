@@ -97,14 +97,13 @@ pub(crate) async fn take_state_back(
 /// [`NodeError::NewEra`], always unless the node stops before.
 pub(crate) async fn watch_era(
     mut l1: watch::Receiver<L1View>,
+    store: Store,
     known: Era,
     stop: CancellationToken,
 ) -> Result<(), NodeError> {
     let changed = async {
-        match l1.wait_for(|view| view.era > known).await {
-            Ok(view) => Some(view.era),
-            Err(_) => None,
-        }
+        // The view shows an era only with all its sets, and the chain gives no height as soon as the store has it.
+        l1.wait_for(|_| store.era() > known).await.ok().map(|_| store.era())
     };
     match stop.run_until_cancelled(changed).await.flatten() {
         Some(era) => Err(NodeError::NewEra(era)),

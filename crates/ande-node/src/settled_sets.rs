@@ -34,7 +34,8 @@ async fn wait<T: PartialEq>(
 ) -> Result<L1View, NodeError> {
     let gone = |_| NodeError::Service("settlement reader");
     let failure = |view: &L1View| view.error.clone().or_else(|| view.final_error.clone());
-    let is_read = |view: &L1View| view.last_ok.is_some() && view.final_error.is_none();
+    let is_read =
+        |view: &L1View| view.last_ok.is_some() && view.final_error.is_none() && !view.lacks_sets;
     view.wait_for(|view| is_read(view) || failure(view).is_some()).await.map_err(gone)?;
     loop {
         let before = progress().await;
@@ -51,6 +52,19 @@ async fn wait<T: PartialEq>(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_first_sets_are_not_all() {
+        let last_ok = Some(std::time::Instant::now());
+        let (reader, view) =
+            watch::channel(L1View { last_ok, lacks_sets: true, ..L1View::default() });
+        let rest = async {
+            tokio::time::sleep(2 * PATIENCE).await;
+            reader.send_modify(|view| view.lacks_sets = false);
+        };
+        let (read, ()) = tokio::join!(wait(view, async || ()), rest);
+        assert!(!read.unwrap().lacks_sets);
+    }
 
     #[tokio::test(start_paused = true)]
     async fn a_final_state_that_cannot_be_read_is_not_one_without_sets() {

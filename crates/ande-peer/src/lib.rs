@@ -21,7 +21,8 @@ pub use client::{PeerClient, PeerTarget, PeerTimeouts, body, http_client, join};
 pub use error::{PeerError, PeerRefusal};
 pub use limits::PeerLimits;
 pub use messages::{
-    CheckpointRequest, Hello, MAX_TRANSACTIONS_PER_MESSAGE, TransactionList, is_plain_name,
+    CheckpointRequest, Hello, MAX_TRANSACTIONS_PER_MESSAGE, TransactionList, history_warning,
+    is_plain_name,
 };
 pub use server::{AllowedPeers, PeerAuth, PeerHandler, router};
 pub use wire::{

@@ -33,6 +33,9 @@ pub struct Hello {
     pub l2_chain_id: u64,
     /// Height of its latest block.
     pub height: Height,
+    /// First height of the blocks that it gives with their votes. The first release has all.
+    #[serde(default)]
+    pub votes_from: Height,
     /// The forks that it would follow. Programs from before there were any do not say it.
     #[serde(default)]
     pub forks: ForkSchedule,
@@ -59,6 +62,20 @@ impl Hello {
     pub fn plain_name(&self) -> Option<&str> {
         is_plain_name(&self.name).then_some(self.name.as_str())
     }
+}
+
+/// What to tell the operator of a validator whose next block none of the nodes has any more that are ahead of it.
+pub fn history_warning<'a>(
+    others: impl Iterator<Item = &'a Hello>,
+    latest: Height,
+) -> Option<String> {
+    let oldest = others.filter(|it| it.height > latest).map(|it| it.votes_from).min()?;
+    (oldest > latest.next()).then(|| {
+        format!(
+            "the other validators give no blocks before {oldest}: name a node that has them in follow.sources, or \
+             move the data directory away and run `ande snapshot fetch`"
+        )
+    })
 }
 
 /// Whether a node name is 1 to 64 letters, digits, dots, dashes and underscores.

@@ -298,6 +298,8 @@ metrics! {
         "Forced transactions that are final on the settlement chain and in no block";
     forced_oldest_age: FloatGauge = "ande_forced_oldest_age_seconds", "seconds",
         "Age of the oldest of them, 0 without one";
+    forced_due_in: FloatGauge = "ande_forced_due_in_seconds", "seconds",
+        "Time until the contract wants the first forced transaction that is in no accepted batch, NaN without one";
     forced_included: Counter = "ande_forced_included_total", "transactions",
         "Forced transactions in blocks committed by this process";
     forced_skipped: Counter = "ande_forced_skipped_total", "transactions",

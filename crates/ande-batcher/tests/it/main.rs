@@ -10,6 +10,7 @@ mod crashes;
 mod hard_times;
 mod in_flight;
 mod keeper;
+mod new_node;
 mod new_settings;
 mod posting;
 mod relayed;

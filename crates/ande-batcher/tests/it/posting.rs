@@ -5,14 +5,11 @@ use std::time::Duration;
 use alloy::{primitives::U256, providers::Provider as _};
 use ande_batcher::BatcherConfig;
 use ande_contracts::AndeSequencerCoordinator as Coordinator;
-use ande_l1::{
-    Finality, L1Client,
-    test_support::{L1_CHAIN_ID, Liar, Lie, eventually},
-};
+use ande_l1::test_support::eventually;
 use ande_primitives::Height;
 use ande_store::{BatchState, L1TxState};
 
-use crate::common::{Cluster, config, history::history_while, log, reorganise};
+use crate::common::{Cluster, config, log, reorganise};
 
 #[tokio::test]
 async fn batches_become_final_on_every_node_and_heads_move() {
@@ -180,59 +177,6 @@ async fn the_next_in_schedule_order_takes_over_and_a_late_node_adopts() {
     // It goes on where the others are.
     cluster.blocks(3).await;
     cluster.until(3, BatchState::Included).await;
-}
-
-#[tokio::test]
-async fn a_node_without_their_blocks_follows_more_batches_than_it_takes_at_once() {
-    const BATCHES: u64 = 70;
-    const DEPTH: u64 = 100;
-    log();
-    let config = BatcherConfig { interval: Duration::from_secs(1), ..config() };
-    let mut cluster = Cluster::start_with(1, 1, 100, config).await;
-    cluster.l1.mine(DEPTH).await;
-    cluster.blocks(BATCHES as usize + 1).await;
-    cluster.until(BATCHES, BatchState::Included).await;
-    let first = cluster.nodes[0].store().commit_at(Height(1)).await.unwrap().unwrap();
-    for are_final in [false, true] {
-        cluster.nodes[0].lose_data().await;
-        cluster.nodes[0].finality = Finality::Depth(DEPTH);
-        cluster.restart(0).await;
-        let store = cluster.nodes[0].store();
-        store.commit(&first).await.unwrap();
-        let heads = async || Some(*store.heads().borrow()).filter(|heads| heads.safe == Height(1));
-        let heads = eventually("its block is safe", heads).await;
-        assert_eq!(heads.finalized == Height(1), are_final);
-        cluster.l1.mine(DEPTH).await;
-        cluster.until(BATCHES, BatchState::Finalized).await;
-    }
-}
-
-#[tokio::test]
-async fn a_new_node_needs_no_logs_from_before_the_first_batch() {
-    log();
-    let mut cluster = Cluster::start_some(1, 0, config()).await;
-    let endpoint = Liar::start(cluster.l1.anvil.url()).await;
-    endpoint.tell(Lie::LogsFrom(cluster.l1.client().latest_number().await.unwrap()));
-    cluster.l1.mine(10).await;
-    cluster.nodes[0].endpoint = Some(endpoint);
-    cluster.restart(0).await;
-    cluster.blocks(4).await;
-    cluster.until(1, BatchState::Included).await;
-    cluster.l1.mine(10).await;
-    cluster.until(1, BatchState::Finalized).await;
-}
-
-#[tokio::test]
-async fn the_history_is_read_from_a_node_that_is_no_archive() {
-    log();
-    let mut cluster = Cluster::start(1, config()).await;
-    cluster.blocks(4).await;
-    cluster.until(1, BatchState::Included).await;
-    let endpoint = Liar::start(cluster.l1.anvil.url()).await;
-    endpoint.tell(Lie::Forgetful(10));
-    let client = L1Client::new(&[endpoint.url()], L1_CHAIN_ID, Duration::from_secs(20)).unwrap();
-    let blocks = history_while(&cluster, client, None, cluster.l1.mine(20)).await.unwrap();
-    assert_eq!(blocks[0].height(), Height(1));
 }
 
 #[tokio::test]

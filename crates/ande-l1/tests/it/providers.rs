@@ -128,8 +128,22 @@ async fn the_latest_block_is_never_below_the_final_one() {
 }
 
 #[tokio::test]
-async fn a_replaced_coordinator_is_searched_for_only_once() {
+async fn a_replaced_coordinator_is_found_without_old_logs() {
     let (l1, store, _dir) = launched().await;
+    l1.mine(DEPTH).await;
+    let provider = Liar::start(l1.anvil.url()).await;
+    let mut config = l1.config(Finality::Depth(2));
+    config.rpc_urls = vec![provider.url()];
+    let running = Reader::with(config.clone(), &store);
+    let view = running.until("the final state is read", |view| view.launched).await;
+    provider.tell(Lie::LogsFrom(view.latest - DEPTH / 2));
+    // One node sees it happen, and one is stopped meanwhile.
+    let dir = tempfile::tempdir().unwrap();
+    let store = crate::common::store(&l1, dir.path()).await;
+    let stopped = Reader::with(config.clone(), &store);
+    stopped.until("the final state is read", |view| view.launched).await;
+    stopped.stop().await;
+
     let next = *AndeSequencerCoordinator::deploy(l1.bank(), l1.consensus).await.unwrap().address();
     let consensus = AndeConsensus::new(l1.consensus, l1.bank());
     consensus.proposeCoordinator(next).send().await.unwrap().get_receipt().await.unwrap();
@@ -137,9 +151,8 @@ async fn a_replaced_coordinator_is_searched_for_only_once() {
     l1.mine(1).await;
     consensus.acceptCoordinator().send().await.unwrap().get_receipt().await.unwrap();
     l1.mine(DEPTH).await;
-    let provider = Liar::start(l1.anvil.url()).await;
-    let mut config = l1.config(Finality::Depth(2));
-    config.rpc_urls = vec![provider.url()];
+    running.until("the successor is seen", |view| view.coordinators.present() == next).await;
+    running.stop().await;
     for _start in 0..2 {
         let reader = L1Reader::connect(config.clone()).unwrap().remembering(&store).await.unwrap();
         reader.check_deployment(L2_CHAIN_ID, GENESIS).await.unwrap();
@@ -149,6 +162,25 @@ async fn a_replaced_coordinator_is_searched_for_only_once() {
         reader.stop().await;
         provider.tell(Lie::LogsFrom(view.latest - DEPTH / 2));
     }
+}
+
+#[tokio::test]
+async fn a_forced_entry_without_its_event_holds_up_nothing_else() {
+    let (l1, store, _dir) = launched().await;
+    l1.force(b"old").await;
+    l1.mine(DEPTH).await;
+    let provider = Liar::start(l1.anvil.url()).await;
+    provider.tell(Lie::LogsFrom(l1.client().latest_number().await.unwrap() - DEPTH / 2));
+    let mut config = l1.config(Finality::Depth(2));
+    config.rpc_urls = vec![provider.url()];
+    let reader = Reader::with(config, &store);
+    let view = reader.until("the rest is read", |view| view.last_frozen_epoch.is_some()).await;
+    assert!(view.forced_error.is_some() && view.forced.tail == 0, "{view:?}");
+    provider.tell(Lie::None);
+    l1.mine(1).await;
+    let view = reader.until("the entry is read", |view| view.forced.tail == 1).await;
+    assert_eq!(view.forced_error, None);
+    reader.stop().await;
 }
 
 #[tokio::test]

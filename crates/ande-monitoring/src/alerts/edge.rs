@@ -211,7 +211,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "promtool query instant $PROM 'sum by (server, code) (rate(haproxy_server_http_responses_total{code=\"5xx\"}[2m]))'",
         ],
         act: &[
-            "One server: stop that node, the others take its clients.",
+            "One server: `ande drain` that node, and the others take its clients. Do not stop it: the chain may need its vote.",
             "All: see AndeLbNoServer and AndeChainStalled.",
         ],
         hides: &["AndeLbRetries"],

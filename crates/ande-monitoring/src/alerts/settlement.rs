@@ -176,32 +176,29 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeForcedLate",
         severity: Page,
-        expr: "max(ande_forced_oldest_age_seconds) > 2400",
+        expr: "min(ande_forced_due_in_seconds) < 1200",
         hold: "1m",
-        summary: "a forced transaction waits for more than forty minutes",
-        meaning: "It is in the queue of the contract and final, and no block has consumed it. An hour after \
-                  it was queued the contract refuses batches that leave it out, unless posting catches up \
-                  after an outage, and a day later anybody may force it, which makes all blocks after the \
-                  last batch void.",
+        summary: "a forced transaction is in no batch, and due within twenty minutes",
+        meaning: "It is due an hour after it was queued, or later when many came together. Then the contract \
+                  refuses batches that leave it out, unless posting catches up after an outage, and a day \
+                  later anybody may force it, which makes all blocks after the last batch void.",
         look: &[
             "promtool query instant $PROM 'ande_forced_waiting'",
             "cast call $COORDINATOR 'forcedState()(uint64,uint64,uint64,uint256)' --rpc-url $L1",
             "grep 'forced transaction' $LOG | tail -n 5",
         ],
         act: &[
+            "`ande_forced_waiting` is 0 on all nodes: it is in a block that waits to be posted, see AndeBatchLag; or its settlement block is not final, see AndeSettlementNotFinal.",
             "Nodes that differ in `ande_forced_waiting`: those with less do not read the settlement chain, see AndeSettlementDown and AndeSettlementNotFinal.",
             "\"is not final on the settlement chain here yet\" or \"is due and left out\" in the log says which validators block each other.",
             "No blocks at all: see AndeChainStalled.",
         ],
         hides: &[],
         case: Case {
-            set: &[
-                (
-                    "ande_forced_oldest_age_seconds{job=\"sequencer\",instance=\"node-4\"}",
-                    "0x20 2500+15x180",
-                ),
-                ("ande_forced_waiting{job=\"sequencer\",instance=\"node-4\"}", "0x20 1x180"),
-            ],
+            set: &[(
+                "ande_forced_due_in_seconds{job=\"sequencer\",instance=\"node-4\"}",
+                "3000x20 1100-15x180",
+            )],
             down: &[],
             at: "10m",
             fires: &[&[]],

@@ -200,6 +200,11 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     &[q("ande_forced_oldest_age_seconds{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
+                    "Due at the contract in",
+                    "s",
+                    &[q("ande_forced_due_in_seconds{instance=~\"$instance\"}", "{{instance}}")],
+                ),
+                lines(
                     "Consumed per hour",
                     "none",
                     &[

@@ -95,6 +95,9 @@ pub(super) async fn start(
             ended => ended,
         }
     });
-    services.spawn("era", eras::watch_era(node.l1.clone(), node.era, node.stop.clone()));
+    services.spawn(
+        "era",
+        eras::watch_era(node.l1.clone(), node.store.clone(), node.era, node.stop.clone()),
+    );
     Ok(checkpoints)
 }

@@ -162,6 +162,8 @@ impl Observed {
             metrics.l1_view_age.set(last.elapsed().as_secs_f64());
         }
         metrics.l1_frozen_epoch.set(l1.last_frozen_epoch.map_or(0, |epoch| epoch.0));
+        let due_in = l1.forced_due_at.map(|due_at| due_at as f64 - l1.latest_time as f64);
+        metrics.forced_due_in.set(due_in.unwrap_or(f64::NAN));
         let mut stake = 0.0;
         for (status, name) in STATUSES {
             let with = l1.validators.iter().filter(|validator| validator.status == status);

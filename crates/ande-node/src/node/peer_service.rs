@@ -39,11 +39,12 @@ impl PeerService {
 #[async_trait]
 impl PeerHandler for PeerService {
     async fn hello(&self) -> Hello {
+        let votes_from = self.store.votes_from().await.unwrap_or_default();
         let forks = self.forks.borrow().schedule.known();
         let forced = self.l1.borrow().forced.tail;
         let height = self.store.latest();
         let (era, time_ms) = (self.store.era_of(height), ande_clock::now_ms());
-        Hello { height, era, forks, forced, time_ms, ..self.hello.clone() }
+        Hello { height, votes_from, era, forks, forced, time_ms, ..self.hello.clone() }
     }
 
     async fn transactions(

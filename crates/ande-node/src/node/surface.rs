@@ -122,6 +122,7 @@ fn hello(node: &Node) -> Hello {
         height: Height(0),
         forks: ForkSchedule::default(),
         forced: 0,
+        votes_from: Height(0),
         takes_shares: node.signer.is_some(),
         time_ms: 0,
         clock_differs: false,

@@ -61,6 +61,7 @@ impl PeerHandler for Node {
         Hello {
             forks: Default::default(),
             forced: 0,
+            votes_from: Height(0),
             takes_shares: false,
             time_ms: 1,
             clock_differs: false,

@@ -5,6 +5,7 @@ use std::time::Duration;
 use ande_clock::now_ms;
 use ande_consensus::EnginePhase;
 use ande_execution::ClientHealth;
+use ande_peer::history_warning;
 use ande_primitives::{EpochSet, Member};
 use serde::Serialize;
 
@@ -82,21 +83,32 @@ impl Readiness {
         if !clock {
             warnings.push("most validators refuse this node: its clock is far from theirs".into());
         }
-        let l1 = !services.info.settles || {
-            let view = services.l1.borrow();
-            let fresh = view.last_ok.is_some_and(|at| at.elapsed() <= limits.l1_stale_after);
-            if !fresh {
-                let reason = view.error.as_deref().unwrap_or("not read yet");
-                warnings.push(format!("the settlement chain is not read: {reason}"));
-            }
-            if let Some(reason) = &view.final_error {
-                warnings.push(format!(
+        let l1 = !services.info.settles
+            || {
+                let view = services.l1.borrow();
+                let fresh = view.last_ok.is_some_and(|at| at.elapsed() <= limits.l1_stale_after);
+                if !fresh {
+                    let reason = view.error.as_deref().unwrap_or("not read yet");
+                    warnings.push(format!("the settlement chain is not read: {reason}"));
+                }
+                if let Some(reason) = &view.final_error {
+                    warnings.push(format!(
                     "what is final on the settlement chain is not read, and no new validator set \
                      comes: {reason}; use an endpoint that keeps older states"
                 ));
-            }
-            fresh
-        };
+                }
+                if let Some(reason) = &view.forced_error {
+                    warnings.push(format!(
+                    "the forced queue is not read, and blocks with its next entry get no vote: {reason}; use \
+                     endpoints that keep the logs of the contracts"
+                ));
+                }
+                fresh
+            };
+        if services.info.signer.is_some() {
+            warnings
+                .extend(history_warning(services.peers.borrow().values(), context.heads().latest));
+        }
         let execution_client =
             match services.client.as_ref().map(|client| client.borrow().health.clone()) {
                 None | Some(ClientHealth::Up) => true,

@@ -284,6 +284,7 @@ fn l1(context: &Context) -> Value {
         "chain_id": info.l1_chain_id,
         "consensus": info.consensus,
         "coordinator": info.coordinator,
+        "coordinators": l1.coordinators.all(),
         "up": l1.is_up(),
         "age_ms": l1.age().map(millis),
         "error": l1.error,

@@ -109,6 +109,19 @@ async fn a_validator_is_not_ready_when_most_of_the_stake_has_another_time() {
 }
 
 #[tokio::test]
+async fn a_validator_is_told_when_no_other_keeps_its_next_block() {
+    let node = Node::start().await;
+    // Node, its height, its first block.
+    for (peer, height, first, warns) in [(2, 90, 40, true), (3, 0, 0, true), (4, 90, 1, false)] {
+        let greeting =
+            ande_peer::Hello { votes_from: Height(first), ..hello(peer, "other", height) };
+        node.peers.send_modify(|book| drop(book.insert(node_key(peer).id(), greeting)));
+        let warnings = ready(&node).await.2["warnings"].to_string();
+        assert_eq!(warnings.contains("no blocks before 40"), warns, "{warnings}");
+    }
+}
+
+#[tokio::test]
 async fn an_unreachable_settlement_chain_is_a_warning() {
     let node = Node::start().await;
     let long_ago = Instant::now().checked_sub(Duration::from_secs(61)).unwrap();

@@ -220,6 +220,7 @@ mod tests {
             Hello {
                 forks: Default::default(),
                 forced: 0,
+                votes_from: Height(0),
                 takes_shares: false,
                 time_ms: 0,
                 clock_differs: false,

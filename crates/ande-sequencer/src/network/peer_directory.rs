@@ -6,17 +6,19 @@
 //!
 //! Anybody can register the identity of another node. So all registered endpoints are asked, and the
 //! registration counts whose validator key the node names.
+//!
+//! The contract forgets nobody. Who has left with the stake stays a peer only while the node answers.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     sync::Arc,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use alloy_primitives::Address;
 use ande_consensus::PeerAddress;
 use ande_l1::{L1View, ValidatorInfo, ValidatorStatus};
-use ande_peer::{Hello, PeerClient, PeerTarget};
+use ande_peer::{Hello, PeerClient, PeerTarget, history_warning};
 use ande_primitives::NodeId;
 use ande_store::Store;
 use futures::future::join_all;
@@ -30,13 +32,15 @@ const ASK_INTERVAL: Duration = Duration::from_secs(1);
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
 /// Pause between the greetings of a node without a vote: there may be many such nodes.
 const LISTEN_INTERVAL: Duration = Duration::from_secs(30);
+/// Pause between questions to silent nodes of who has left.
+const LEFT_INTERVAL: Duration = Duration::from_secs(60);
 
 /// What a registration says of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Claim {
     target: PeerTarget,
     signer: Address,
-    has_exited: bool,
+    has_left: bool,
 }
 
 /// Follows the validator list and publishes what the rest of the node needs of it.
@@ -66,7 +70,7 @@ impl PeerDirectory {
         }
     }
 
-    /// All other registered validators: who may call us, and where we call them.
+    /// Where we call the other validators.
     #[must_use]
     pub fn targets(&self) -> watch::Receiver<Vec<PeerTarget>> {
         self.targets.subscribe()
@@ -103,15 +107,26 @@ impl PeerDirectory {
                 HashMap::new()
             }
         };
+        let (mut answered, mut ask_all_at) = (HashSet::new(), Instant::now());
+        let mut is_left_behind = false;
         loop {
             let claims = self.claims_of(&l1.borrow_and_update().validators);
-            let targets = targets_of(&claims);
-            let ids = targets.iter().map(|target| target.node_id).collect();
+            let ids = claims.iter().map(|claim| claim.target.node_id).collect();
             self.allowed.send_if_modified(|old| replace(old, Arc::new(ids)));
-            self.publish(&claims, &known);
-            self.ask(&targets, &mut known).await;
-            self.publish(&claims, &known);
-            let complete = targets.iter().all(|target| known.contains_key(&target.node_id));
+            let mut asked = present(&claims, &answered);
+            self.publish(&asked, &known);
+            if Instant::now() >= ask_all_at {
+                (asked, ask_all_at) = (claims.clone(), Instant::now() + LEFT_INTERVAL);
+            }
+            answered = self.ask(&targets_of(&asked), &mut known).await;
+            let present = present(&claims, &answered);
+            self.publish(&present, &known);
+            let warning = history_warning(self.book.borrow().values(), self.store.latest());
+            if let Some(warning) = warning.as_ref().filter(|_| !is_left_behind) {
+                warn!("{warning}");
+            }
+            is_left_behind = warning.is_some();
+            let complete = present.iter().all(|claim| known.contains_key(&claim.target.node_id));
             let pause = if complete { REFRESH_INTERVAL } else { ASK_INTERVAL };
             tokio::select! {
                 () = shutdown.cancelled() => return,
@@ -131,7 +146,7 @@ impl PeerDirectory {
     ) {
         loop {
             let claims = self.claims_of(&l1.borrow_and_update().validators);
-            let targets = targets_of(&claims);
+            let targets = targets_of(&present(&claims, &HashSet::new()));
             self.targets.send_if_modified(|old| replace(old, targets.clone()));
             let listen = async {
                 self.greet(&targets).await;
@@ -147,7 +162,7 @@ impl PeerDirectory {
 
     /// Fills the book with what these validators say now.
     pub async fn hear(&self, validators: &[ValidatorInfo]) {
-        self.greet(&targets_of(&self.claims_of(validators))).await;
+        self.greet(&targets_of(&present(&self.claims_of(validators), &HashSet::new()))).await;
     }
 
     /// Resolves when the validator list differs from `claims`.
@@ -167,19 +182,20 @@ impl PeerDirectory {
             let target = PeerTarget::new(validator.node_id, &validator.rpc_endpoint)
                 .inspect_err(|error| debug!(id = validator.id, %error, "unusable endpoint"))
                 .ok()?;
-            let has_exited = validator.status == ValidatorStatus::Exited;
-            Some(Claim { target, signer: validator.signer, has_exited })
+            let has_left = validator.status == ValidatorStatus::Exited
+                || validator.status == ValidatorStatus::Tombstoned && validator.stake.is_zero();
+            Some(Claim { target, signer: validator.signer, has_left })
         };
         validators.iter().filter(|it| it.node_id != self.me).filter_map(claim).collect()
     }
 
-    /// One claim for each node: the one that it confirms, or else the first of who has not exited.
+    /// One claim for each node: the one that it confirms, or else the first of who has not left.
     fn believed<'a>(&self, claims: &'a [Claim]) -> Vec<&'a Claim> {
         let book = self.book.borrow();
         let mut believed: Vec<&Claim> = claims.iter().collect();
         believed.sort_by_key(|claim| {
             let named = book.get(&claim.target.node_id).and_then(|hello| hello.signer);
-            (claim.target.node_id, named != Some(claim.signer), claim.has_exited)
+            (claim.target.node_id, named != Some(claim.signer), claim.has_left)
         });
         believed.dedup_by_key(|claim| claim.target.node_id);
         believed
@@ -210,8 +226,15 @@ impl PeerDirectory {
         join_all(greetings).await.into_iter().flatten().collect()
     }
 
-    async fn ask(&self, targets: &[PeerTarget], known: &mut HashMap<NodeId, String>) {
-        for hello in self.greet(targets).await {
+    /// Notes where nodes listen; those that answered.
+    async fn ask(
+        &self,
+        targets: &[PeerTarget],
+        known: &mut HashMap<NodeId, String>,
+    ) -> HashSet<NodeId> {
+        let hellos = self.greet(targets).await;
+        let answered = hellos.iter().map(|hello| hello.node_id).collect();
+        for hello in hellos {
             let node_id = hello.node_id;
             if known.get(&node_id) == Some(&hello.p2p_address) {
                 continue;
@@ -222,7 +245,14 @@ impl PeerDirectory {
             }
             known.insert(node_id, hello.p2p_address);
         }
+        answered
     }
+}
+
+/// The claims of who has not left, or has answered all the same.
+fn present(claims: &[Claim], answered: &HashSet<NodeId>) -> Vec<Claim> {
+    let is_present = |claim: &&Claim| !claim.has_left || answered.contains(&claim.target.node_id);
+    claims.iter().filter(is_present).cloned().collect()
 }
 
 /// All that is claimed, each once.
