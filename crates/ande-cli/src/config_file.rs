@@ -36,14 +36,7 @@ impl ConfigFile {
 
     /// The same with the changes of members that only its data directory has.
     pub(crate) async fn node_with_members(&self) -> Result<NodeConfig> {
-        let mut config = self.node().await?;
-        // Not every node can write its configuration, and not every user can read its data.
-        if !config.settles()
-            && let Ok(clusters) = ande_node::known_clusters(&config).await
-        {
-            config.clusters = clusters;
-        }
-        Ok(config)
+        Ok(with_members(self.node().await?).await)
     }
 
     /// Where the node of the file is asked by operators on this machine.
@@ -51,6 +44,17 @@ impl ConfigFile {
         let listen = config::load(&self.path, &Overrides::default())?.ops_listen;
         Ok(local_url(listen).parse()?)
     }
+}
+
+/// A configuration with the changes of members that only its data directory has.
+pub(crate) async fn with_members(mut config: NodeConfig) -> NodeConfig {
+    // Not every node can write its configuration, and not every user can read its data.
+    if !config.settles()
+        && let Ok(clusters) = ande_node::known_clusters(&config).await
+    {
+        config.clusters = clusters;
+    }
+    config
 }
 
 /// Where a listener of this machine is asked.

@@ -53,6 +53,23 @@ impl ChainArgs {
         Ok(self.config.as_ref().map(load).transpose()?)
     }
 
+    /// The same with the endpoint that is given in place of its own.
+    ///
+    /// # Errors
+    /// When it cannot be read, or names another contract than the one that is given.
+    pub(crate) fn node_with_flags(&self) -> Result<Option<NodeConfig>> {
+        let Some(mut node) = self.node()? else { return Ok(None) };
+        ensure!(
+            self.consensus
+                .is_none_or(|given| node.contracts().is_some_and(|l1| l1.consensus == given)),
+            "--consensus is not the contract of the configuration"
+        );
+        if let Some(url) = &self.l1_rpc {
+            node.l1.rpc_urls = vec![url.clone()];
+        }
+        Ok(Some(node))
+    }
+
     /// Finds the contract and asks it for its version. What is given comes before the configuration.
     ///
     /// # Errors

@@ -14,6 +14,7 @@ use ande_peer::{PeerError, PeerTarget};
 use ande_primitives::NodeId;
 use async_trait::async_trait;
 use bytes::Bytes;
+use reqwest::header::CONNECTION;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::{broadcast, watch};
@@ -54,6 +55,9 @@ impl core::fmt::Debug for Relay {
 struct Answer {
     result: Option<B256>,
     error: Option<AnswerError>,
+    /// Whether the validator asks its clients to leave.
+    #[serde(skip)]
+    is_draining: bool,
 }
 
 #[derive(Deserialize)]
@@ -119,11 +123,13 @@ impl Relay {
     }
 
     async fn ask(&self, validator: Url, request: &serde_json::Value) -> Result<Answer, String> {
-        let sent = self.http.post(validator).json(request).timeout(ANSWER).send();
-        let body = async { ande_peer::body(sent.await?, MAX_ANSWER_BYTES).await };
-        let body = body.await.map_err(|error| error.to_string())?;
-        serde_json::from_slice(&body.ok_or("the answer does not end")?)
-            .map_err(|error| error.to_string())
+        let sent = self.http.post(validator).json(request).timeout(ANSWER).send().await;
+        let response = sent.map_err(|error| error.to_string())?;
+        let is_draining = response.headers().get(CONNECTION).is_some_and(|it| it == "close");
+        let body = ande_peer::body(response, MAX_ANSWER_BYTES).await;
+        let body = body.map_err(|error| error.to_string())?.ok_or("the answer does not end")?;
+        let answer = serde_json::from_slice(&body).map_err(|error| error.to_string())?;
+        Ok(Answer { is_draining, ..answer })
     }
 
     /// Asks the validators from a place on. One that refuses may be behind, or lie: the next one that decides has the last word.
@@ -136,8 +142,9 @@ impl Relay {
         for place in (0..validators.len()).map(|step| (first + step) % validators.len()) {
             let validator = &validators[place].url;
             match self.ask(validator.clone(), &request).await {
-                Ok(Answer { result: Some(taken), .. }) if taken == hash => {
-                    self.first.store(place, Ordering::Relaxed);
+                Ok(Answer { result: Some(taken), is_draining, .. }) if taken == hash => {
+                    let next = (place + usize::from(is_draining)) % validators.len();
+                    self.first.store(next, Ordering::Relaxed);
                     return Ok(hash);
                 }
                 Ok(Answer { error: Some(error), .. }) if REFUSED.contains(&error.code) => {
@@ -262,7 +269,8 @@ mod tests {
             let note = note.clone();
             let answer = post(async move |request: String| {
                 note.send((place, request)).unwrap();
-                Json(answer)
+                let connection = if answer["draining"] == true { "close" } else { "keep-alive" };
+                ([(CONNECTION, connection)], Json(answer))
             });
             tokio::spawn(axum::serve(listener, Router::new().route("/", answer)).into_future());
         }
@@ -287,6 +295,16 @@ mod tests {
         tokio::select! {
             () = relay.run() => unreachable!("it never ends"),
             () = both => assert_ne!(sent[0], sent[1]),
+        }
+    }
+
+    #[tokio::test]
+    async fn a_validator_that_drains_gets_no_further_transaction() {
+        let answer = |draining: bool| json!({ "result": keccak256(&RAW), "draining": draining });
+        let (relay, mut asked) = relay(&[&answer(true), &answer(false)]).await;
+        for place in [0, 1, 1] {
+            relay.submit(RAW).await.unwrap();
+            assert_eq!(asked.recv().await.unwrap().0, place);
         }
     }
 

@@ -15,6 +15,8 @@ use crate::{
 
 /// Pause between two looks at the node.
 const POLL: Duration = Duration::from_millis(200);
+/// Labels of the methods that no client calls, but `ande status --watch` on every node.
+const OPERATORS: [&str; 2] = ["method=\"ande_status\"", "method=\"admin_"];
 
 #[derive(Debug, Args)]
 #[command(
@@ -102,7 +104,9 @@ impl Traffic {
     fn read(text: &str) -> Self {
         let sum = |name: &str| -> u64 {
             let lines = text.lines().filter_map(|line| line.strip_prefix(name));
-            let values = lines.filter(|rest| rest.starts_with(['{', ' ']));
+            let is_operators =
+                |labels: &str| OPERATORS.iter().any(|method| labels.contains(method));
+            let values = lines.filter(|rest| rest.starts_with(['{', ' ']) && !is_operators(rest));
             values.filter_map(|rest| rest.rsplit_once(' ')?.1.parse::<u64>().ok()).sum()
         };
         Self { calls: sum("ande_rpc_requests_total"), subscriptions: sum("ande_rpc_subscriptions") }
@@ -111,10 +115,12 @@ impl Traffic {
 
 fn text(answer: &Drained, quiet: Duration) -> String {
     let waited = Duration::from_millis(answer.waited_ms);
+    let stays =
+        "the node stays out of the load balancer until `ande drain --undo` or its next start";
     match (answer.drained, answer.subscriptions) {
         (true, _) => format!("drained after {waited:?}: no call for {quiet:?}\n"),
-        (false, 0) => format!("clients still call after {waited:?}\n"),
-        (false, open) => format!("{open} subscriptions are still open after {waited:?}\n"),
+        (false, 0) => format!("clients still call after {waited:?}; {stays}\n"),
+        (false, open) => format!("{open} subscriptions are still open after {waited:?}; {stays}\n"),
     }
 }
 
@@ -127,6 +133,7 @@ mod tests {
         let text = "# TYPE ande_rpc_requests_total counter\n\
                     ande_rpc_requests_total{method=\"a\"} 3\n\
                     ande_rpc_requests_total{method=\"b\"} 4\n\
+                    ande_rpc_requests_total{method=\"ande_status\"} 50\n\
                     ande_rpc_subscriptions{topic=\"logs\"} 2\n\
                     ande_rpc_subscriptions_ended_total{reason=\"x\"} 9\n";
         assert_eq!(Traffic::read(text), Traffic { calls: 7, subscriptions: 2 });

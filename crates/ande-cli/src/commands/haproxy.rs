@@ -12,6 +12,7 @@ use eyre::{Context as _, Result, ensure, eyre};
 use serde::Serialize;
 
 use crate::{
+    config_file::with_members,
     deployment::ChainArgs,
     output::Output,
     validators::{RegisteredValidator, list},
@@ -105,7 +106,7 @@ impl HaproxyCommand {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let Self::Render(render) = self;
         let cluster = match chain.node()? {
-            Some(node) => present(node).await?.clusters.pop(),
+            Some(node) => with_members(present(node).await?).await.clusters.pop(),
             None => None,
         };
         let (nodes, skipped) = if !render.nodes.is_empty() {

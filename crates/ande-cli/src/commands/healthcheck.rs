@@ -9,7 +9,7 @@ use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use crate::output::Output;
+use crate::{nodes::direct_client, output::Output};
 
 #[derive(Debug, Args)]
 #[command(
@@ -38,15 +38,16 @@ struct Healthy {
 impl HealthcheckArgs {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
         // The node is on this machine.
-        let http = reqwest::Client::builder().timeout(self.timeout).no_proxy().build()?;
-        let latest = Rpc::with_client(self.url.as_str(), http.clone()).block("latest").await;
-        let latest = latest.wrap_err("the node does not answer")?;
-        let latest = latest.wrap_err("the node has no block")?;
+        let http = direct_client(self.timeout)?;
+        // First, so that a node that drains gets no call.
         let ready = self.url.join("/readyz")?;
         let answer = http.get(ready).send().await.wrap_err("the node does not answer")?;
         let status = answer.status();
         let why = answer.text().await.unwrap_or_default();
         ensure!(status.is_success(), "the node is not ready: {why}");
+        let latest = Rpc::with_client(self.url.as_str(), http).block("latest").await;
+        let latest = latest.wrap_err("the node does not answer")?;
+        let latest = latest.wrap_err("the node has no block")?;
         let now = Duration::from_millis(now_ms());
         let healthy = judge(&latest, now, self.max_age)?;
         output.show(&healthy, |it| format!("height {}, {} s old\n", it.height, it.age_seconds))

@@ -66,7 +66,7 @@ impl PauseArgs {
             let errors: Vec<String> = nodes.into_iter().filter_map(|node| node.error).collect();
             bail!(errors.join("; "));
         }
-        let verdict = diagnose(&self.nodes.ask(chain).await?, PATIENCE_MS);
+        let verdict = diagnose(&self.nodes.ask_validators(chain).await?, PATIENCE_MS);
         let is_done = (verdict.cause == Cause::Paused) == pause;
         output.show(&Answer { nodes, verdict }, |answer| {
             let goes_on = pause && !is_done;

@@ -12,7 +12,7 @@ use ande_node::{
 };
 use ande_primitives::Height;
 use clap::{Args, Subcommand};
-use eyre::{Result, eyre};
+use eyre::{Result, ensure, eyre};
 use url::Url;
 
 use crate::{
@@ -100,6 +100,10 @@ impl SnapshotCommand {
                     let source = source.or(own_address(&node).as_ref())?;
                     export_state(&node, &source, &file, piece_reporter()).await?
                 } else {
+                    ensure!(
+                        source.from.is_none(),
+                        "--from needs --state: blocks come from the data directory"
+                    );
                     export_snapshot(&node, &file, reporter()).await?
                 };
                 output.show(&exported, |it: &Exported| {

@@ -51,6 +51,12 @@ struct Transferred {
 #[derive(Debug, Deserialize)]
 struct Status {
     leader: Leader,
+    consensus: Consensus,
+}
+
+#[derive(Debug, Deserialize)]
+struct Consensus {
+    round: u32,
 }
 
 #[derive(Debug, Deserialize)]
@@ -65,8 +71,9 @@ impl TransferArgs {
         node.call::<bool>("admin_transfer", json!([self.to])).await?;
         let start = Instant::now();
         let leader = loop {
-            let Leader { is_leader, leader } = status(&node).await?.leader;
-            if !is_leader {
+            let Status { leader: Leader { is_leader, leader }, consensus } = status(&node).await?;
+            // The proposer of a later round has only its turn. It leads when its block is certified.
+            if !is_leader && consensus.round == 0 {
                 break leader;
             }
             if start.elapsed() >= self.timeout {

@@ -14,7 +14,10 @@ use serde::Serialize;
 use url::Url;
 
 use super::restore::reporter;
-use crate::{deployment::ChainArgs, output::Output};
+use crate::{
+    deployment::ChainArgs,
+    output::{BadNews, Output},
+};
 
 /// A node that has just started may be behind the settlement chain.
 const CATCHING_UP: Duration = Duration::from_secs(30);
@@ -26,7 +29,8 @@ const CATCHING_UP: Duration = Duration::from_secs(30);
                   configuration it uses chain, contracts, endpoints (a majority of them is \
                   believed) and genesis; neither keys nor data. Blobs come from l1.beacon_urls; \
                   those that beacon nodes no longer keep cannot be verified. Batches on Celestia \
-                  come from the node in [celestia].\n\n\
+                  come from the node in [celestia]. Exit code 3 when the node of --rpc has another \
+                  block or state.\n\n\
                   Examples:\n  \
                   ande verify-l1 --config node.toml\n  \
                   ande verify-l1 --config node.toml --rpc http://127.0.0.1:8545 --json\n  \
@@ -56,30 +60,41 @@ struct Verified {
 impl VerifyL1Args {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let config = chain
-            .node()?
+            .node_with_flags()?
             .wrap_err("say which chain is meant: --config with the configuration of a node")?;
+        ensure!(
+            config.later_contract.is_none(),
+            "the first blocks of this chain are on no settlement chain. To verify the others, run `ande snapshot import` and \
+             `ande restore` with a copy of the configuration that has another data_dir"
+        );
+        if let Some(url) = &self.rpc {
+            let id = ProviderBuilder::new().connect_http(url.clone()).get_chain_id().await;
+            let id = id.wrap_err_with(|| format!("the node at {url} does not answer"))?;
+            ensure!(id == config.chain.l2_chain_id, "the node at {url} has another chain, {id}");
+        }
         let temporary = tempfile::tempdir().wrap_err("no temporary directory")?;
         let dir = match &self.dir {
             Some(dir) => {
-                ensure!(!dir.exists(), "{} exists; name a new directory", dir.display());
+                let is_used = dir.read_dir().is_ok_and(|mut entries| entries.next().is_some());
+                ensure!(!is_used, "{} is not empty; name a new directory", dir.display());
                 std::fs::create_dir_all(dir).wrap_err_with(|| format!("{}", dir.display()))?;
                 dir.as_path()
             }
             None => temporary.path(),
         };
-        let rebuilt = rebuild(&config, dir, self.from_block, reporter())
-            .await
-            .wrap_err("the settlement chain does not give the chain")?;
+        let rebuilt = tokio::select! {
+            rebuilt = rebuild(&config, dir, self.from_block, reporter()) => rebuilt,
+            // The temporary directory has a whole state.
+            Ok(()) = tokio::signal::ctrl_c() => bail!("interrupted"),
+        };
+        let rebuilt = rebuilt.wrap_err("the settlement chain does not give the chain")?;
         let node_agrees = match &self.rpc {
             None => None,
             Some(url) => Some(compare(url, &rebuilt).await?),
         };
         let verified = Verified { rebuilt, node_agrees };
         output.show(&verified, Verified::text)?;
-        if node_agrees == Some(false) {
-            bail!("the node's block {} is another one", rebuilt.height);
-        }
-        Ok(())
+        if node_agrees == Some(false) { Err(BadNews.into()) } else { Ok(()) }
     }
 }
 

@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use ande_devnet::parse_duration;
+use ande_node::present;
 use ande_primitives::root_cause;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
@@ -10,9 +11,12 @@ use futures::future::join_all;
 use serde_json::{Value, json};
 use url::Url;
 
-use super::{document::NodeStatus, ops::OpsEndpoint};
+use super::{
+    document::{Chain, NodeStatus},
+    ops::OpsEndpoint,
+};
 use crate::{
-    config_file::local_url,
+    config_file::{local_url, with_members},
     deployment::ChainArgs,
     output::{note, plain},
     validators,
@@ -43,28 +47,37 @@ pub(crate) struct Asked {
 }
 
 impl NodeArgs {
-    /// Asks all nodes at the same time.
+    /// Asks all nodes at the same time. The chain is that of the configuration, or else the one that most of them have.
     ///
     /// # Errors
     /// When nothing says which nodes there are.
     pub(crate) async fn ask(&self, chain: &ChainArgs) -> Result<Vec<Asked>> {
+        let mut all = self.ask_any(chain).await?;
+        // Named nodes need no configuration, whatever the environment says of one.
+        let config = if self.nodes.is_empty() { chain.node()? } else { None };
+        keep_one_chain(&mut all, config.map(|config| config.chain.l2_chain_id));
+        Ok(all)
+    }
+
+    async fn ask_any(&self, chain: &ChainArgs) -> Result<Vec<Asked>> {
         let http = reqwest::Client::builder().timeout(self.timeout).build()?;
         if !self.nodes.is_empty() {
             return Ok(ask_all(&http, self.nodes.iter().map(Url::to_string)).await);
         }
         // The own node knows the others even while the settlement chain is down.
         if let Some(config) = chain.node()? {
-            let own = ask_all(&http, [local_url(config.ops_listen)]).await;
-            if let Some(status) = own.first().and_then(|asked| asked.answer.as_ref().ok()) {
-                let others: BTreeSet<String> = status
-                    .validators()
-                    .iter()
-                    .filter(|validator| Some(validator.signer) != status.node.signer)
-                    .filter_map(|validator| validator.endpoint.clone())
-                    .collect();
-                let mut all = own;
-                all.extend(ask_all(&http, others).await);
+            let url = local_url(config.ops_listen);
+            let mut all = ask_all(&direct_client(self.timeout)?, [url]).await;
+            keep_one_chain(&mut all, Some(config.chain.l2_chain_id));
+            if all.iter().all(|own| own.answer.is_ok()) {
+                all.extend(ask_all(&http, others(&all)).await);
                 return Ok(all);
+            }
+            if let Ok(config) = present(config).await
+                && let Some(cluster) = with_members(config).await.clusters.pop()
+            {
+                let members = cluster.members.iter().map(|member| member.endpoint.to_string());
+                return Ok(ask_all(&direct_client(self.timeout)?, members).await);
             }
             note("the configured node does not answer; asking the validators of the contract");
         }
@@ -77,17 +90,59 @@ impl NodeArgs {
         Ok(ask_all(&http, endpoints).await)
     }
 
+    /// As [`Self::ask`], and beside named nodes the other validators that answer.
+    ///
+    /// # Errors
+    /// When nothing says which nodes there are.
+    pub(crate) async fn ask_validators(&self, chain: &ChainArgs) -> Result<Vec<Asked>> {
+        let mut all = self.ask(chain).await?;
+        if !self.nodes.is_empty() {
+            let http = reqwest::Client::builder().timeout(self.timeout).build()?;
+            let others = ask_all(&http, others(&all)).await;
+            all.extend(others.into_iter().filter(|asked| asked.answer.is_ok()));
+            keep_one_chain(&mut all, None);
+        }
+        Ok(all)
+    }
+
     /// Where operators tell the named nodes something; the configured one when none is named.
     ///
     /// # Errors
     /// When nothing says which node is meant.
     pub(crate) fn ops(&self, chain: &ChainArgs) -> Result<Vec<OpsEndpoint>> {
         if !self.nodes.is_empty() {
-            return self.nodes.iter().cloned().map(OpsEndpoint::new).collect();
+            return self.nodes.iter().cloned().map(OpsEndpoint::named).collect();
         }
         let config = chain.node()?.wrap_err("say which nodes are meant: --node or --config")?;
-        Ok(vec![OpsEndpoint::new(local_url(config.ops_listen).parse()?)?])
+        Ok(vec![OpsEndpoint::configured(local_url(config.ops_listen).parse()?)?])
     }
+}
+
+/// Blocks of another chain say nothing of this one: such an answer counts as none. In a tie the first answer wins.
+fn keep_one_chain(all: &mut [Asked], l2_chain_id: Option<u64>) {
+    let answers = all.iter().filter_map(|asked| asked.answer.as_ref().ok());
+    let chains: Vec<Chain> = answers.map(|node| node.chain.clone()).collect();
+    let possible =
+        chains.iter().rev().filter(|it| l2_chain_id.is_none_or(|id| id == it.l2_chain_id));
+    let ours = possible.max_by_key(|chain| chains.iter().filter(|it| it.is(chain)).count());
+    for asked in all {
+        if asked.answer.as_ref().is_ok_and(|node| !ours.is_some_and(|ours| node.chain.is(ours))) {
+            asked.answer = Err("it has another chain".to_owned());
+        }
+    }
+}
+
+/// Endpoints of the validators that the first answer names, and that have given none.
+fn others(asked: &[Asked]) -> BTreeSet<String> {
+    let answers = || asked.iter().filter_map(|asked| asked.answer.as_ref().ok());
+    let validators = answers().take(1).flat_map(NodeStatus::validators);
+    let others = validators.filter(|it| answers().all(|node| node.node.signer != Some(it.signer)));
+    others.filter_map(|validator| validator.endpoint.clone()).collect()
+}
+
+/// For the node on this machine, and for what that node reaches without the proxy of the environment.
+pub(crate) fn direct_client(timeout: Duration) -> reqwest::Result<reqwest::Client> {
+    reqwest::Client::builder().timeout(timeout).no_proxy().build()
 }
 
 /// Asks all at once.

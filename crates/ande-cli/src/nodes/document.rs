@@ -44,6 +44,8 @@ pub(crate) struct NodeName {
 #[serde(default)]
 pub(crate) struct Chain {
     pub(crate) l2_chain_id: u64,
+    /// The first release does not say it.
+    pub(crate) genesis_hash: Option<alloy::primitives::B256>,
     pub(crate) block_time_ms: u64,
     pub(crate) heartbeat_ms: u64,
     pub(crate) latest: u64,
@@ -51,6 +53,14 @@ pub(crate) struct Chain {
     pub(crate) safe: u64,
     pub(crate) finalized: u64,
     pub(crate) lag_blocks: u64,
+}
+
+impl Chain {
+    /// Whether both are the same chain, as far as they say.
+    pub(crate) fn is(&self, other: &Self) -> bool {
+        let genesis = self.genesis_hash.zip(other.genesis_hash);
+        self.l2_chain_id == other.l2_chain_id && genesis.is_none_or(|(own, other)| own == other)
+    }
 }
 
 /// Phase of the engine.

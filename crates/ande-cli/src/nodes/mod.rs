@@ -4,6 +4,6 @@ mod ask;
 mod document;
 mod ops;
 
-pub(crate) use ask::{Asked, NodeArgs, ask_all, ask_one};
+pub(crate) use ask::{Asked, NodeArgs, ask_all, ask_one, direct_client};
 pub(crate) use document::{NodeStatus, Phase, Settlement, Validator};
 pub(crate) use ops::{OpsArgs, OpsEndpoint};

@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use url::Url;
 
+use super::direct_client;
 use crate::{config_file::ConfigFile, output::plain};
 
 /// Longest wait for one answer.
@@ -38,18 +39,23 @@ pub(crate) struct OpsEndpoint {
 
 impl OpsArgs {
     pub(crate) fn endpoint(&self) -> Result<OpsEndpoint> {
-        let url = match (&self.node, &self.file) {
-            (Some(url), _) => url.clone(),
-            (None, Some(file)) => file.ops_url()?,
+        match (&self.node, &self.file) {
+            (Some(url), _) => OpsEndpoint::named(url.clone()),
+            (None, Some(file)) => OpsEndpoint::configured(file.ops_url()?),
             (None, None) => bail!("say which node is meant: --node or --config"),
-        };
-        OpsEndpoint::new(url)
+        }
     }
 }
 
 impl OpsEndpoint {
-    pub(crate) fn new(url: Url) -> Result<Self> {
+    /// Of a node anywhere.
+    pub(crate) fn named(url: Url) -> Result<Self> {
         Ok(Self { url, http: Client::builder().timeout(ANSWER).build()? })
+    }
+
+    /// Of the node on this machine.
+    pub(crate) fn configured(url: Url) -> Result<Self> {
+        Ok(Self { url, http: direct_client(ANSWER)? })
     }
 
     /// Calls a method of the operator's.

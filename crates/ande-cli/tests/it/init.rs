@@ -155,6 +155,8 @@ fn a_cluster_is_made_and_its_members_are_looked_for() {
     assert!(ok && out.contains("127.0.0.2:8545"), "{out}{err}");
     let (ok, _, err) = ande(&["validator", "list", "--config", config.to_str().unwrap()]);
     assert!(!ok && err.contains("the configuration has no [l1]"), "{err}");
+    let (_, out, err) = ande(&["why-stalled", "--json", "--config", config.to_str().unwrap()]);
+    assert!(serde_json::from_str::<Value>(&out).is_ok(), "its node is down: {out}{err}");
     let found = || -> Vec<String> {
         let (_, out, err) = ande(&["doctor", "--json", "--config", config.to_str().unwrap()]);
         let answer: Value = serde_json::from_str(&out).unwrap_or_else(|_| panic!("{out}{err}"));

@@ -7,4 +7,5 @@ mod haproxy;
 mod init;
 mod keys;
 mod offline;
+mod status;
 mod validator;

@@ -34,7 +34,8 @@ pub struct Options {
     #[arg(long)]
     pub settle: bool,
     /// Number of validators. Four survive the loss of one, three or fewer of none; where a majority
-    /// decides, three survive the loss of one. [default: 4, without a settlement chain 3]
+    /// decides, three survive the loss of one. [default: 4 in mode contract, 1 in mode single with
+    /// --settle, else 3]
     #[arg(long)]
     pub validators: Option<usize>,
     /// Time between blocks under load, for example 200ms or 2s. [default: 1s]

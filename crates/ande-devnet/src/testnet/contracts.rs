@@ -92,6 +92,13 @@ async fn missing(testnet: &Testnet, bank: &Account) -> Result<Vec<usize>> {
             missing.push(index);
         }
     }
+    // Keys that joined another testnet's contracts would count there as validators that are gone.
+    ensure!(
+        missing.len() < testnet.validators.len()
+            || consensus.getValidators(1, 1).call().await?.is_empty(),
+        "the settlement chain has the validators of another testnet: use that one's directory, or remove its chain with \
+         `docker compose down -v`"
+    );
     Ok(missing)
 }
 

@@ -176,7 +176,7 @@ impl Testnet {
             differences.push("keys or contracts are others".to_owned());
         }
         bail!(
-            "the testnet in {dir} was made otherwise ({}). Ask for the same, or choose another directory",
+            "the testnet in {dir} was made otherwise ({}). Ask for the same, or remove its chain with `docker compose down -v` and choose another directory",
             differences.join("; "),
             dir = dir.display()
         )

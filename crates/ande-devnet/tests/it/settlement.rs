@@ -125,6 +125,9 @@ async fn an_interrupted_launch_of_a_testnet_goes_on_and_a_second_one_does_nothin
     let sent = bank.nonce().await?;
     let again = launch_testnet(&dir.join("files"), &anvil.url(), &say).await?;
     assert!(again.was_there && again.token == done.token);
+    init_testnet(&dir.join("other"), TestnetOptions::default(), owner)?;
+    let refused = launch_testnet(&dir.join("other"), &anvil.url(), &say).await.unwrap_err();
+    assert!(refused.to_string().contains("of another testnet"), "{refused}");
     assert_eq!(bank.nonce().await?, sent);
     let said = said.into_inner().unwrap_or_else(|e| e.into_inner());
     assert_eq!(said.len(), 6, "{said:?}");

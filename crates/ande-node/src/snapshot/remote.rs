@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
-use alloy_primitives::{Bytes, hex};
+use alloy_primitives::{B256, Bytes, hex};
 use ande_execution::state::{BLOCK_HASHES, StateChunk, StateWant};
 use ande_follow::{StateOffer, certified_block};
 use ande_primitives::{Commit, Height};
+use ande_store::ChainIdentity;
 use futures::{StreamExt as _, TryStreamExt as _};
 use reqwest::StatusCode;
-use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
 use url::Url;
 
 use crate::snapshot::{
@@ -46,8 +47,19 @@ pub(super) struct Extent {
 }
 
 #[derive(Deserialize)]
-struct Answer {
-    result: Option<BatchAnswer>,
+struct Answer<T> {
+    result: Option<T>,
+}
+
+#[derive(Deserialize)]
+struct Status {
+    chain: Chain,
+}
+
+#[derive(Deserialize)]
+struct Chain {
+    l2_chain_id: u64,
+    genesis_hash: B256,
 }
 
 #[derive(Deserialize)]
@@ -71,6 +83,7 @@ impl Remote {
     /// Asks a node for its newest state, or for the one that an interrupted copy is of.
     pub(super) async fn connect(
         url: &Url,
+        chain: &ChainIdentity,
         before: Option<StateOffer>,
     ) -> Result<Self, SnapshotError> {
         let http =
@@ -80,6 +93,7 @@ impl Remote {
             url: url.clone(),
             offer: before.unwrap_or(StateOffer { height: 0, accounts: 0 }),
         };
+        remote.check_chain(chain).await?;
         if before.is_some() {
             match remote.record().await {
                 Err(SnapshotError::Gone(_)) => {}
@@ -90,6 +104,34 @@ impl Remote {
         remote.offer =
             serde_json::from_slice(&offer).map_err(|error| failed(url, error.to_string()))?;
         Ok(remote)
+    }
+
+    /// Against a wrong address, not against a liar: an export proves nothing, and a fetch only in the end.
+    async fn check_chain(&self, chain: &ChainIdentity) -> Result<(), SnapshotError> {
+        let status = self.call("ande_status", json!([])).await?;
+        let Some(Status { chain: Chain { l2_chain_id, genesis_hash } }) = status else {
+            return Err(failed(&self.url, "it does not say which chain it has".to_owned()));
+        };
+        if (l2_chain_id, genesis_hash) == (chain.l2_chain_id, chain.genesis_hash) {
+            return Ok(());
+        }
+        Err(failed(
+            &self.url,
+            format!("it has another chain: {l2_chain_id} with the genesis {genesis_hash}"),
+        ))
+    }
+
+    async fn call<T: DeserializeOwned>(
+        &self,
+        method: &str,
+        params: Value,
+    ) -> Result<Option<T>, SnapshotError> {
+        let request = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
+        let answer = self.http.post(self.url.clone()).json(&request).timeout(TRANSFER).send();
+        let answer = answer.await.map_err(|error| failed(&self.url, error.to_string()))?;
+        let answer: Answer<T> = serde_json::from_slice(&self.body(answer).await?)
+            .map_err(|error| failed(&self.url, error.to_string()))?;
+        Ok(answer.result)
     }
 
     /// The blocks and the batch that come with the state.
@@ -144,13 +186,8 @@ impl Remote {
     ) -> Result<Option<(FinalBatch, Height)>, SnapshotError> {
         let (mut asked, mut last) = (json!("latest"), None);
         loop {
-            let request =
-                json!({ "jsonrpc": "2.0", "id": 1, "method": "ande_getBatch", "params": [asked] });
-            let answer = self.http.post(self.url.clone()).json(&request).timeout(TRANSFER).send();
-            let answer = answer.await.map_err(|error| failed(&self.url, error.to_string()))?;
-            let answer: Answer = serde_json::from_slice(&self.body(answer).await?)
-                .map_err(|error| failed(&self.url, error.to_string()))?;
-            let Some(batch) = answer.result else { return Ok(None) };
+            let batch: Option<BatchAnswer> = self.call("ande_getBatch", json!([asked])).await?;
+            let Some(batch) = batch else { return Ok(None) };
             let BatchHeights { start_height, end_height } = batch.header;
             if batch.state == "finalized"
                 && end_height <= up_to

@@ -56,7 +56,8 @@ pub async fn fetch_snapshot(
     let draft = draft_of(&config.data_dir, DRAFT);
     let before = std::fs::read(draft.join(OFFER)).ok();
     let before: Option<Extent> = before.and_then(|text| serde_json::from_slice(&text).ok());
-    let mut remote = Remote::connect(source, before.map(|extent| extent.offer)).await?;
+    let chain = identity(config, genesis.0.hash());
+    let mut remote = Remote::connect(source, &chain, before.map(|extent| extent.offer)).await?;
     let config = &config.clone().at(Height(remote.offer.height));
     let identity = identity(config, genesis.0.hash());
     let resumed = before.filter(|extent| extent.offer == remote.offer);
@@ -104,9 +105,10 @@ pub async fn export_state(
     told: impl FnMut(u64),
 ) -> Result<Exported, SnapshotError> {
     let new = NewFile::begin(file)?;
-    let mut remote = Remote::connect(source, None).await?;
+    let genesis_hash = Genesis::read(config)?.payload().hash();
+    let mut remote = Remote::connect(source, &identity(config, genesis_hash), None).await?;
     let config = &config.clone().at(Height(remote.offer.height));
-    let identity = identity(config, Genesis::read(config)?.payload().hash());
+    let identity = identity(config, genesis_hash);
     let beginning = remote.beginning(remote.extent(config.settles()).await?).await?;
     let last = last_block(&beginning)?;
     let failed = || FileError::when("write", new.part());

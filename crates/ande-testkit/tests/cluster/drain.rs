@@ -17,7 +17,9 @@ async fn drain(cluster: &TestCluster, index: usize, more: &[&str]) -> Result<(i3
     let mut command = Command::new(cli_binary()?);
     command.args(["drain", "--json", "--config"]);
     command.arg(cluster.cluster().nodes()[index].config_file()).args(more);
-    command.env_remove("ANDE_CONFIG");
+    // The own node is not asked through a proxy.
+    command.env_remove("ANDE_CONFIG").env("http_proxy", "http://127.0.0.1:1");
+    command.env_remove("no_proxy").env_remove("NO_PROXY");
     let output = tokio::task::spawn_blocking(move || command.output()).await??;
     let code = output.status.code().wrap_err("ended by a signal")?;
     let answer = serde_json::from_slice(&output.stdout)?;

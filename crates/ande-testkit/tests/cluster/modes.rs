@@ -179,6 +179,16 @@ async fn hand_over(cluster: &TestCluster, leader: usize, to: usize) -> Result<()
     leads(cluster, to).await
 }
 
+/// A paused node gets its round, and is not said to lead.
+async fn hand_over_in_vain(cluster: &TestCluster) -> Result<()> {
+    let paused = &cluster.cluster().nodes()[2];
+    ande(cluster, &["pause"], &[2]).await?;
+    let words = ["transfer", "--timeout", "3s", "--to", &paused.address().to_string()];
+    let (_, said) = ande(cluster, &words, &[0]).await?;
+    ensure!(said.contains("leads") && !said.contains(paused.name()), "{said}");
+    ande(cluster, &["resume"], &[2]).await.map(drop)
+}
+
 /// Changes of the leader that a node has seen, and how many of them were failures.
 async fn changes(cluster: &TestCluster, index: usize) -> Result<(u64, u64)> {
     let count =
@@ -237,7 +247,7 @@ async fn pause_and_resume(cluster: &mut TestCluster) -> Result<()> {
     let (code, said) = ande(cluster, &["pause"], &[0]).await?;
     ensure!(code == 3 && said.contains("pause more nodes"), "{code}: {said}");
     leads(cluster, 1).await?;
-    let (code, said) = ande(cluster, &["pause"], &[0, 1]).await?;
+    let (code, said) = ande(cluster, &["pause"], &[1]).await?;
     ensure!(code == 0 && said.contains("paused: no block after"), "{code}: {said}");
     let top = cluster.height().await;
     cluster.kill(0).await?;
@@ -262,6 +272,8 @@ async fn the_first_healthy_node_leads_again_when_it_is_back() -> Result<()> {
         .await?
         .observed(async |cluster| {
             let load = cluster.load(20).await?;
+            leads(cluster, 0).await?;
+            hand_over_in_vain(cluster).await?;
             leads(cluster, 0).await?;
             pause_and_resume(cluster).await?;
             leads(cluster, 0).await?;

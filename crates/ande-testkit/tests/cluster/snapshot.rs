@@ -119,7 +119,15 @@ pub(crate) async fn begin_with_state(
     let began = if through_file {
         let file = dir.join("state.snapshot");
         let file = file.to_str().wrap_err("no text")?;
-        run(&["export", "--state", "--from", &source, file]).await?;
+        let export = ["export", "--state", "--from", &source, file];
+        let other = dir.join("other-genesis.json");
+        let mut genesis: Value =
+            reqwest::get(format!("{source}/genesis.json")).await?.json().await?;
+        genesis["extraData"] = "0x01".into();
+        fs::write(&other, genesis.to_string())?;
+        let refused = command(&export)?.env("ANDE_CHAIN__GENESIS", other).output().await?;
+        ensure!(String::from_utf8_lossy(&refused.stderr).contains("another chain"), "{refused:?}");
+        run(&export).await?;
         run(&["import", file]).await?
     } else {
         let fetch = ["fetch", "--from", &source];

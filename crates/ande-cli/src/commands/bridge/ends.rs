@@ -13,11 +13,14 @@ use ande_contracts::{
 use ande_execution::GATE;
 use ande_forks::date;
 use clap::Args;
-use eyre::{Context as _, ContextCompat as _, Result, ensure};
+use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use serde::{Deserialize, Serialize};
 use url::Url;
 
 use crate::amount::format_tokens;
+
+/// The code of JSON-RPC for what a node no longer keeps (EIP-4444).
+const PRUNED: i64 = 4444;
 
 /// The two chains.
 #[derive(Debug, Args)]
@@ -176,8 +179,13 @@ impl Ends {
     }
 
     pub(super) async fn withdrawal(&self, number: u64) -> Result<Withdrawal> {
-        let found: Option<Withdrawal> =
-            self.gate.provider().client().request("ande_getMessageProof", (number,)).await?;
+        let asked = self.gate.provider().client().request("ande_getMessageProof", (number,));
+        let found: Option<Withdrawal> = match asked.await {
+            Err(error) if error.as_error_resp().is_some_and(|it| it.code == PRUNED) => bail!(
+                "the node has pruned the receipt of withdrawal {number}: name one that keeps all receipts with --node"
+            ),
+            found => found?,
+        };
         let mut found = found.wrap_err_with(|| format!("the rollup has no withdrawal {number}"))?;
         if self.bridge.claimed(number).call().await? {
             found.state = State::Claimed;

@@ -2,11 +2,7 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use alloy::{
-    eips::BlockId,
-    primitives::Address,
-    providers::{Provider as _, ProviderBuilder},
-};
+use alloy::{eips::BlockId, primitives::Address, providers::Provider as _};
 use ande_contracts::AndeConsensus;
 use ande_devnet::parse_duration;
 use ande_execution::GATE;
@@ -23,7 +19,7 @@ use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use super::{ANSWER, newcomer, rpc};
+use super::{ANSWER, local_provider, newcomer, provider_of, rpc};
 use crate::{
     address::parse_address,
     config_file::ConfigFile,
@@ -96,7 +92,7 @@ impl Propose {
             "no contract makes this chain: see `ande cluster add` and `remove`"
         );
         ensure!(!self.file.exists(), "{} is there already", self.file.display());
-        let rollup = ProviderBuilder::new().connect_http(rpc(&config)?);
+        let rollup = local_provider(&config)?;
         let gate = tokio::time::timeout(ANSWER, rollup.get_code_at(GATE).into_future()).await;
         if matches!(gate, Ok(Ok(code)) if !code.is_empty()) {
             note(
@@ -172,7 +168,7 @@ impl Agree {
 
 /// The last block of a node.
 async fn height(url: &Url) -> Result<u64> {
-    let provider = ProviderBuilder::new().connect_http(url.clone());
+    let provider = provider_of(url.clone())?;
     let latest =
         async { eyre::Ok(tokio::time::timeout(ANSWER, provider.get_block_number()).await??) };
     latest.await.wrap_err_with(|| format!("{url} does not answer"))

@@ -12,7 +12,7 @@ use std::{
 use alloy::{
     network::{EthereumWallet, TransactionBuilder as _},
     primitives::B256,
-    providers::{Provider as _, ProviderBuilder},
+    providers::{Provider as _, ProviderBuilder, RootProvider},
     rpc::types::TransactionRequest,
 };
 use ande_devnet::{parse_duration, wait_for_receipt};
@@ -34,7 +34,7 @@ use self::{
 use crate::{
     config_file::{ConfigFile, local_url},
     deployment::signer,
-    nodes::{Asked, ask_all, ask_one},
+    nodes::{Asked, ask_all, ask_one, direct_client},
     output::Output,
 };
 
@@ -212,7 +212,7 @@ fn voters(mode: Mode, members: &[ClusterMember]) -> &[ClusterMember] {
 
 /// The node at an endpoint, which has to be one of this chain.
 async fn newcomer(config: &NodeConfig, endpoint: Url) -> Result<ClusterMember> {
-    let http = reqwest::Client::builder().timeout(ANSWER).build()?;
+    let http = direct_client(ANSWER)?;
     let status = match ask_one(&http, endpoint.as_str()).await {
         Ok(status) => status,
         Err(error) => bail!("{endpoint} does not say who it is: {error}; start the node first"),
@@ -243,7 +243,7 @@ impl Change {
     async fn make(&self, members: Vec<ClusterMember>, delay: Duration) -> Result<Cluster> {
         let (config, last) = self.read().await?;
         let mode = self.mode.unwrap_or(last.mode);
-        let http = reqwest::Client::builder().timeout(ANSWER).build()?;
+        let http = direct_client(ANSWER)?;
         let endpoints = last.members.iter().chain(&members).map(|it| it.endpoint.to_string());
         let asked = ask_all(&http, endpoints.collect::<BTreeSet<_>>()).await;
         all_read_changes(&asked)?;
@@ -255,7 +255,7 @@ impl Change {
             );
             can_go_on(voters(mode, &members), &asked)?;
         }
-        let provider = ProviderBuilder::new().connect_http(rpc(&config)?);
+        let provider = local_provider(&config)?;
         let latest = provider.get_block_number().await;
         let latest = latest.wrap_err("the node on this machine does not answer")?;
         let blocks = delay.as_millis().div_ceil(config.chain.block_time.as_millis().max(1));
@@ -308,7 +308,8 @@ impl Change {
             None => key,
         };
         let wallet = EthereumWallet::from(signer(&payer));
-        let provider = ProviderBuilder::new().wallet(wallet).connect_http(rpc(config)?);
+        let provider =
+            ProviderBuilder::new().wallet(wallet).connect_provider(local_provider(config)?);
         ensure!(
             !provider.get_balance(payer.address()).await?.is_zero(),
             "{} has no ether on this chain to pay for the transaction: send it some, or name another \
@@ -326,6 +327,16 @@ impl Change {
 /// Where clients ask the configured node on this machine.
 fn rpc(config: &NodeConfig) -> Result<Url> {
     Ok(local_url(config.rpc.listen).parse()?)
+}
+
+fn local_provider(config: &NodeConfig) -> Result<RootProvider> {
+    provider_of(rpc(config)?)
+}
+
+/// Members reach each other without the proxy of the environment.
+fn provider_of(member: Url) -> Result<RootProvider> {
+    let http = alloy::transports::http::Client::builder().no_proxy().build()?;
+    Ok(ProviderBuilder::default().connect_reqwest(http, member))
 }
 
 impl Cluster {

@@ -21,7 +21,7 @@ use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use super::{rpc, voters};
+use super::{local_provider, voters};
 use crate::{
     address::parse_address,
     amount::parse_tokens,
@@ -110,8 +110,7 @@ impl Settle {
             "this chain has left a contract, and cannot get another: the queue of forced transactions would begin anew"
         );
         let last = ClusterConfig { members: voters(last.mode, &last.members).to_vec(), ..last };
-        let provider = ProviderBuilder::new().connect_http(rpc(&config)?);
-        let latest = provider.get_block_number().await;
+        let latest = local_provider(&config)?.get_block_number().await;
         let latest = latest.wrap_err("the node on this machine does not answer")?;
         if self.dry_run {
             let first = self.first_height(&config, latest)?;
@@ -389,6 +388,7 @@ impl Settling {
             first_height.saturating_sub(*next_height)
         );
         if !self.launched {
+            let l1_rpc = ande_node::without_secrets(l1_rpc.as_str());
             text.push_str(&format!(
                 "next         on the other machines: ande cluster settle --config node.toml --l1-rpc {l1_rpc} --consensus {consensus}\n"
             ));

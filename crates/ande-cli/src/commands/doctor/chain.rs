@@ -102,7 +102,7 @@ fn refused(url: &Url, error: &NodeError, findings: &mut Findings) {
 /// The clock against the endpoint's and against the chain's.
 async fn clocks(http: &reqwest::Client, config: &NodeConfig, url: &Url, findings: &mut Findings) {
     if let Ok(answer) = http.post(url.clone()).body("{}").send().await
-        && clock::compare(&answer, &host(url), findings)
+        && clock::compare(&answer, std::time::SystemTime::now(), &host(url), findings)
     {
         return;
     }

@@ -5,11 +5,15 @@ use std::time::{Duration, SystemTime};
 use super::finding::Findings;
 use crate::diagnosis::CLOCK_SKEW_MS;
 
-/// Compares the clock with the date of an answer. Whether they differ by too much.
-pub(super) fn compare(answer: &reqwest::Response, whose: &str, findings: &mut Findings) -> bool {
+/// Compares the date of an answer with the time at which it came. Whether they differ by too much.
+pub(super) fn compare(
+    answer: &reqwest::Response,
+    now: SystemTime,
+    whose: &str,
+    findings: &mut Findings,
+) -> bool {
     let date = answer.headers().get(reqwest::header::DATE).and_then(|date| date.to_str().ok());
     let Some(Ok(theirs)) = date.map(httpdate::parse_http_date) else { return false };
-    let now = SystemTime::now();
     let off = now.duration_since(theirs).unwrap_or_else(|ahead| ahead.duration());
     let way = if theirs > now { "behind" } else { "ahead of" };
     // The header has whole seconds.

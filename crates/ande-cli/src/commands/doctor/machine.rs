@@ -1,6 +1,6 @@
 //! Disk and limits of the process.
 
-use std::path::Path;
+use std::{io::ErrorKind, path::Path};
 
 use ande_node::config::NodeConfig;
 
@@ -12,6 +12,10 @@ const OWN_FILES: u64 = 2_300;
 /// The data directory and the space it has.
 pub(super) fn disk(config: &NodeConfig, min_free_mib: u64, findings: &mut Findings) {
     let dir = &config.data_dir;
+    if dir.try_exists().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
+        let what = format!("this user may not look at data_dir {}", dir.display());
+        return findings.warning("data-dir", what, "run the doctor as root or as the node's user");
+    }
     // It is made at the first start, so what is there of its path decides.
     let Some(there) = dir.ancestors().find(|path| path.exists()) else { return };
     let there = if there.as_os_str().is_empty() { Path::new(".") } else { there };
@@ -26,8 +30,8 @@ pub(super) fn disk(config: &NodeConfig, min_free_mib: u64, findings: &mut Findin
     if let Err(error) = rustix::fs::access(there, rustix::fs::Access::WRITE_OK) {
         findings.fault(
             "data-dir",
-            format!("data_dir {} cannot be written: {}", there.display(), whole(&error)),
-            "give the directory to the user of the node: chown",
+            format!("data_dir {} cannot be made or written: {}", dir.display(), whole(&error)),
+            "make that directory and give it to the node's user, unless systemd does (StateDirectory)",
         );
     }
     if let Ok(disk) = rustix::fs::statvfs(there) {

@@ -30,11 +30,11 @@ pub(super) async fn members(
     let asked = others.map(async |member| {
         let url = member.endpoint.join("/healthz").ok()?;
         let answer = http.get(url).send().await.and_then(|it| it.error_for_status());
-        Some((host(&member.endpoint), answer))
+        Some((host(&member.endpoint), answer, std::time::SystemTime::now()))
     });
-    for (member, answer) in join_all(asked).await.into_iter().flatten() {
+    for (member, answer, came) in join_all(asked).await.into_iter().flatten() {
         match answer {
-            Ok(answer) => drop(clock::compare(&answer, &member, findings)),
+            Ok(answer) => drop(clock::compare(&answer, came, &member, findings)),
             Err(error) => findings.warning(
                 "member-silent",
                 format!("the member at {member} does not answer: {}", whole(&error.without_url())),

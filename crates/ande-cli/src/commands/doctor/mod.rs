@@ -12,10 +12,7 @@ mod network;
 use std::{path::Path, time::Duration};
 
 use ande_devnet::parse_duration;
-use ande_node::{
-    config::{self, ConfigError, NodeConfig, Overrides},
-    present,
-};
+use ande_node::config::{self, ConfigError, NodeConfig, Overrides};
 use clap::Args;
 use eyre::Result;
 use serde_json::json;
@@ -26,6 +23,7 @@ use self::{
 };
 use crate::{
     config_file::ConfigFile,
+    nodes::direct_client,
     output::{BadNews, Output},
 };
 
@@ -55,7 +53,7 @@ impl DoctorArgs {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
         let mut findings = Findings::default();
         if let Some(config) = load(&self.file.path, &mut findings) {
-            let config = present(config.clone()).await.unwrap_or(config);
+            let config = self.file.node_with_members().await.unwrap_or(config);
             self.examine(&config, &mut findings).await;
         }
         findings.0.sort_by_key(|finding| finding.severity);
@@ -71,7 +69,8 @@ impl DoctorArgs {
             files::stored_chain(config, genesis, findings).await;
         }
         let http = reqwest::Client::builder().timeout(self.timeout).build().unwrap_or_default();
-        let status = network::running(&http, config, &keys).await;
+        let direct = direct_client(self.timeout).unwrap_or_default();
+        let status = network::running(&direct, config, &keys).await;
         let running = status.is_some();
         if let Some(status) = &status {
             forks::forks(status, findings);
@@ -81,16 +80,17 @@ impl DoctorArgs {
         machine::open_files(config, findings);
         network::listeners(config, running, findings).await;
         network::advertised(config, findings).await;
-        network::others(&http, config, findings).await;
+        network::services(&direct, config, findings).await;
+        network::beacons(&http, config, findings).await;
         if !config.settles() {
-            return members(&http, config, &keys, findings).await;
+            return members(&direct, config, &keys, findings).await;
         }
         let balance = alloy::primitives::U256::from(self.min_balance)
             * alloy::primitives::U256::from(10u64).pow(alloy::primitives::U256::from(15u64));
         if let Some(genesis) = genesis
             && chain::settlement(&http, config, genesis, findings).await
         {
-            chain::validator(&http, config, &keys, running, findings).await;
+            chain::validator(&direct, config, &keys, running, findings).await;
             chain::poster(config, &keys, balance, findings).await;
         }
     }

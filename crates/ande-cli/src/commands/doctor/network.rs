@@ -89,8 +89,8 @@ pub(super) async fn advertised(config: &NodeConfig, findings: &mut Findings) {
     }
 }
 
-/// Execution client, beacon nodes and Celestia node.
-pub(super) async fn others(http: &reqwest::Client, config: &NodeConfig, findings: &mut Findings) {
+/// Execution client and Celestia node.
+pub(super) async fn services(http: &reqwest::Client, config: &NodeConfig, findings: &mut Findings) {
     if let Some(client) = &config.execution_client
         && let Err(error) = http.post(client.url.clone()).body("{}").send().await
     {
@@ -118,6 +118,10 @@ pub(super) async fn others(http: &reqwest::Client, config: &NodeConfig, findings
              neither puts batches there nor signs those of others",
         );
     }
+}
+
+/// The nodes that have the blobs of the settlement chain.
+pub(super) async fn beacons(http: &reqwest::Client, config: &NodeConfig, findings: &mut Findings) {
     for url in &config.beacon_urls {
         // Providers have their key in the path, or after it.
         let mut asked = url.clone();

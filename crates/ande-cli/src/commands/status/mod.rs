@@ -46,19 +46,18 @@ impl StatusArgs {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         loop {
             let nodes = self.nodes.ask(chain).await?;
-            self.show(&nodes, output)?;
-            if !self.watch {
+            if !output.offer(&self.text(&nodes, output.json))? || !self.watch {
                 return Ok(());
             }
             tokio::time::sleep(self.interval).await;
         }
     }
 
-    fn show(&self, nodes: &[Asked], output: Output) -> Result<()> {
+    fn text(&self, nodes: &[Asked], json: bool) -> String {
         let diagnosis = diagnose(nodes, PATIENCE_MS);
-        if !output.json {
+        if !json {
             let clear = if self.watch && std::io::stdout().is_terminal() { CLEAR } else { "" };
-            return output.text(&format!("{clear}{}", screen(nodes, &diagnosis)));
+            return format!("{clear}{}", screen(nodes, &diagnosis));
         }
         let documents: Vec<Value> = nodes
             .iter()
@@ -69,9 +68,6 @@ impl StatusArgs {
             })
             .collect();
         let answer = json!({ "verdict": diagnosis, "nodes": documents });
-        if self.watch {
-            return output.text(&format!("{answer}\n"));
-        }
-        output.show(&answer, |_| String::new())
+        if self.watch { format!("{answer}\n") } else { format!("{answer:#}\n") }
     }
 }
