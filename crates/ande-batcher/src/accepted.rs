@@ -1,6 +1,6 @@
 //! Batches that the contract accepted, read back from the settlement chain.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc};
 
 use alloy::{
     consensus::Transaction as _,
@@ -95,17 +95,17 @@ impl Accepted {
         Ok(found)
     }
 
-    /// Acceptances up to a block, from that of batch `first` on. It searches backwards: the settlement chain may be much
+    /// Acceptances in these blocks, from that of batch `first` on, as far as their events are kept. It searches backwards: the settlement chain may be much
     /// older than the contracts, and endpoints drop old logs.
     pub(crate) async fn since(
         &self,
         first: u64,
-        to: u64,
+        blocks: RangeInclusive<u64>,
     ) -> Result<BTreeMap<u64, Acceptance>, BatcherError> {
         let (mut found, filter) = (BTreeMap::new(), self.filter());
-        let (mut end, mut span) = (Some(to), LogSpan::default());
+        let (mut end, mut span) = (Some(*blocks.end()), LogSpan::down_to(*blocks.start()));
         while !found.contains_key(&first)
-            && let Some(logs) = span.back(&self.client, &filter, &mut end).await?
+            && let Some(logs) = span.back_while_kept(&self.client, &filter, &mut end).await?
         {
             found.extend(logs.iter().filter_map(acceptance));
         }
@@ -283,11 +283,10 @@ impl Accepted {
         let mut places = Vec::new();
         for group in staged.chunks(TRANSACTION_BLOBS) {
             let found = find_staging(&self.client, &self.coordinators, group, acceptance.block);
-            let place = found.await?;
-            places.push((
-                place.ok_or_else(|| unreadable("its first blobs are not staged".to_owned()))?,
-                group,
-            ));
+            let Some(place) = found.await? else {
+                return Ok(Err("no event says where its first blobs are".to_owned()));
+            };
+            places.push((place, group));
         }
         places.push(((acceptance.transaction, acceptance.block), carried));
         let mut blobs = Vec::new();

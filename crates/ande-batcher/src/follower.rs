@@ -184,19 +184,14 @@ impl Follower {
     async fn read_acceptances(&mut self, view: &L1View) -> Result<(), BatcherError> {
         let stored = self.ledger.store().meta(CURSOR).await?;
         let cursor = stored.and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes);
-        // Block 0 says only that no final block was known.
-        let cursor = cursor.filter(|block| *block > 0);
+        let cursor = cursor.unwrap_or(0);
         // Everything after the last final block is read again: it may have been reorganised.
-        self.known = match cursor {
-            Some(cursor) => self.accepted.in_range(cursor + 1, view.latest).await?,
-            None => self.accepted.since(self.finalized + 1, view.latest).await?,
-        };
+        self.known = self.accepted.since(self.finalized + 1, cursor + 1..=view.latest).await?;
         (self.known_final, self.known_latest) = (view.final_block, view.latest_hash);
         // Only what is final and in the rows may be skipped from now on.
-        let open = self.known.iter().filter(|(index, _)| **index > self.finalized);
-        let first_open = open.map(|(_, acceptance)| acceptance.block).min();
-        let next = first_open.map_or(view.final_block, |block| view.final_block.min(block - 1));
-        if next > cursor.unwrap_or(0) {
+        let first_open = self.known.get(&(self.finalized + 1));
+        let next = first_open.map_or(cursor, |it| view.final_block.min(it.block - 1));
+        if next > cursor {
             store_cursor(self.ledger.store(), next).await?;
         }
         Ok(())
@@ -229,7 +224,7 @@ impl Follower {
             other => {
                 let acceptance = acceptance.ok_or_else(|| BatcherError::Unreadable {
                     index,
-                    reason: "no event of its acceptance was found yet".to_owned(),
+                    reason: "no event of its acceptance was found yet; most of l1.rpc_urls must have the logs since then".to_owned(),
                 })?;
                 if let Some(own) = other {
                     warn!(

@@ -100,7 +100,7 @@ impl History {
         let previous = last_tip(&store, &genesis).await?;
         let known = match read_before.unwrap_or(from) {
             _ if previous.index >= last.index => BTreeMap::new(),
-            0 => accepted.since(previous.index + 1, until.number).await?,
+            0 => accepted.since(previous.index + 1, 0..=until.number).await?,
             from => accepted.in_range(from, until.number).await?,
         };
         Ok(Self {
@@ -161,7 +161,7 @@ impl History {
         let acceptance = self
             .known
             .remove(&index)
-            .ok_or_else(|| unreadable("there is no event of its acceptance"))?;
+            .ok_or_else(|| unreadable("there is no event of its acceptance; most of l1.rpc_urls must keep the logs of the contracts"))?;
         let mut read = self.accepted.read(index, &acceptance).await?;
         for _ in 1..READS {
             if read.missing.is_some() {

@@ -65,6 +65,11 @@ impl ChainArgs {
             "--consensus is not the contract of the configuration"
         );
         if let Some(url) = &self.l1_rpc {
+            if node.l1.rpc_urls.len() > 1 {
+                crate::output::note(&format!(
+                    "only {url} is asked, not l1.rpc_urls: see --l1-rpc and CONSENSUS_RPC_URL"
+                ));
+            }
             node.l1.rpc_urls = vec![url.clone()];
         }
         Ok(Some(node))

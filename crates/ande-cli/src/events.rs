@@ -12,7 +12,7 @@ use ande_l1::{L1Client, LogSpan};
 use clap::Args;
 use eyre::Result;
 
-use crate::deployment::Deployment;
+use crate::{deployment::Deployment, output::note};
 
 /// For one question.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -55,7 +55,7 @@ impl Newest {
         let (mut end, mut span) =
             (Some(client.latest_number().await?), LogSpan::down_to(self.from_block));
         while found.len() < last
-            && let Some(logs) = span.back(&client, &filter, &mut end).await?
+            && let Some(logs) = span.back_while_kept(&client, &filter, &mut end).await?
         {
             for log in logs.iter().rev() {
                 match OwnershipTransferred::decode_log(&log.inner) {
@@ -64,6 +64,11 @@ impl Newest {
                     Err(_) => found.extend(take(log)?),
                 }
             }
+        }
+        if let Some(block) = end.filter(|block| found.len() < last && *block >= self.from_block) {
+            note(&format!(
+                "the endpoint keeps no logs up to block {block}: older events are left out"
+            ));
         }
         found.truncate(last);
         Ok(found)

@@ -3,7 +3,7 @@
 
 use alloy::{eips::BlockId, primitives::Address, rpc::types::Filter, sol_types::SolEvent as _};
 use ande_contracts::AndeConsensus::{CoordinatorSet, coordinatorCall};
-use ande_store::{Store, StoreError};
+use ande_store::{ChainReader, Store, StoreError};
 
 use crate::{L1Block, L1Client, L1Error, LogSpan};
 
@@ -27,11 +27,20 @@ impl Coordinators {
 
     /// Those that a node has seen in a final block, of a chain that began with `first`.
     pub(crate) async fn stored(store: &Store, first: Address) -> Result<Self, StoreError> {
-        let stored = store.meta(KEY).await?.unwrap_or_default();
+        Ok(Self::decode(store.meta(KEY).await?, first))
+    }
+
+    /// The same of a node that may be running.
+    pub(crate) async fn read(chain: &ChainReader, first: Address) -> Result<Self, StoreError> {
+        Ok(Self::decode(chain.meta(KEY).await?, first))
+    }
+
+    fn decode(stored: Option<Vec<u8>>, first: Address) -> Self {
+        let stored = stored.unwrap_or_default();
         let (all, block) = stored.as_chunks();
         let all: Vec<Address> = all.iter().map(Address::from).collect();
         let named_at = block.try_into().ok().map(u64::from_be_bytes);
-        Ok(if all.first() == Some(&first) { Self { all, named_at } } else { Self::first(first) })
+        if all.first() == Some(&first) { Self { all, named_at } } else { Self::first(first) }
     }
 
     pub(crate) async fn store(&self, store: &Store) -> Result<(), StoreError> {
@@ -70,7 +79,7 @@ impl Coordinators {
         if let Some(known) = self.up_to(named) {
             return Ok(with(known, &[]));
         }
-        if named.is_zero() || self.named_at >= Some(block.number) {
+        if named.is_zero() || self.named_at > Some(block.number) {
             return Ok(self.clone());
         }
         let filter =

@@ -36,7 +36,11 @@ pub(crate) async fn read_forced(
         let stored = client.call(coordinator, &Coordinator::forcedEntryCall { index }, at).await?;
         let number = stored.l1Block;
         if log_of(index, &logs).is_none() && number <= block.number {
-            logs = enqueued_in(client, coordinators, index..to, number..=number).await?;
+            logs = match enqueued_in(client, coordinators, index..to, number..=number).await {
+                // The number may be of another chain, and name a block here whose logs are long gone.
+                Err(L1Error::Rpc { .. }) => Vec::new(),
+                logs => logs?,
+            };
         }
         if log_of(index, &logs).is_none() {
             // Contracts on Arbitrum's chains see the number of another chain's block, which many share.

@@ -29,11 +29,13 @@ pub struct LogSpan {
     throttled: u32,
     /// Lowest block of a search backwards.
     floor: u64,
+    /// Whether any question was answered.
+    has_answer: bool,
 }
 
 impl Default for LogSpan {
     fn default() -> Self {
-        Self { blocks: WIDEST, allowed: WIDEST, throttled: 0, floor: 0 }
+        Self { blocks: WIDEST, allowed: WIDEST, throttled: 0, floor: 0, has_answer: false }
     }
 }
 
@@ -68,6 +70,26 @@ impl LogSpan {
         }
     }
 
+    /// As [`back`](Self::back), and none also where the endpoints refuse blocks below those that they have told of:
+    /// they keep no older logs. `end` is the first refused block then.
+    ///
+    /// # Errors
+    /// Any other refusal.
+    pub async fn back_while_kept(
+        &mut self,
+        client: &L1Client,
+        filter: &Filter,
+        end: &mut Option<u64>,
+    ) -> Result<Option<Vec<Log>>, L1Error> {
+        match self.back(client, filter, end).await {
+            Err(error @ L1Error::Rpc { .. }) if self.has_answer && !is_throttled(&error) => {
+                debug!(%error, block = end, "no older logs are kept");
+                Ok(None)
+            }
+            logs => logs,
+        }
+    }
+
     /// Blocks that the next question may reach over, at least one.
     #[must_use]
     pub const fn blocks(self) -> u64 {
@@ -76,7 +98,7 @@ impl LogSpan {
 
     /// Notes an answer.
     pub fn answered(&mut self) {
-        self.throttled = 0;
+        (self.throttled, self.has_answer) = (0, true);
         self.blocks = self.blocks.saturating_mul(2).min(self.allowed);
     }
 

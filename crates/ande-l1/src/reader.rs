@@ -2,7 +2,7 @@
 
 use alloy::primitives::{Address, B256};
 use ande_primitives::Height;
-use ande_store::{Store, StoreError};
+use ande_store::{ChainReader, Store, StoreError};
 use tokio::{sync::watch, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
 
@@ -48,6 +48,15 @@ impl L1Reader {
     /// When the store cannot be read.
     pub async fn remembering(mut self, store: &Store) -> Result<Self, StoreError> {
         self.coordinators = Coordinators::stored(store, self.config.coordinator).await?;
+        Ok(self)
+    }
+
+    /// The same for a tool, beside a node that may be running.
+    ///
+    /// # Errors
+    /// When its database cannot be read.
+    pub async fn beside(mut self, chain: &ChainReader) -> Result<Self, StoreError> {
+        self.coordinators = Coordinators::read(chain, self.config.coordinator).await?;
         Ok(self)
     }
 

@@ -3,6 +3,7 @@
 use alloy_primitives::B256;
 use ande_execution::{EvmGenesis, ExecutionClient, ExecutionClientConfig};
 use ande_l1::L1Reader;
+use ande_store::ChainReader;
 
 use crate::{
     config::{self, ExecutorConfig, NodeConfig},
@@ -41,7 +42,12 @@ pub fn remarks(config: &NodeConfig) -> Vec<String> {
 /// # Errors
 /// The first thing that is wrong.
 pub async fn check_settlement(config: &NodeConfig, genesis_hash: B256) -> Result<(), NodeError> {
-    let reader = L1Reader::connect(config.l1.clone())?.with_bridge(Genesis::read(config)?.bridge());
+    let mut reader =
+        L1Reader::connect(config.l1.clone())?.with_bridge(Genesis::read(config)?.bridge());
+    // Not every user can read the data.
+    if let Ok(Some(chain)) = ChainReader::find(&config.data_dir).await {
+        reader = reader.beside(&chain).await?;
+    }
     settlement::verify_once(&reader, config, genesis_hash).await?
 }
 

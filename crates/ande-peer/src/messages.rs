@@ -64,12 +64,16 @@ impl Hello {
     }
 }
 
-/// What to tell the operator of a validator whose next block none of the nodes has any more that are ahead of it.
+/// What to tell the operator of a validator that is behind most others, if none of those has its next block any more.
 pub fn history_warning<'a>(
-    others: impl Iterator<Item = &'a Hello>,
+    others: impl ExactSizeIterator<Item = &'a Hello>,
     latest: Height,
 ) -> Option<String> {
-    let oldest = others.filter(|it| it.height > latest).map(|it| it.votes_from).min()?;
+    let all = others.len();
+    let ahead: Vec<Height> =
+        others.filter(|it| it.height > latest).map(|it| it.votes_from).collect();
+    // One alone can say anything.
+    let oldest = *ahead.iter().min().filter(|_| 2 * ahead.len() > all)?;
     (oldest > latest.next()).then(|| {
         format!(
             "the other validators give no blocks before {oldest}: name a node that has them in follow.sources, or \

@@ -12,7 +12,10 @@ use alloy::{
     sol_types::SolEvent as _,
 };
 use ande_contracts::AndeSequencerCoordinator::BatchAccepted;
-use ande_l1::{Finality, test_support::eventually};
+use ande_l1::{
+    Finality,
+    test_support::{Liar, Lie, eventually},
+};
 use ande_primitives::Height;
 use ande_store::BatchState;
 
@@ -212,4 +215,36 @@ async fn waiting(cluster: &Cluster) -> u64 {
     let status: BTreeMap<String, U64> =
         cluster.l1.client().request("txpool_status", ()).await.unwrap();
     status.values().map(|count| count.to::<u64>()).sum()
+}
+
+#[tokio::test]
+async fn batches_are_followed_where_old_logs_are_dropped() {
+    log();
+    let mut cluster = Cluster::start_some(1, 0, config()).await;
+    cluster.nodes[0].endpoint = Some(Liar::start(cluster.l1.anvil.url()).await);
+    cluster.restart(0).await;
+    let drop_logs = async |cluster: &Cluster| {
+        cluster.l1.mine(10).await;
+        let latest = cluster.l1.client().latest_number().await.unwrap();
+        cluster.nodes[0].endpoint.as_ref().unwrap().tell(Lie::LogsFrom(latest - 5));
+    };
+    // After a standstill.
+    for batch in [1, 2] {
+        cluster.blocks(4).await;
+        cluster.until(batch, BatchState::Included).await;
+        cluster.l1.mine(3).await;
+        cluster.until(batch, BatchState::Finalized).await;
+        drop_logs(&cluster).await;
+    }
+    // The event goes while the node is away; it has cut that batch itself.
+    cluster.nodes[0].finality = Finality::Depth(8);
+    cluster.nodes[0].stop().await;
+    cluster.restart(0).await;
+    cluster.blocks(4).await;
+    cluster.until(3, BatchState::Included).await;
+    cluster.nodes[0].stop().await;
+    let open = cluster.tip().await;
+    drop_logs(&cluster).await;
+    cluster.restart(0).await;
+    cluster.until(open, BatchState::Finalized).await;
 }

@@ -27,7 +27,7 @@ const CATCHING_UP: Duration = Duration::from_secs(30);
     after_help = "Reads every batch that is final on the settlement chain, checks certificates, \
                   hashes and order, and executes all blocks from the genesis on. Of the node's \
                   configuration it uses chain, contracts, endpoints (a majority of them is \
-                  believed) and genesis; neither keys nor data. Blobs come from l1.beacon_urls; \
+                  believed, or only --l1-rpc) and genesis; neither keys nor data. Blobs come from l1.beacon_urls; \
                   those that beacon nodes no longer keep cannot be verified. Batches on Celestia \
                   come from the node in [celestia]. Exit code 3 when the node of --rpc has another \
                   block or state.\n\n\
@@ -59,6 +59,14 @@ struct Verified {
 
 impl VerifyL1Args {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
+        tokio::select! {
+            verified = self.verify(chain, output) => verified,
+            // So the temporary directory is removed, which has a whole state.
+            Ok(()) = tokio::signal::ctrl_c() => bail!("interrupted"),
+        }
+    }
+
+    async fn verify(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let config = chain
             .node_with_flags()?
             .wrap_err("say which chain is meant: --config with the configuration of a node")?;
@@ -82,11 +90,7 @@ impl VerifyL1Args {
             }
             None => temporary.path(),
         };
-        let rebuilt = tokio::select! {
-            rebuilt = rebuild(&config, dir, self.from_block, reporter()) => rebuilt,
-            // The temporary directory has a whole state.
-            Ok(()) = tokio::signal::ctrl_c() => bail!("interrupted"),
-        };
+        let rebuilt = rebuild(&config, dir, self.from_block, reporter()).await;
         let rebuilt = rebuilt.wrap_err("the settlement chain does not give the chain")?;
         let node_agrees = match &self.rpc {
             None => None,

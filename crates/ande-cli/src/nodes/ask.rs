@@ -73,7 +73,10 @@ impl NodeArgs {
                 all.extend(ask_all(&http, others(&all)).await);
                 return Ok(all);
             }
-            if let Ok(config) = present(config).await
+            // Only its data say whether contracts have taken over.
+            let knows_phase = config.later_contract.is_none() || config.data_dir.exists();
+            if knows_phase
+                && let Ok(config) = present(config).await
                 && let Some(cluster) = with_members(config).await.clusters.pop()
             {
                 let members = cluster.members.iter().map(|member| member.endpoint.to_string());

@@ -180,6 +180,8 @@ async fn events_are_searched_back_to_the_deployment_as_endpoints_allow() {
         (Lie::LogsFrom(1), "evidence"),
         (Lie::LogsFrom(1), "batches"),
         (Lie::FewLogs(5), "evidence"),
+        (Lie::LogsFrom(25), "evidence"),
+        (Lie::LogsFrom(25), "batches"),
     ] {
         endpoint.tell(lie);
         let mut tool = Command::new(env!("CARGO_BIN_EXE_ande"));
@@ -187,7 +189,9 @@ async fn events_are_searched_back_to_the_deployment_as_endpoints_allow() {
         tool.args(["--consensus", &l1.consensus.to_string()]).env_remove("ANDE_CONFIG");
         let output = tokio::task::spawn_blocking(move || tool.output().unwrap()).await.unwrap();
         let found = serde_json::from_slice::<Vec<Value>>(&output.stdout).ok();
-        assert_eq!(found, Some(Vec::new()), "{lie:?}: {}", String::from_utf8_lossy(&output.stderr));
+        let notes = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(found, Some(Vec::new()), "{lie:?}: {notes}");
+        assert_eq!(notes.contains("up to block 24"), matches!(lie, Lie::LogsFrom(25)), "{notes}");
     }
 }
 

@@ -55,7 +55,7 @@ pub async fn find_staging(
         .event_signature(BlobsStaged::SIGNATURE_HASH)
         .topic1(blob_commitment(group));
     let (mut span, mut end) = (LogSpan::default(), Some(block));
-    while let Some(logs) = span.back(client, &filter, &mut end).await? {
+    while let Some(logs) = span.back_while_kept(client, &filter, &mut end).await? {
         if let Some(log) = logs.last() {
             return Ok(log.transaction_hash.zip(log.block_number));
         }

@@ -57,7 +57,7 @@ pub enum Lie {
     NoReceipts,
     /// It takes transactions, and its answers to them get lost.
     Mute,
-    /// Blocks have numbers that are so much higher than what contracts see, as on Arbitrum's chains.
+    /// Blocks have numbers that are so much higher than what contracts see, as on Arbitrum's chains. No logs below those.
     OwnNumbers(u64),
     /// Only the first log of an answer, as if the others were in later blocks.
     OneLog,
@@ -193,6 +193,7 @@ fn number_in(value: &Value) -> Option<u64> {
 /// Code and text with which it refuses a request.
 async fn refusal(shared: &Shared, lie: Lie, request: &Value) -> Option<(i64, String)> {
     let (method, params) = (request["method"].as_str()?, &request["params"]);
+    let pruned = || (4_444, "pruned history unavailable".to_owned());
     match lie {
         Lie::BlobFee(fee) if offers_less(request, fee) => {
             Some((-32_000, "max fee per blob gas less than block blob gas fee".to_owned()))
@@ -208,9 +209,12 @@ async fn refusal(shared: &Shared, lie: Lie, request: &Value) -> Option<(i64, Str
                 (-32_600, format!("{text} {most} block range"))
             })
         }
-        Lie::LogsFrom(first) if method == "eth_getLogs" => (number_in(&params[0]["fromBlock"])?
-            < first)
-            .then(|| (4_444, "pruned history unavailable".to_owned())),
+        Lie::OwnNumbers(first) if method == "eth_getLogs" => {
+            (number_in(&params[0]["toBlock"])? < first).then(pruned)
+        }
+        Lie::LogsFrom(first) if method == "eth_getLogs" => {
+            (number_in(&params[0]["fromBlock"])? < first).then(pruned)
+        }
         Lie::Forgetful(depth) if method == "eth_call" || method == "eth_getCode" => {
             let hash = params[1].as_str().filter(|at| at.len() == 66)?;
             let block = shared.number("eth_getBlockByHash", json!([hash, false])).await?;

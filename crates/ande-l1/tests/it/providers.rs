@@ -156,6 +156,9 @@ async fn a_replaced_coordinator_is_found_without_old_logs() {
     for _start in 0..2 {
         let reader = L1Reader::connect(config.clone()).unwrap().remembering(&store).await.unwrap();
         reader.check_deployment(L2_CHAIN_ID, GENESIS).await.unwrap();
+        let chain = ande_store::ChainReader::find(dir.path()).await.unwrap().unwrap();
+        let tool = L1Reader::connect(config.clone()).unwrap().beside(&chain).await.unwrap();
+        tool.check_deployment(L2_CHAIN_ID, GENESIS).await.unwrap();
         let reader = Reader::of(reader, &store);
         let view = reader.until("the final state is read", |view| view.launched).await;
         assert_eq!(view.coordinators.all(), [l1.coordinator, next]);

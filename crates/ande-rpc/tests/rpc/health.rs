@@ -112,7 +112,9 @@ async fn a_validator_is_not_ready_when_most_of_the_stake_has_another_time() {
 async fn a_validator_is_told_when_no_other_keeps_its_next_block() {
     let node = Node::start().await;
     // Node, its height, its first block.
-    for (peer, height, first, warns) in [(2, 90, 40, true), (3, 0, 0, true), (4, 90, 1, false)] {
+    for (peer, height, first, warns) in
+        [(2, 0, 0, false), (3, 90, 40, false), (4, 90, 50, true), (2, 90, 1, false)]
+    {
         let greeting =
             ande_peer::Hello { votes_from: Height(first), ..hello(peer, "other", height) };
         node.peers.send_modify(|book| drop(book.insert(node_key(peer).id(), greeting)));

@@ -211,13 +211,20 @@ impl Chain {
         at_least: usize,
         fork: Fork,
     ) -> Result<ForcedPlan, AppError> {
-        let settled = self.proposable().max(self.parts.store.escaped_up_to(height));
-        let waiting = settled.saturating_sub(before.up_to).min(MAX_FORCED_PER_BATCH);
+        let escaped = self.parts.store.escaped_up_to(height);
+        let waiting =
+            self.proposable().max(escaped).saturating_sub(before.up_to).min(MAX_FORCED_PER_BATCH);
         if waiting == 0 || corrupts("build-without-forced") {
             return Ok(ForcedPlan::default());
         }
         let entries =
             self.parts.store.forced(before.up_to, waiting as usize).await.map_err(unavailable)?;
+        let next = before.up_to + entries.len() as u64;
+        if next < escaped.min(before.up_to + waiting) {
+            let reason =
+                format!("forced transaction {next} is in an escape batch and not read yet");
+            return Err(AppError::Unavailable(reason));
+        }
         self.plan_forced(entries, at_least, fork).await.map_err(AppError::Unavailable)
     }
 

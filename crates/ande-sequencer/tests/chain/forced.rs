@@ -10,8 +10,9 @@ use ande_execution::{
     Payload,
 };
 use ande_primitives::{
-    Block, ForcedOutcome, ForcedTransaction, MAX_FORCED_PER_BATCH, Round, forced_accumulator,
+    Block, Era, ForcedOutcome, ForcedTransaction, MAX_FORCED_PER_BATCH, Round, forced_accumulator,
 };
+use ande_store::EraStart;
 
 use crate::fixture::{Admit as _, DEADLINE, GWEI, L2_CHAIN, Node, candidate, certify, wallet};
 
@@ -415,4 +416,16 @@ async fn a_block_need_not_take_more_entries_than_are_surely_quick_and_may() {
     // As proposers of the first release do.
     let (start, all) = built(&a, 3, &due, raws.map(ForcedInput::Transaction).into()).await;
     assert_eq!(judged(&b, &start, all).await, Verdict::Valid);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nothing_is_built_before_the_entries_of_an_escape_batch_are_read() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::with_sets(dir.path()).await;
+    let start = node.chain.start_height().await.unwrap();
+    let escape = EraStart { era: Era(1), first: start.height, forced_up_to: 1, l1_block: 9 };
+    node.store.put_eras(&[escape]).await.unwrap();
+    let turn = ande_consensus::Turn { start, round: Round(0) };
+    let refused = node.chain.build(&turn, std::time::Instant::now() + DEADLINE).await.unwrap_err();
+    assert!(refused.to_string().contains("not read yet"), "{refused}");
 }

@@ -17,7 +17,9 @@ const CONFIG: &str = "node.toml";
 /// What `ande verify-l1` finds that runs with the configuration of a directory.
 async fn verify(dir: &Path, rpc: &str) -> Result<Output> {
     let mut command = Command::new(cli_binary()?);
-    command.args(["verify-l1", "--json", "--config", CONFIG, "--rpc", rpc]);
+    command
+        .args(["verify-l1", "--json", "--config", CONFIG, "--rpc", rpc])
+        .env_remove("CONSENSUS_RPC_URL");
     Ok(command.current_dir(dir).output().await?)
 }
 
