@@ -70,31 +70,6 @@ impl Accepted {
         Ok(Self { client, coordinators, blobs: source.blobs.clone(), layer: source.layer.clone() })
     }
 
-    /// Acceptances in a range of blocks by batch number.
-    pub(crate) async fn in_range(
-        &self,
-        from: u64,
-        to: u64,
-    ) -> Result<BTreeMap<u64, Acceptance>, BatcherError> {
-        let mut found = BTreeMap::new();
-        let (mut start, mut span) = (from, LogSpan::default());
-        while start <= to {
-            let end = to.min(start.saturating_add(span.blocks() - 1));
-            let filter = self.filter().from_block(start).to_block(end);
-            let logs = match self.client.logs(&filter).await {
-                Ok(logs) => logs,
-                Err(error) => {
-                    tokio::time::sleep(span.refused(error)?).await;
-                    continue;
-                }
-            };
-            span.answered();
-            found.extend(logs.iter().filter_map(acceptance));
-            start = end + 1;
-        }
-        Ok(found)
-    }
-
     /// Acceptances in these blocks, from that of batch `first` on, as far as their events are kept. It searches backwards: the settlement chain may be much
     /// older than the contracts, and endpoints drop old logs.
     pub(crate) async fn since(

@@ -1,6 +1,9 @@
 //! Keeps the stored batches equal to those of the settlement chain and moves the settled heads.
 
-use std::collections::BTreeMap;
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
 
 use alloy_primitives::B256;
 use ande_failpoint::failpoint;
@@ -18,6 +21,8 @@ use crate::{
 
 /// Batches brought up to date in one go, so that a long history does not hold up everything else.
 const MAX_STEPS: u64 = 64;
+/// Time after which an event that was not found is searched for again.
+const SEARCH_AGAIN: Duration = Duration::from_secs(60);
 /// Key of the block up to which acceptances were read and are final.
 const CURSOR: &str = "batcher/acceptances_read";
 
@@ -33,6 +38,8 @@ pub(crate) struct Follower {
     known_final: u64,
     /// Hash of the latest block then.
     known_latest: B256,
+    /// When a search last ended without the first event that it wanted, and the final block then.
+    searched: Option<(Instant, u64)>,
     /// Highest batch whose row is final.
     finalized: u64,
     /// Lowest final batch whose last block was not compared with this node's chain.
@@ -74,6 +81,7 @@ impl Follower {
             known: BTreeMap::new(),
             known_final: 0,
             known_latest: B256::ZERO,
+            searched: None,
             finalized,
             compare_next,
             followed: BTreeMap::new(),
@@ -186,10 +194,17 @@ impl Follower {
         let cursor = stored.and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes);
         let cursor = cursor.unwrap_or(0);
         // Everything after the last final block is read again: it may have been reorganised.
-        self.known = self.accepted.since(self.finalized + 1, cursor + 1..=view.latest).await?;
+        self.searched.take_if(|(at, _)| at.elapsed() >= SEARCH_AGAIN);
+        let read = self.searched.map_or(cursor, |(_, block)| block.max(cursor));
+        let found = self.accepted.since(self.finalized + 1, read + 1..=view.latest).await?;
+        self.known.retain(|index, it| *index > self.finalized && it.block <= read);
+        self.known.extend(found);
         (self.known_final, self.known_latest) = (view.final_block, view.latest_hash);
         // Only what is final and in the rows may be skipped from now on.
         let first_open = self.known.get(&(self.finalized + 1));
+        if first_open.is_none() {
+            self.searched.get_or_insert((Instant::now(), view.final_block));
+        }
         let next = first_open.map_or(cursor, |it| view.final_block.min(it.block - 1));
         if next > cursor {
             store_cursor(self.ledger.store(), next).await?;

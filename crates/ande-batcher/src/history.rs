@@ -100,8 +100,7 @@ impl History {
         let previous = last_tip(&store, &genesis).await?;
         let known = match read_before.unwrap_or(from) {
             _ if previous.index >= last.index => BTreeMap::new(),
-            0 => accepted.since(previous.index + 1, 0..=until.number).await?,
-            from => accepted.in_range(from, until.number).await?,
+            from => accepted.since(previous.index + 1, from..=until.number).await?,
         };
         Ok(Self {
             source,
@@ -276,7 +275,7 @@ pub async fn begin_after(
 ) -> Result<(), BatcherError> {
     let unreadable = |reason: &str| BatcherError::Unreadable { index, reason: reason.into() };
     let accepted = Accepted::of(source, &source.client.by_majority().latest_block().await?).await?;
-    let acceptance = accepted.in_range(l1_block, l1_block).await?.remove(&index);
+    let acceptance = accepted.since(index, l1_block..=l1_block).await?.remove(&index);
     let acceptance = acceptance
         .filter(|_| l1_block <= final_block)
         .ok_or_else(|| unreadable("it was not accepted there, or that is not final yet"))?;

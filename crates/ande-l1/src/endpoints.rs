@@ -13,8 +13,9 @@ use tokio::time::{Instant, timeout_at};
 use url::Url;
 
 use crate::{
-    L1Error,
+    Broadcast, L1Error, classify_refusal,
     endpoint::{Answer, Endpoint, EndpointStatus, Params, Standing, is_silent},
+    log_span::is_throttled,
     quorum::{agreed, largest, majority_of},
 };
 
@@ -157,7 +158,7 @@ impl Endpoints {
     }
 
     /// Why there is no answer, out of what the single endpoints did. A text of an endpoint says
-    /// more than its silence.
+    /// more than its silence. That one is asked too often counts most if the answer depends on it, since waiting helps then.
     pub(crate) fn failure(
         &self,
         method: &'static str,
@@ -166,8 +167,13 @@ impl Endpoints {
     ) -> L1Error {
         let configured = self.list.len();
         let none = L1Error::NoMajority { method, configured, needed: self.needed(), agreeing };
+        let throttled = failures.iter().filter(|error| is_throttled(error)).count();
+        let decides =
+            |error: &L1Error| is_throttled(error) && agreeing + throttled >= self.needed();
         // The best comes last.
         failures.sort_by_key(|error| match error {
+            _ if decides(error) => 4,
+            L1Error::Rpc { .. } if !is_throttled(error) => 3,
             L1Error::Rpc { .. } => 2,
             L1Error::Unreachable { .. } => 1,
             _ => 0,
@@ -177,7 +183,7 @@ impl Endpoints {
                 L1Error::Unreachable { tried: failures.len() + 1, url, reason }
             }
             Some(error @ L1Error::Rpc { .. }) => error,
-            Some(error) if configured == 1 => error,
+            Some(error) if configured == 1 || decides(&error) => error,
             _ => none,
         }
     }
@@ -212,10 +218,10 @@ impl Endpoints {
         if let Some(answer) = taken {
             return Ok(answer);
         }
-        // What an endpoint says that agrees with the majority counts more.
+        // What an endpoint says that agrees with the majority counts more, and then what it says of a transaction in its pool.
         refusals.sort_by_key(|(index, error)| {
             let standing = self.list.get(*index).map(Endpoint::standing);
-            Reverse((!is_silent(error), Reverse(standing), Reverse(*index)))
+            Reverse((!is_silent(error), Reverse(standing), is_of_pool(error), Reverse(*index)))
         });
         let tried = refusals.len();
         Err(match refusals.into_iter().next() {
@@ -253,6 +259,12 @@ impl Endpoints {
     }
 }
 
+/// Whether a refusal shows that the endpoint has this transaction, or would take it at a higher price.
+fn is_of_pool(error: &L1Error) -> bool {
+    let L1Error::Rpc { message, .. } = error else { return false };
+    matches!(classify_refusal(message), Broadcast::Accepted | Broadcast::Underpriced)
+}
+
 /// Whether another endpoint may do better.
 const fn is_of_endpoint(error: &L1Error) -> bool {
     is_silent(error) || matches!(error, L1Error::Rpc { .. })
@@ -266,5 +278,30 @@ async fn next_before<F: Future>(
     match until {
         None => asked.next().await,
         Some(until) => timeout_at(until, asked.next()).await.unwrap_or_default(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn too_many_requests_count_where_waiting_brings_a_majority() {
+        let urls = [1, 2, 3].map(|port| format!("http://127.0.0.1:{port}").parse().unwrap());
+        let endpoints = Endpoints::new(&urls, 1, PATIENCE).unwrap();
+        let rpc = |text: &str| L1Error::Rpc { method: "", code: 0, message: text.to_owned() };
+        let gateway =
+            L1Error::Unreachable { tried: 1, url: String::new(), reason: "status 429".into() };
+        for (mut failures, agreeing, waits) in [
+            (vec![rpc("pruned"), gateway], 1, true),
+            (vec![rpc("pruned"), rpc("rate limit")], 1, true),
+            (vec![rpc("range"), rpc("range"), rpc("rate limit")], 0, false),
+        ] {
+            for _order in 0..2 {
+                failures.reverse();
+                let failure = endpoints.failure("", failures.clone(), agreeing);
+                assert_eq!(is_throttled(&failure), waits, "{failures:?}");
+            }
+        }
     }
 }

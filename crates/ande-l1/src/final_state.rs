@@ -157,7 +157,7 @@ impl FinalState {
         // An entry whose event the endpoints have dropped must not hold up the rest.
         let failed = match self.store_forced(&mut next.forced, block).await {
             Ok(()) => None,
-            Err(PollError::L1(error @ (L1Error::Rpc { .. } | L1Error::WrongAnswer { .. }))) => {
+            Err(PollError::L1(error)) if !matches!(error, L1Error::Unreachable { .. }) => {
                 Some(error.to_string())
             }
             Err(error) => return Err(error),

@@ -70,7 +70,7 @@ impl LogSpan {
         }
     }
 
-    /// As [`back`](Self::back), and none also where the endpoints refuse blocks below those that they have told of:
+    /// As [`back`](Self::back), and none also below the blocks that the endpoints have told of, where they say that
     /// they keep no older logs. `end` is the first refused block then.
     ///
     /// # Errors
@@ -82,7 +82,7 @@ impl LogSpan {
         end: &mut Option<u64>,
     ) -> Result<Option<Vec<Log>>, L1Error> {
         match self.back(client, filter, end).await {
-            Err(error @ L1Error::Rpc { .. }) if self.has_answer && !is_throttled(&error) => {
+            Err(error) if self.has_answer && is_pruned(&error) => {
                 debug!(%error, block = end, "no older logs are kept");
                 Ok(None)
             }
@@ -124,6 +124,8 @@ impl LogSpan {
             {
                 Some(narrower)
             }
+            // One of them may be too slow for so many.
+            L1Error::NoMajority { .. } if self.blocks > QUICK => None,
             _ => return Err(error),
         };
         self.allowed = allowed.unwrap_or(self.allowed);
@@ -133,8 +135,14 @@ impl LogSpan {
     }
 }
 
+/// Whether an endpoint refuses because it no longer keeps what was asked for (EIP-4444).
+pub(crate) fn is_pruned(error: &L1Error) -> bool {
+    let L1Error::Rpc { code, message, .. } = error else { return false };
+    *code == 4_444 || message.to_ascii_lowercase().contains("pruned")
+}
+
 /// Whether an endpoint refuses because it was asked too often, whatever was asked.
-fn is_throttled(error: &L1Error) -> bool {
+pub(crate) fn is_throttled(error: &L1Error) -> bool {
     let text = match error {
         L1Error::Rpc { message, .. } => message,
         L1Error::Unreachable { reason, .. } => reason,

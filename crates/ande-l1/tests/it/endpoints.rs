@@ -2,7 +2,12 @@
 
 use std::time::Duration;
 
-use alloy::{eips::BlockNumberOrTag, primitives::B256};
+use alloy::{
+    eips::BlockNumberOrTag,
+    primitives::{Address, B256},
+    providers::Provider as _,
+    rpc::types::TransactionRequest,
+};
 use ande_l1::{
     Finality, L1Client, L1Config, L1Error, L1Reader, L1View, Standing,
     test_support::{GENESIS, L2_CHAIN_ID, Liar, Lie, Plan, TestL1, eventually},
@@ -196,4 +201,17 @@ async fn a_frozen_endpoint_costs_no_timeout() {
     frozen.anvil.thaw();
     assert_eq!(head.unwrap().number, setup.truth(BlockNumberOrTag::Latest).await.0);
     assert_eq!(standing, Standing::Silent);
+}
+
+#[tokio::test]
+async fn an_endpoint_that_takes_no_transactions_does_not_hide_that_another_has_one() {
+    let setup = Setup::new(2).await;
+    setup.liars[0].tell(Lie::Syncing);
+    setup.l1.automine(false).await;
+    let bank = setup.l1.bank();
+    let sent =
+        bank.send_transaction(TransactionRequest::default().to(Address::ZERO)).await.unwrap();
+    let raw = bank.get_raw_transaction_by_hash(*sent.tx_hash()).await.unwrap().unwrap();
+    let refusal = setup.client().send_raw(&raw).await.unwrap_err().to_string();
+    assert_eq!(ande_l1::classify_refusal(&refusal), ande_l1::Broadcast::Accepted, "{refusal}");
 }

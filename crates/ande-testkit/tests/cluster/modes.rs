@@ -184,7 +184,10 @@ async fn hand_over_in_vain(cluster: &TestCluster) -> Result<()> {
     let paused = &cluster.cluster().nodes()[2];
     ande(cluster, &["pause"], &[2]).await?;
     let words = ["transfer", "--timeout", "3s", "--to", &paused.address().to_string()];
-    let (_, said) = ande(cluster, &words, &[0]).await?;
+    // It refuses while another one has its turn.
+    let asked =
+        async || Ok(Some(ande(cluster, &words, &[0]).await?).filter(|(code, _)| *code != 1));
+    let (_, said) = wait_until("the first node hands over", LIMIT, asked).await?;
     ensure!(said.contains("leads") && !said.contains(paused.name()), "{said}");
     ande(cluster, &["resume"], &[2]).await.map(drop)
 }
