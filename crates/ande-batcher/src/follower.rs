@@ -23,6 +23,8 @@ use crate::{
 const MAX_STEPS: u64 = 64;
 /// Time after which an event that was not found is searched for again.
 const SEARCH_AGAIN: Duration = Duration::from_secs(60);
+/// Blocks whose logs an endpoint may show later than themselves.
+const LATE_LOGS: u64 = 64;
 /// Key of the block up to which acceptances were read and are final.
 const CURSOR: &str = "batcher/acceptances_read";
 
@@ -38,7 +40,7 @@ pub(crate) struct Follower {
     known_final: u64,
     /// Hash of the latest block then.
     known_latest: B256,
-    /// When a search last ended without the first event that it wanted, and the final block then.
+    /// When a search last ended without the first event that it wanted, and the block up to which it counts as done.
     searched: Option<(Instant, u64)>,
     /// Highest batch whose row is final.
     finalized: u64,
@@ -203,7 +205,8 @@ impl Follower {
         // Only what is final and in the rows may be skipped from now on.
         let first_open = self.known.get(&(self.finalized + 1));
         if first_open.is_none() {
-            self.searched.get_or_insert((Instant::now(), view.final_block));
+            self.searched
+                .get_or_insert((Instant::now(), view.final_block.saturating_sub(LATE_LOGS)));
         }
         let next = first_open.map_or(cursor, |it| view.final_block.min(it.block - 1));
         if next > cursor {

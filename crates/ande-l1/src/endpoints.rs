@@ -15,7 +15,7 @@ use url::Url;
 use crate::{
     Broadcast, L1Error, classify_refusal,
     endpoint::{Answer, Endpoint, EndpointStatus, Params, Standing, is_silent},
-    log_span::is_throttled,
+    log_span::{is_pruned, is_throttled},
     quorum::{agreed, largest, majority_of},
 };
 
@@ -158,7 +158,7 @@ impl Endpoints {
     }
 
     /// Why there is no answer, out of what the single endpoints did. A text of an endpoint says
-    /// more than its silence. That one is asked too often counts most if the answer depends on it, since waiting helps then.
+    /// more than its silence. That one is asked too often counts before what another has pruned, if waiting can bring a majority.
     pub(crate) fn failure(
         &self,
         method: &'static str,
@@ -172,6 +172,8 @@ impl Endpoints {
             |error: &L1Error| is_throttled(error) && agreeing + throttled >= self.needed();
         // The best comes last.
         failures.sort_by_key(|error| match error {
+            // A narrower question may bring a majority at once.
+            L1Error::Rpc { .. } if !is_throttled(error) && !is_pruned(error) => 5,
             _ if decides(error) => 4,
             L1Error::Rpc { .. } if !is_throttled(error) => 3,
             L1Error::Rpc { .. } => 2,
@@ -221,7 +223,7 @@ impl Endpoints {
         // What an endpoint says that agrees with the majority counts more, and then what it says of a transaction in its pool.
         refusals.sort_by_key(|(index, error)| {
             let standing = self.list.get(*index).map(Endpoint::standing);
-            Reverse((!is_silent(error), Reverse(standing), is_of_pool(error), Reverse(*index)))
+            Reverse((!is_silent(error), Reverse(standing), pool_rank(error), Reverse(*index)))
         });
         let tried = refusals.len();
         Err(match refusals.into_iter().next() {
@@ -259,10 +261,14 @@ impl Endpoints {
     }
 }
 
-/// Whether a refusal shows that the endpoint has this transaction, or would take it at a higher price.
-fn is_of_pool(error: &L1Error) -> bool {
-    let L1Error::Rpc { message, .. } = error else { return false };
-    matches!(classify_refusal(message), Broadcast::Accepted | Broadcast::Underpriced)
+/// Highest where a refusal shows that the endpoint has this transaction, then where it would take it at a higher price.
+fn pool_rank(error: &L1Error) -> u8 {
+    let L1Error::Rpc { message, .. } = error else { return 0 };
+    match classify_refusal(message) {
+        Broadcast::Accepted => 2,
+        Broadcast::Underpriced => 1,
+        _ => 0,
+    }
 }
 
 /// Whether another endpoint may do better.
@@ -293,7 +299,8 @@ mod tests {
         let gateway =
             L1Error::Unreachable { tried: 1, url: String::new(), reason: "status 429".into() };
         for (mut failures, agreeing, waits) in [
-            (vec![rpc("pruned"), gateway], 1, true),
+            (vec![rpc("range"), gateway.clone()], 1, false),
+            (vec![rpc("old data not available due to pruning"), gateway], 1, true),
             (vec![rpc("pruned"), rpc("rate limit")], 1, true),
             (vec![rpc("range"), rpc("range"), rpc("rate limit")], 0, false),
         ] {

@@ -14,6 +14,7 @@ use crate::{
     beginning::read_beginning,
     eras::{EraSearch, keep_consumed},
     forced::read_forced,
+    log_span::is_throttled,
     read_set, read_tip,
     view::ForcedView,
 };
@@ -157,7 +158,9 @@ impl FinalState {
         // An entry whose event the endpoints have dropped must not hold up the rest.
         let failed = match self.store_forced(&mut next.forced, block).await {
             Ok(()) => None,
-            Err(PollError::L1(error)) if !matches!(error, L1Error::Unreachable { .. }) => {
+            Err(PollError::L1(error))
+                if is_throttled(&error) || !matches!(error, L1Error::Unreachable { .. }) =>
+            {
                 Some(error.to_string())
             }
             Err(error) => return Err(error),

@@ -11,7 +11,7 @@ use alloy::{
 use ande_contracts::AndeSequencerCoordinator as Coordinator;
 use ande_primitives::{Canonical as _, ForcedTransaction};
 
-use crate::{Coordinators, L1Block, L1Client, L1Error, log_span::is_pruned};
+use crate::{Coordinators, L1Block, L1Client, L1Error};
 
 /// Reads the entries `from..to` at `block`, which must be final. `previous` is the accumulator
 /// before `from`. The bytes are in events; the accumulator of the contract proves that they are the
@@ -37,7 +37,7 @@ pub(crate) async fn read_forced(
         let number = stored.l1Block;
         if log_of(index, &logs).is_none() && number <= block.number {
             logs = match enqueued_in(client, coordinators, index..to, number..=number).await {
-                Err(error) if is_pruned(&error) => {
+                Err(error @ L1Error::Rpc { .. }) => {
                     // The number may be of another chain, and only name a block here whose logs are long gone.
                     let there = client.block(number.into()).await.ok().flatten();
                     if there.is_some_and(|block| block.timestamp == stored.enqueuedAt) {

@@ -138,7 +138,7 @@ impl LogSpan {
 /// Whether an endpoint refuses because it no longer keeps what was asked for (EIP-4444).
 pub(crate) fn is_pruned(error: &L1Error) -> bool {
     let L1Error::Rpc { code, message, .. } = error else { return false };
-    *code == 4_444 || message.to_ascii_lowercase().contains("pruned")
+    *code == 4_444 || message.to_ascii_lowercase().contains("prun")
 }
 
 /// Whether an endpoint refuses because it was asked too often, whatever was asked.
