@@ -36,7 +36,7 @@ impl ConfigFile {
 
     /// The same with the changes of members that only its data directory has.
     pub(crate) async fn node_with_members(&self) -> Result<NodeConfig> {
-        Ok(with_members(self.node().await?).await)
+        present_with_members(config::load(&self.path, &Overrides::default())?).await
     }
 
     /// Where the node of the file is asked by operators on this machine.
@@ -46,15 +46,16 @@ impl ConfigFile {
     }
 }
 
-/// A configuration with the changes of members that only its data directory has.
-pub(crate) async fn with_members(mut config: NodeConfig) -> NodeConfig {
+/// A configuration as it is now, with the changes of members that only its data directory has.
+pub(crate) async fn present_with_members(config: NodeConfig) -> Result<NodeConfig> {
+    let mut config = present(config).await?;
     // Not every node can write its configuration, and not every user can read its data.
     if !config.settles()
         && let Ok(clusters) = ande_node::known_clusters(&config).await
     {
         config.clusters = clusters;
     }
-    config
+    Ok(config)
 }
 
 /// Where a listener of this machine is asked.

@@ -6,13 +6,13 @@ use std::{
 };
 
 use ande_haproxy::{Backend, LoadBalancer, Tls, Trust};
-use ande_node::{config::ClusterConfig, present};
+use ande_node::config::ClusterConfig;
 use clap::{Args, Subcommand};
 use eyre::{Context as _, Result, ensure, eyre};
 use serde::Serialize;
 
 use crate::{
-    config_file::with_members,
+    config_file::present_with_members,
     deployment::ChainArgs,
     output::Output,
     validators::{RegisteredValidator, list},
@@ -106,7 +106,7 @@ impl HaproxyCommand {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let Self::Render(render) = self;
         let cluster = match chain.node()? {
-            Some(node) => with_members(present(node).await?).await.clusters.pop(),
+            Some(node) => present_with_members(node).await?.clusters.pop(),
             None => None,
         };
         let (nodes, skipped) = if !render.nodes.is_empty() {

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use ande_devnet::parse_duration;
-use ande_node::present;
+use ande_node::config::NodeConfig;
 use ande_primitives::root_cause;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
@@ -16,7 +16,7 @@ use super::{
     ops::OpsEndpoint,
 };
 use crate::{
-    config_file::{local_url, with_members},
+    config_file::{local_url, present_with_members},
     deployment::ChainArgs,
     output::{note, plain},
     validators,
@@ -52,22 +52,23 @@ impl NodeArgs {
     /// # Errors
     /// When nothing says which nodes there are.
     pub(crate) async fn ask(&self, chain: &ChainArgs) -> Result<Vec<Asked>> {
-        let mut all = self.ask_any(chain).await?;
         // Named nodes need no configuration, whatever the environment says of one.
         let config = if self.nodes.is_empty() { chain.node()? } else { None };
-        keep_one_chain(&mut all, config.map(|config| config.chain.l2_chain_id));
+        let l2_chain_id = config.as_ref().map(|config| config.chain.l2_chain_id);
+        let mut all = self.ask_any(chain, config).await?;
+        keep_one_chain(&mut all, l2_chain_id);
         Ok(all)
     }
 
-    async fn ask_any(&self, chain: &ChainArgs) -> Result<Vec<Asked>> {
+    async fn ask_any(&self, chain: &ChainArgs, config: Option<NodeConfig>) -> Result<Vec<Asked>> {
         let http = reqwest::Client::builder().timeout(self.timeout).build()?;
         if !self.nodes.is_empty() {
             return Ok(ask_all(&http, self.nodes.iter().map(Url::to_string)).await);
         }
         // The own node knows the others even while the settlement chain is down.
-        if let Some(config) = chain.node()? {
-            let url = local_url(config.ops_listen);
-            let mut all = ask_all(&direct_client(self.timeout)?, [url]).await;
+        if let Some(config) = config {
+            let direct = direct_client(self.timeout)?;
+            let mut all = ask_all(&direct, [local_url(config.ops_listen)]).await;
             keep_one_chain(&mut all, Some(config.chain.l2_chain_id));
             if all.iter().all(|own| own.answer.is_ok()) {
                 all.extend(ask_all(&http, others(&all)).await);
@@ -76,11 +77,11 @@ impl NodeArgs {
             // Only its data say whether contracts have taken over.
             let knows_phase = config.later_contract.is_none() || config.data_dir.exists();
             if knows_phase
-                && let Ok(config) = present(config).await
-                && let Some(cluster) = with_members(config).await.clusters.pop()
+                && let Ok(config) = present_with_members(config).await
+                && let Some(cluster) = config.clusters.last()
             {
                 let members = cluster.members.iter().map(|member| member.endpoint.to_string());
-                return Ok(ask_all(&direct_client(self.timeout)?, members).await);
+                return Ok(ask_all(&direct, members).await);
             }
             note("the configured node does not answer; asking the validators of the contract");
         }

@@ -83,28 +83,7 @@ impl Readiness {
         if !clock {
             warnings.push("most validators refuse this node: its clock is far from theirs".into());
         }
-        let l1 = !services.info.settles
-            || {
-                let view = services.l1.borrow();
-                let fresh = view.last_ok.is_some_and(|at| at.elapsed() <= limits.l1_stale_after);
-                if !fresh {
-                    let reason = view.error.as_deref().unwrap_or("not read yet");
-                    warnings.push(format!("the settlement chain is not read: {reason}"));
-                }
-                if let Some(reason) = &view.final_error {
-                    warnings.push(format!(
-                    "what is final on the settlement chain is not read, and no new validator set \
-                     comes: {reason}; use an endpoint that keeps older states"
-                ));
-                }
-                if let Some(reason) = &view.forced_error {
-                    warnings.push(format!(
-                    "the forced queue is not read, and blocks with its next entry get no vote: {reason}; use \
-                     endpoints that keep the logs of the contracts"
-                ));
-                }
-                fresh
-            };
+        let l1 = !services.info.settles || reads_settlement(context, &mut warnings);
         if services.info.signer.is_some() {
             warnings
                 .extend(history_warning(services.peers.borrow().values(), context.heads().latest));
@@ -141,6 +120,30 @@ impl Readiness {
             warnings,
         }
     }
+}
+
+/// Whether the settlement chain was read of late. Warns of each part of it that is not.
+fn reads_settlement(context: &Context, warnings: &mut Vec<String>) -> bool {
+    let services = &context.services;
+    let view = services.l1.borrow();
+    let fresh = view.last_ok.is_some_and(|at| at.elapsed() <= services.limits.l1_stale_after);
+    if !fresh {
+        let reason = view.error.as_deref().unwrap_or("not read yet");
+        warnings.push(format!("the settlement chain is not read: {reason}"));
+    }
+    if let Some(reason) = &view.final_error {
+        warnings.push(format!(
+            "what is final on the settlement chain is not read, and no new validator set \
+             comes: {reason}; use an endpoint that keeps older states"
+        ));
+    }
+    if let Some(reason) = &view.forced_error {
+        warnings.push(format!(
+            "the forced queue is not read, and blocks with its next entry get no vote: {reason}; use \
+             endpoints that keep the logs of the contracts"
+        ));
+    }
+    fresh
 }
 
 /// Whether at least half of the stake takes requests of this node, as far as clocks go. A follower sends none.

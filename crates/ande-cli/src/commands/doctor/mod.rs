@@ -22,7 +22,7 @@ use self::{
     members::members,
 };
 use crate::{
-    config_file::ConfigFile,
+    config_file::{ConfigFile, present_with_members},
     nodes::direct_client,
     output::{BadNews, Output},
 };
@@ -53,7 +53,7 @@ impl DoctorArgs {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
         let mut findings = Findings::default();
         if let Some(config) = load(&self.file.path, &mut findings) {
-            let config = self.file.node_with_members().await.unwrap_or(config);
+            let config = present_with_members(config.clone()).await.unwrap_or(config);
             self.examine(&config, &mut findings).await;
         }
         findings.0.sort_by_key(|finding| finding.severity);
