@@ -129,8 +129,19 @@ impl Anvil {
     }
 
     /// Freezes the process: connections stay open and nothing answers.
-    pub fn freeze(&self) {
-        signal(self.child.as_ref().unwrap(), "STOP");
+    pub async fn freeze(&self) {
+        let child = self.child.as_ref().unwrap();
+        signal(child, "STOP");
+        // Its threads stop one by one. Only Linux shows them.
+        let is_stopped = |thread: std::fs::DirEntry| {
+            std::fs::read_to_string(thread.path().join("stat"))
+                .map_or(true, |it| it.contains(") T "))
+        };
+        eventually("anvil is stopped", async || {
+            let threads = std::fs::read_dir(format!("/proc/{}/task", child.id()));
+            threads.into_iter().flatten().flatten().all(is_stopped).then_some(())
+        })
+        .await;
     }
 
     /// Ends a freeze.

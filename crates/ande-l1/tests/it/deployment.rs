@@ -78,7 +78,7 @@ async fn the_right_deployment_is_accepted_and_others_are_refused() {
     let error = check(down, L2_CHAIN_ID, GENESIS).await.unwrap_err();
     assert!(matches!(error, DeploymentError::L1(L1Error::Unreachable { .. })), "{error}");
 
-    l1.anvil.freeze();
+    l1.anvil.freeze().await;
     let mut slow = good.clone();
     slow.timeout = Duration::from_millis(200);
     let error = check(slow, L2_CHAIN_ID, GENESIS).await.unwrap_err();

@@ -193,7 +193,7 @@ async fn a_frozen_endpoint_costs_no_timeout() {
     // Long enough to be noticed.
     let timeout = Duration::from_secs(600);
     let client = L1Client::new(&urls, setup.config.chain_id, timeout).unwrap().by_majority();
-    frozen.anvil.freeze();
+    frozen.anvil.freeze().await;
     let ask = client.block(BlockNumberOrTag::Latest);
     let head = tokio::time::timeout(Duration::from_secs(60), ask).await.unwrap().unwrap();
     // Its late answer would count.

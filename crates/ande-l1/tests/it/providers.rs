@@ -79,6 +79,8 @@ async fn forced_transactions_are_found_where_contracts_see_other_block_numbers()
     config.rpc_urls = vec![chain.url()];
     let reader = Reader::with(config, &store);
     reader.until("launched", |view| view.launched && view.latest > 1_000).await;
+    // The blocks below its own numbers all have the time of the genesis.
+    l1.rpc("evm_increaseTime", [10]).await;
     for raw in [b"one", b"two"] {
         l1.force(raw).await;
         l1.mine(3).await;

@@ -112,7 +112,7 @@ async fn sets_are_read_by_epoch_once_final() {
     let dir = tempfile::tempdir().unwrap();
     let late = crate::common::store(&l1, dir.path()).await;
     let reader = L1Reader::connect(l1.config(Finality::Finalized)).unwrap();
-    let reader = Reader::of(reader.beginning_with(Height(30)), &late);
+    let reader = Reader::of(reader.beginning_with(Height(30), ande_primitives::Era(0)), &late);
     reader.until("sets are read", |view| view.last_frozen_epoch == Some(Epoch(1))).await;
     reader.stop().await;
     assert_eq!(late.set(Epoch(0)).await.unwrap(), None);
@@ -166,7 +166,7 @@ async fn outages_are_survived_and_shown() {
     let reader = Reader::start(&l1, &store, Finality::Finalized);
     let before = reader.until("launched", |view| view.launched).await;
 
-    l1.anvil.freeze();
+    l1.anvil.freeze().await;
     let view = reader.until("slow is shown", |view| view.error.is_some()).await;
     assert!(view.error.as_deref().unwrap().contains("no answer"), "{:?}", view.error);
     assert!(!view.is_up());
@@ -256,7 +256,7 @@ async fn the_forced_queue_is_read_when_final_and_survives_restarts() {
     l1.force(b"one").await;
     let latest = l1.client().latest_number().await.unwrap();
     reader.until("the block is seen", |view| view.latest >= latest).await;
-    assert_eq!(store.last_forced().await.unwrap(), None, "not final");
+    assert_eq!(store.forced_end().await.unwrap().up_to, 0, "not final");
     assert_eq!(reader.view.borrow().forced.tail, 0);
     let large = vec![0xff; ande_primitives::MAX_FORCED_BYTES];
     l1.force(&large).await;
@@ -280,7 +280,7 @@ async fn the_forced_queue_is_read_when_final_and_survives_restarts() {
     reader.until("all entries", |view| view.forced.tail == 42).await;
     let entries = store.forced(40, 10).await.unwrap();
     assert_eq!(entries.iter().map(|entry| entry.index).collect::<Vec<_>>(), [40, 41]);
-    assert_eq!(store.last_forced().await.unwrap().as_ref(), entries.last());
+    assert_eq!(store.forced_end().await.unwrap(), entries[1].end());
     reader.stop().await;
     l1.anvil.stop().await;
     let reader = Reader::start(&l1, &store, Finality::Finalized);
@@ -299,7 +299,7 @@ async fn another_forced_queue_than_the_stored_one_stops_the_reader() {
     let reader = Reader::start(&l1, &store, Finality::Finalized);
     reader.until("stored", |view| view.forced.tail == 1).await;
     reader.stop().await;
-    let mut entry = store.last_forced().await.unwrap().unwrap();
+    let mut entry = store.forced(0, 1).await.unwrap().remove(0);
     entry.raw = b"two".to_vec().into();
     entry.acc = ande_primitives::forced_accumulator(
         alloy::primitives::B256::ZERO,
