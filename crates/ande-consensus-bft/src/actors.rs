@@ -227,6 +227,8 @@ async fn spawn(
     let network_config = crate::network::config(&config, peers)?;
     let consensus_config = ConsensusConfig {
         value_payload: malachitebft_config::ValuePayload::ProposalAndParts,
+        // Two rounds of the largest set.
+        queue_per_height_capacity: 4 * ande_primitives::MAX_COMMITTEE,
         ..ConsensusConfig::default()
     };
     let sync_config = config.value_sync();

@@ -94,6 +94,7 @@ impl Service {
             );
             return;
         }
+        let may_wait = opened.may_wait(running.ahead.iter().chain(&running.unclaimed));
         // The engine pairs a valid block with the proposal of any round. A proposer could have that of a later round
         // certified in this one, and nobody who catches up would take it.
         if init.round > running.round && !running.start.set.quorum.is_majority() {
@@ -104,7 +105,7 @@ impl Service {
             {
                 ahead.remove(oldest);
             }
-            ahead.push(opened);
+            ahead.extend(may_wait.then_some(opened));
             return;
         }
         // Others than the proposer bring up a block only together with the proposal.
@@ -113,7 +114,7 @@ impl Service {
         if !is_claimed {
             let waiting = &mut running.unclaimed;
             let same = waiting.iter().filter(|other| other.streamer == opened.streamer).count();
-            if same < WAITING_PER_STREAMER {
+            if may_wait && same < WAITING_PER_STREAMER {
                 waiting.push(opened);
             }
             return;

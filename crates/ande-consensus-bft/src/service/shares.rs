@@ -1,30 +1,34 @@
 //! Blocks in [shares](crate::shares): ours go out, those of others are passed on and joined.
 
-use std::{collections::VecDeque, sync::Arc, time::Duration};
+use std::{
+    collections::{HashMap, VecDeque},
+    sync::Arc,
+    time::Duration,
+};
 
 use alloy_primitives::Address;
 use ande_consensus::StartHeight;
 use ande_primitives::{NodeId, Round};
 use bytes::Bytes;
 use malachitebft_codec::Codec as _;
-use tokio::{task::JoinSet, time::Instant};
+use tokio::{sync::Semaphore, task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use super::{Service, Shared, state::Report, streamed::StreamedBlock};
 use crate::{
     codec::Codec,
-    shares::{Coding, Collector, Enough, Manifest, Share, Way},
+    shares::{Coding, Collector, Enough, MAX_SHARES, Manifest, Share, Way},
     wire::{Init, ProposalPart, StreamKey},
 };
 
-/// When a validator has not taken a share so long after half of them were, the proposer publishes it itself. While most
+/// When half of the shares are taken and no further one for so long, the proposer publishes the rest itself. While most
 /// are under way its own link is the narrow one, and publishing would send each share to everybody over it.
 const HAND_OVER: Duration = Duration::from_millis(500);
 /// Bytes of shares of one node that wait for their height; its oldest give way.
 const EARLY_BYTES: usize = 1 << 20;
-/// The same for their number.
-const EARLY_SHARES: usize = 64;
+/// Shares on their way to one node: it takes few requests at a time, and a large validator gets a hundred.
+const AT_ONCE: usize = 16;
 
 /// Shares of one node, of heights whose proposer is not known yet.
 pub(super) type EarlyShares = VecDeque<(Share, Way)>;
@@ -90,7 +94,7 @@ impl Service {
 
 fn keep(early: &mut EarlyShares, share: Share, way: Way) {
     early.push_back((share, way));
-    while early.len() > EARLY_SHARES
+    while early.len() > MAX_SHARES
         || early.iter().map(|(share, _)| share.bytes.len()).sum::<usize>() > EARLY_BYTES
     {
         early.pop_front();
@@ -120,11 +124,14 @@ pub(super) async fn send(
     let shares = coding.sign(&shared.signer).await?;
     let Manifest { height, needed, total, .. } = shares.first()?.1.manifest;
     let (mut sending, is_late) = (JoinSet::new(), CancellationToken::new());
+    let mut turns = HashMap::new();
     for (relay, share) in shares {
         let (_, node) = relays.iter().find(|(signer, _)| *signer == relay)?;
-        sending.spawn(hand_over(shared.clone(), *node, share, is_late.clone()));
+        let turns = turns.entry(*node).or_insert_with(|| Arc::new(Semaphore::new(AT_ONCE)));
+        sending.spawn(hand_over(shared.clone(), (*node, turns.clone()), share, is_late.clone()));
     }
-    let mut late = Instant::now() + HAND_OVER.max(shared.config.propose_timeout / 4);
+    let latest = Instant::now() + HAND_OVER.max(shared.config.propose_timeout / 4);
+    let mut late = latest;
     let mut handed_over = 0;
     while !sending.is_empty() {
         tokio::select! {
@@ -132,7 +139,7 @@ pub(super) async fn send(
             () = tokio::time::sleep_until(late), if !is_late.is_cancelled() => is_late.cancel(),
         }
         if 2 * sending.len() <= total {
-            late = late.min(Instant::now() + HAND_OVER);
+            late = latest.min(Instant::now() + HAND_OVER);
         }
     }
     info!(height = height.0, shares = total, needed, handed_over, "block sent in shares");
@@ -142,15 +149,19 @@ pub(super) async fn send(
 /// Whether the node took it.
 async fn hand_over(
     shared: Arc<Shared>,
-    node: NodeId,
+    (node, turns): (NodeId, Arc<Semaphore>),
     share: Share,
     is_late: CancellationToken,
 ) -> bool {
     let message = Codec.encode(&ProposalPart::Share(Box::new(share.clone())));
-    if let (Some(links), Ok(message)) = (&shared.links, message)
-        && is_late.run_until_cancelled(links.hand_over(node, message)).await == Some(true)
-    {
-        return true;
+    if let (Some(links), Ok(message)) = (&shared.links, message) {
+        let handing = async {
+            let _turn = turns.acquire().await;
+            links.hand_over(node, message).await
+        };
+        if is_late.run_until_cancelled(handing).await == Some(true) {
+            return true;
+        }
     }
     publish(&shared, share);
     false

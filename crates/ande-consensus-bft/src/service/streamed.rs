@@ -13,6 +13,8 @@ use crate::wire::Init;
 
 /// Memory of a decoded transaction beside its bytes.
 const TRANSACTION_BYTES: usize = 64;
+/// Memory for blocks that wait, and that others than their proposers have brought.
+const WAITING_BYTES: usize = 64 << 20;
 
 /// A block from a stream.
 #[derive(Clone, Debug)]
@@ -49,6 +51,14 @@ impl StreamedBlock {
     pub(super) fn is_of_another_round(&self, start: &StartHeight, l2_chain_id: u64) -> bool {
         let fits = |built| start.check_header(l2_chain_id, &self.block.header, built).is_ok();
         !fits(built_in(&self.init)) && fits(BuiltIn::UpTo(Round(u32::MAX)))
+    }
+
+    /// Whether it may wait for its round or its proposal beside those that do. Proposers have few rounds; what all
+    /// other members bring shares one limit.
+    pub(super) fn may_wait<'a>(&self, waiting: impl Iterator<Item = &'a Self>) -> bool {
+        let is_of_another = |block: &Self| block.streamer != block.init.proposer;
+        let held: usize = waiting.filter(|block| is_of_another(block)).map(Self::bytes).sum();
+        !is_of_another(self) || held + self.bytes() <= WAITING_BYTES
     }
 
     /// Memory that it takes.
@@ -100,6 +110,22 @@ mod tests {
             assert_eq!(forged.hash(), init.block_hash);
             streamed(&init, &forged).unwrap_err();
         }
+    }
+
+    #[tokio::test]
+    async fn many_members_cannot_fill_the_memory_or_keep_out_the_proposer() {
+        let (_, init, block) = proposed().await;
+        let own = streamed(&Init { length: 4 << 20, ..init }, &block).unwrap();
+        let mut waiting = vec![own.clone()];
+        for member in 0..=u8::MAX {
+            let brought =
+                StreamedBlock { streamer: Address::with_last_byte(member), ..own.clone() };
+            if brought.may_wait(waiting.iter()) {
+                waiting.push(brought);
+            }
+        }
+        assert_eq!(waiting.len(), 1 + WAITING_BYTES / own.bytes());
+        assert!(own.may_wait(waiting.iter()));
     }
 
     #[tokio::test]

@@ -26,7 +26,7 @@ const MANIFEST_TAG: &str = "proposal-shares";
 /// Most bytes of a share: with manifest and proof it is no longer than another part.
 const MAX_SHARE_BYTES: usize = 120 << 10;
 /// Most shares of a block.
-const MAX_SHARES: usize = 1 << 10;
+pub(crate) const MAX_SHARES: usize = 1 << 10;
 
 /// The way of shares to single nodes, which the engine's own network does not have.
 #[async_trait]

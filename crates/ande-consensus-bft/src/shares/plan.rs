@@ -36,11 +36,22 @@ impl Plan {
         {
             return None;
         }
-        let (count, weight) = (members.len() as u128, members.iter().map(|it| weight_of(it)));
-        let weight: u128 = weight.sum();
-        // One for the mean weight, rounded to the nearest.
+        // With a few large stakes the small ones round to nothing, and more shares make a finer deal.
+        [1, 2, 4].into_iter().find_map(|each| Self::dealt(committee, length, &members, each))
+    }
+
+    /// With so many shares for the mean weight.
+    fn dealt(
+        committee: &Committee,
+        length: usize,
+        members: &[&Member],
+        each: u128,
+    ) -> Option<Self> {
+        let count = each * members.len() as u128;
+        let weight: u128 = members.iter().map(|it| weight_of(it)).sum();
+        // Rounded to the nearest.
         let deal = |member| (member, (2 * weight_of(member) * count + weight) / (2 * weight));
-        let dealt: Vec<(&Member, u128)> = members.into_iter().map(deal).collect();
+        let dealt: Vec<(&Member, u128)> = members.iter().copied().map(deal).collect();
         let total: u128 = dealt.iter().map(|(_, shares)| shares).sum();
         let faulty = (u128::from(committee.total_weight()) - 1) / 3;
         let needed = total.checked_sub(most_held(dealt.clone(), faulty).max(1))? as usize;
@@ -58,7 +69,7 @@ impl Plan {
             }
             relays.extend(std::iter::repeat_n(*signer, shares));
         }
-        Some(Self { needed: needed * times, relays })
+        is_code(needed * times, total).then_some(Self { needed: needed * times, relays })
     }
 }
 

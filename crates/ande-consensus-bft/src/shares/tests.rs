@@ -63,6 +63,22 @@ fn unequal_weights_get_shares_by_weight() {
     assert_eq!((needed, std::array::from_fn(held)), (10, [0, 2, 2, 6, 0, 0, 2, 2, 2]));
 }
 
+#[test]
+fn a_large_validator_among_many_small_ones_sends_shares_too() {
+    for (large, small) in [(50, 96), (130, 252)] {
+        let weights = [vec![large; 4], vec![1; small]].concat();
+        let Plan { needed, relays } = plan(&weights, FULL).unwrap();
+        let held = |index| relays.iter().filter(|relay| **relay == address(index)).count();
+        let third = (weights.iter().sum::<u64>() as usize - 1) / 3;
+        let (one_large, one_small) = (held(1), held(4));
+        for withheld in
+            [one_large + (third - large as usize) * one_small, third.min(small) * one_small]
+        {
+            assert!(relays.len() - withheld >= needed, "{large}: {needed} of {}", relays.len());
+        }
+    }
+}
+
 proptest! {
     #[test]
     fn no_third_of_the_weight_can_hold_a_block_back(

@@ -34,6 +34,7 @@ const ATTEMPTS: u32 = 3;
 #[derive(Clone, Debug)]
 pub struct Gossip {
     queue: mpsc::Sender<Pushed>,
+    peers: watch::Receiver<Vec<PeerTarget>>,
     dropped: Counter,
 }
 
@@ -62,11 +63,16 @@ impl Gossip {
         let ((queue, incoming), dropped) = (mpsc::channel(QUEUE), metrics.gossip_dropped.clone());
         tokio::spawn(dispatch(
             Link { client, dropped: dropped.clone() },
-            peers,
+            peers.clone(),
             incoming,
             shutdown,
         ));
-        Self { queue, dropped }
+        Self { queue, peers, dropped }
+    }
+
+    /// How many nodes get what is pushed.
+    pub(crate) fn peers(&self) -> usize {
+        self.peers.borrow().len()
     }
 
     /// Queues a transaction for all peers; the `next` one of its sender overtakes others.

@@ -14,4 +14,4 @@ pub use gossip::Gossip;
 pub(crate) use gossip_horizon::GossipHorizon;
 pub use peer_directory::PeerDirectory;
 pub(crate) use peer_quota::{PeerQuotas, Worth};
-pub(crate) use regossip::Regossip;
+pub(crate) use regossip::{Regossip, for_peers};

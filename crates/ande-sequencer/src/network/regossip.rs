@@ -17,6 +17,8 @@ use ande_pool::{BlockRoom, Pool};
 const LOOKED_AT: RangeInclusive<usize> = 128..=1_000;
 /// Most bytes sent again at once.
 const MAX_BYTES: usize = 1 << 20;
+/// The same for all peers together. Every node sends again when a block is late, while the next proposer needs its link.
+const MAX_SENT_BYTES: usize = 8 * MAX_BYTES;
 
 /// What the last look has seen.
 #[derive(Debug, Default)]
@@ -58,6 +60,16 @@ impl Regossip {
     }
 }
 
+/// The first of these transactions that so many peers get, at least one.
+pub(crate) fn for_peers(due: Vec<Bytes>, peers: usize) -> impl Iterator<Item = Bytes> {
+    let mut sent = 0;
+    due.into_iter().take_while(move |raw| {
+        let is_first = sent == 0;
+        sent += raw.len() * peers;
+        is_first || sent <= MAX_SENT_BYTES
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use std::{sync::Arc, time::Duration};
@@ -95,6 +107,17 @@ mod tests {
             pool.insert(transaction(sender, nonce), Duration::ZERO).unwrap();
         }
         pool
+    }
+
+    #[test]
+    fn many_peers_get_no_more_bytes_together_than_eight() {
+        let sent =
+            |bytes, count, peers| for_peers(vec![vec![0; bytes].into(); count], peers).count();
+        assert_eq!(
+            [0, 3, 8, 256].map(|peers| sent(1_024, 1_024, peers)),
+            [1_024, 1_024, 1_024, 32]
+        );
+        assert_eq!(sent(128 << 10, 8, 256), 1);
     }
 
     #[test]

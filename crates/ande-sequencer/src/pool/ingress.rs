@@ -20,7 +20,7 @@ use super::{
     inclusion::Inclusion,
     submit_queue::SubmitQueue,
 };
-use crate::network::{Gossip, PeerQuotas, Regossip, Worth};
+use crate::network::{Gossip, PeerQuotas, Regossip, Worth, for_peers};
 
 /// Time between two looks for what the other validators lack.
 const REGOSSIP_INTERVAL: Duration = Duration::from_secs(1);
@@ -69,7 +69,7 @@ impl Ingress {
             if since.elapsed() < block_time * 3 / 2 {
                 continue;
             }
-            for raw in self.pool.due_again(&mut regossip) {
+            for raw in for_peers(self.pool.due_again(&mut regossip), self.gossip.peers()) {
                 self.gossip.push(raw, false);
             }
             since = Instant::now();
