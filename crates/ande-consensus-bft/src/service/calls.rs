@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use ande_primitives::{Height, Round};
 
-use super::{Service, Shared, delays::call_interval};
+use super::{Service, Shared, delays::call_interval, state::Report};
 use crate::wire::{Pass, ProposalPart, StreamKey, Wake};
 
 /// Shortest and longest silence before a proposer is called.
@@ -25,6 +25,26 @@ impl Service {
                 announce(&shared, height, nonce, 0).await;
             }
         });
+    }
+
+    /// Calls the proposer if it is not heard after so long, whoever else is at work. Those who made this node start the
+    /// height may have kept that from the proposer, so that its round ends while it rests.
+    pub(super) fn call_if_unheard(&mut self, height: Height, patience: Duration) {
+        if self.state.called_for.replace(height) != Some(height) {
+            let report = self.report.clone();
+            self.spawn(async move {
+                tokio::time::sleep(patience).await;
+                let _ = report.send(Report::Unheard(height));
+            });
+        }
+    }
+
+    pub(super) fn on_unheard(&mut self, height: Height) {
+        let is_open = self.state.lowest() == height;
+        if is_open && !self.state.proposers.is_heard(height) && !*self.paused.borrow() {
+            let (shared, nonce) = (self.shared.clone(), self.next_nonce());
+            self.spawn(async move { announce(&shared, height, nonce, 0).await });
+        }
     }
 }
 

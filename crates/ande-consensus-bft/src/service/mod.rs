@@ -288,6 +288,7 @@ impl Service {
             Report::Prepared(start) => self.on_prepared(start),
             Report::Ready { height, own_work } => self.on_ready(height, own_work),
             Report::Waited(height) => self.on_waited(height),
+            Report::Unheard(height) => self.on_unheard(height),
             Report::Stored { height, candidates } => self.on_stored(height, candidates),
             Report::Streamed(opened) => self.on_streamed_block(*opened),
             Report::Validated { height, hash, block, verdict } => {

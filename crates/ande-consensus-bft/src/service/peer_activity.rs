@@ -1,6 +1,9 @@
 //! Signs that other validators are at work, between heights and at the start of one.
 
-use std::{collections::HashSet, sync::Arc};
+use std::{
+    collections::{HashMap, HashSet},
+    sync::Arc,
+};
 
 use alloy_primitives::Address;
 use ande_primitives::{EpochSet, Height, NodeId};
@@ -67,6 +70,7 @@ impl Service {
         if self.is_decided_by_others(next) {
             self.note_active(next);
             self.state.proposers.expect_nobody();
+            self.call_if_unheard(next, self.shared.config.propose_timeout / 4);
             self.start_if_due();
         }
     }
@@ -74,17 +78,18 @@ impl Service {
     /// So many say that they have decided this height that not all of them lie: more than a third of the connected
     /// peers or of the stake.
     pub(super) fn is_decided_by_others(&self, height: Height) -> bool {
-        let tips = &self.state.tips;
-        let ahead = || tips.iter().filter(move |(_, tip)| **tip >= height);
+        // Strangers stay connected for a while, and their word comes too.
+        let peers: HashMap<NodeId, Address> =
+            self.peers.borrow().iter().map(|peer| (peer.node_id, peer.signer)).collect();
+        let tips = self.state.tips.iter();
+        let tips: Vec<_> =
+            tips.filter_map(|(peer, tip)| Some((*peers.get(&node_id(peer)?)?, *tip))).collect();
+        let ahead = || tips.iter().filter(|(_, tip)| *tip >= height);
         if ahead().count() > tips.len() / 3 {
             return true;
         }
         let Some((_, set)) = self.open_set() else { return false };
-        let peers = self.peers.borrow();
-        let signers: HashSet<Address> = ahead()
-            .filter_map(|(peer, _)| node_id(peer))
-            .filter_map(|node| Some(peers.iter().find(|peer| peer.node_id == node)?.signer))
-            .collect();
+        let signers: HashSet<Address> = ahead().map(|(signer, _)| *signer).collect();
         let members = signers.into_iter().filter_map(|signer| set.committee.get(signer));
         let weight: u64 = members.map(|member| member.weight).sum();
         weight > set.committee.total_weight() / 3

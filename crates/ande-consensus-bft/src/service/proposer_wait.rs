@@ -106,6 +106,10 @@ impl Proposers {
         self.awaited.as_ref().is_some_and(|awaited| awaited.height == height && awaited.is_open())
     }
 
+    pub(super) fn is_heard(&self, height: Height) -> bool {
+        self.awaited.as_ref().is_some_and(|it| it.height == height && it.heard.is_some())
+    }
+
     pub(super) fn on_connection(&mut self, node: NodeId, connected: bool, height: Height) {
         if connected {
             self.gone.remove(&node);
@@ -165,8 +169,15 @@ impl Service {
         if awaited.heard.is_some() {
             return false;
         }
+        let quorum = awaited.quorum;
         if is_new && own_work {
             self.call_if_silent(height);
+        }
+        // Where a majority decides nobody lies.
+        if is_new && !quorum.is_majority() {
+            let config = &self.shared.config;
+            let patience = self.state.proposers.delays.patience(config, quorum);
+            self.call_if_unheard(height, patience.unwrap_or(config.propose_timeout) / 2);
         }
         self.bears_silence()
     }

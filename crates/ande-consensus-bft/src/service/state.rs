@@ -41,6 +41,8 @@ pub(super) enum Report {
     Ready { height: Height, own_work: bool },
     /// The proposer of the next height was silent for too long.
     Waited(Height),
+    /// It may have to be called.
+    Unheard(Height),
     /// Candidates stored by an earlier run.
     Stored { height: Height, candidates: Vec<Candidate> },
     /// A complete stream whose bytes are the block it announced.
@@ -171,6 +173,8 @@ pub(super) struct State {
     pub leaders: Leaders,
     /// Tips of peers by their own word.
     pub tips: HashMap<PeerId, Height>,
+    /// The last height for which [`Report::Unheard`] was ordered.
+    pub called_for: Option<Height>,
     /// Number of connected peers.
     pub connected: watch::Sender<usize>,
     pub streams: Assembler,
@@ -196,6 +200,7 @@ impl Default for State {
             proposers: Proposers::default(),
             leaders: Leaders::default(),
             tips: HashMap::new(),
+            called_for: None,
             connected: watch::Sender::new(0),
             streams: Assembler::default(),
             early: EarlyBlocks::default(),
