@@ -133,8 +133,10 @@ pub struct RpcLimits {
     pub max_sync_wait: Duration,
     /// Clients that wait at the same time.
     pub sync_waits: usize,
-    /// Tip in wei that is suggested while no transaction shows another.
+    /// Tip in wei that an empty block counts for in the suggestion.
     pub default_tip: u64,
+    /// Lowest tip that the pool takes; nothing lower is suggested.
+    pub min_tip: u128,
 }
 
 impl Default for RpcLimits {
@@ -169,6 +171,7 @@ impl Default for RpcLimits {
             max_sync_wait: Duration::from_secs(14),
             sync_waits: 4096,
             default_tip: 1_000_000,
+            min_tip: 0,
         }
     }
 }

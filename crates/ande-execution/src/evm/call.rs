@@ -170,9 +170,10 @@ pub(crate) fn allowance(database: &mut Overlay, tx: &TxEnv) -> Result<u64, CallE
     })
 }
 
-/// The header that the next block has if it is built now by the last proposer.
+/// The header that the next block has if it is built now by the last proposer. As in geth, it has a second of its own:
+/// contracts do more when time has passed, and an estimate must cover that.
 fn pending_header(chain: &Chain, head: &Header, message_root: B256) -> Header {
-    let timestamp = (now_ms() / 1000).max(head.timestamp);
+    let timestamp = (now_ms() / 1000).max(head.timestamp + 1);
     next_header(
         chain.spec(timestamp),
         head,

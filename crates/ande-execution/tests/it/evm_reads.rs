@@ -9,7 +9,7 @@ use alloy_rpc_types_eth::{
 };
 use alloy_rpc_types_trace::geth::{GethDebugTracingOptions, GethTrace, PreStateFrame, TraceResult};
 use alloy_sol_types::{SolCall, SolError as _, SolValue as _};
-use ande_execution::{CallError, CallRequest, Payload, ReadError};
+use ande_execution::{CallError, CallRequest, Executor as _, Payload, ReadError};
 
 use crate::common::*;
 
@@ -154,6 +154,20 @@ async fn pending_calls_see_the_next_block() {
     look.pending = true;
     let seen = lookCall::abi_decode_returns(&node.reader().call(look).unwrap()).unwrap();
     assert_eq!(seen.hash, head.hash);
+}
+
+#[tokio::test]
+async fn time_has_passed_in_a_pending_call() {
+    const AHEAD: u64 = 4_000_000_000;
+    let node = Node::new();
+    let mut attributes = node.attributes().await;
+    attributes.timestamp_ms = AHEAD * 1_000;
+    node.commit(&node.executor.propose(attributes, Vec::new()).await.unwrap()).await;
+    // TIMESTAMP, returned.
+    let code = Bytes::from_static(&[0x42, 0x5f, 0x52, 0x60, 0x20, 0x5f, 0xf3]);
+    let tx = TransactionRequest::default().input(code.into());
+    let call = CallRequest { tx, at: 1, pending: true, ..CallRequest::default() };
+    assert_eq!(node.reader().call(call).unwrap(), U256::from(AHEAD + 1).abi_encode());
 }
 
 #[tokio::test]

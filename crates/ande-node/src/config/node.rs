@@ -228,7 +228,7 @@ impl NodeConfig {
             follow_sources: c.follow(&raw.follow),
             beacon_urls,
             p2p,
-            rpc: c.rpc(&raw.rpc),
+            rpc: c.rpc(&raw.rpc, raw.pool.min_tip.into()),
             ops_listen: c.listen("ops.listen", &raw.ops.listen),
             pool: c.pool(&raw.pool),
             batcher,

@@ -87,7 +87,7 @@ pub struct RawRpc {
     pub max_sync_wait_ms: u64,
     /// Clients that wait like this at the same time.
     pub sync_waits: usize,
-    /// Tip per gas that is suggested while no transaction shows another, wei.
+    /// Tip per gas that is suggested while nearly all of the last 20 blocks are empty, wei; `pool.min_tip` if that is more.
     pub default_tip: u64,
 }
 
@@ -147,7 +147,7 @@ pub struct RpcConfig {
 }
 
 impl Checker {
-    pub(super) fn rpc(&mut self, raw: &RawRpc) -> RpcConfig {
+    pub(super) fn rpc(&mut self, raw: &RawRpc, min_tip: u128) -> RpcConfig {
         RpcConfig {
             listen: self.listen("rpc.listen", &raw.listen),
             ws_listen: self.listen("rpc.ws_listen", &raw.ws_listen),
@@ -157,7 +157,7 @@ impl Checker {
                 read_only: raw.read_only,
                 ..RpcApis::default()
             },
-            limits: self.rpc_limits(raw),
+            limits: self.rpc_limits(raw, min_tip),
         }
     }
 
@@ -177,7 +177,7 @@ impl Checker {
         namespaces
     }
 
-    fn rpc_limits(&mut self, raw: &RawRpc) -> RpcLimits {
+    fn rpc_limits(&mut self, raw: &RawRpc, min_tip: u128) -> RpcLimits {
         self.rpc_contradictions(raw);
         self.within("rpc.body_bytes", raw.body_bytes.into(), 1 << 10, 1 << 30);
         self.within("rpc.answer_bytes", raw.answer_bytes.into(), 1 << 10, 1 << 30);
@@ -243,6 +243,7 @@ impl Checker {
             max_sync_wait,
             sync_waits: self.count("rpc.sync_waits", raw.sync_waits, 0, 1_000_000),
             default_tip: raw.default_tip,
+            min_tip,
         }
     }
 
@@ -298,7 +299,7 @@ mod tests {
     use crate::config::checker::{ConfigProblems, checked};
 
     fn check(text: &str, memory: Option<u64>) -> Result<RpcLimits, ConfigProblems> {
-        checked(memory, |checker| checker.rpc(&toml::from_str(text).unwrap()).limits)
+        checked(memory, |checker| checker.rpc(&toml::from_str(text).unwrap(), 0).limits)
     }
 
     #[test]
@@ -348,6 +349,7 @@ mod tests {
             max_sync_wait: millis(25),
             sync_waits: 26,
             default_tip: 27,
+            min_tip: 0,
         };
         assert_eq!(check(text, None), Ok(expected));
     }

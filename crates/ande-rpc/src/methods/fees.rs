@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 
 use super::args::{Args, missing};
 use crate::{
-    RpcError,
+    RpcError, RpcLimits,
     chain::{Body, Reference, blocking, envelope},
     context::Context,
 };
@@ -28,6 +28,8 @@ const MAX_PERCENTILES: usize = 100;
 const SAMPLED_BLOCKS: u64 = 20;
 /// Lowest tips taken from each of them.
 const SAMPLES: usize = 3;
+/// Tips below this are no samples, as in geth: Foundry offers 1 wei where it sees none.
+const LOWEST_SAMPLE: u128 = 2;
 /// Percentile of the samples that is suggested.
 const PERCENTILE: usize = 60;
 /// Highest suggestion in wei, as in geth.
@@ -82,7 +84,8 @@ fn tips(body: &Body, receipts: &BlockReceipts) -> Result<Arc<[Paid]>, RpcError> 
     Ok(paid.into())
 }
 
-/// The tip that gets a transaction into a block in time: geth's oracle.
+/// The tip that gets a transaction into a block in time: geth's oracle, but that an empty block counts as the default
+/// and not as the last suggestion, which so comes down again.
 async fn suggested_tip(context: &Context) -> Result<u128, RpcError> {
     let latest = context.heads().latest.0;
     if let Some((at, tip)) = *context.fees.suggested.lock()
@@ -91,6 +94,7 @@ async fn suggested_tip(context: &Context) -> Result<u128, RpcError> {
         return Ok(tip);
     }
     let first = latest.saturating_sub(SAMPLED_BLOCKS - 1).max(1);
+    let RpcLimits { default_tip, min_tip, .. } = context.services.limits;
     let mut samples = Vec::new();
     for number in first..=latest {
         let paid = match paid(context, number).await {
@@ -98,11 +102,11 @@ async fn suggested_tip(context: &Context) -> Result<u128, RpcError> {
             Err(RpcError::Pruned(_)) => continue,
             paid => paid?,
         };
-        samples.extend(paid.iter().map(|paid| paid.tip).filter(|tip| *tip > 0).take(SAMPLES));
+        let mut tips = paid.iter().map(|paid| paid.tip).filter(|tip| *tip >= LOWEST_SAMPLE);
+        samples.push(tips.next().unwrap_or(default_tip.into()));
+        samples.extend(tips.take(SAMPLES - 1));
     }
-    let tip = percentile(&mut samples)
-        .unwrap_or_else(|| u128::from(context.services.limits.default_tip))
-        .min(MAX_TIP);
+    let tip = percentile(&mut samples).unwrap_or(default_tip.into()).min(MAX_TIP).max(min_tip);
     *context.fees.suggested.lock() = Some((latest, tip));
     Ok(tip)
 }
@@ -184,7 +188,10 @@ pub(crate) async fn fee_history(context: Arc<Context>, args: Args) -> Result<Fee
             } else {
                 rewards(&paid(&context, header.number).await?, header.gas_used, &percentiles)
             };
-            rows.push(row);
+            // Clients make their offer of these.
+            rows.push(
+                row.into_iter().map(|tip| tip.max(context.services.limits.min_tip)).collect(),
+            );
         }
         history.reward = Some(rows);
     }

@@ -7,7 +7,7 @@ use alloy::{
     rpc::types::{Block, FeeHistory, Filter, TransactionReceipt, TransactionRequest},
 };
 use alloy_primitives::{Address, B256, Bytes, TxKind, U256, keccak256};
-use ande_rpc::RpcLimits;
+use ande_rpc::{RpcApis, RpcLimits};
 use serde_json::{Value, json};
 
 use crate::fixture::{
@@ -334,6 +334,25 @@ async fn fees_follow_the_blocks() {
         let error = history(params).await.unwrap_err();
         assert_eq!((&error["code"], &error["message"]), (&json!(-32000), &json!(text)));
     }
+}
+
+#[tokio::test]
+async fn one_transaction_on_a_quiet_chain_does_not_set_the_tip_of_all() {
+    let mut node = Node::start_evm().await;
+    for transactions in [vec![], vec![log(11, 0, 3)], vec![]] {
+        node.block(transactions).await;
+    }
+    assert_eq!(provider(&node).get_max_priority_fee_per_gas().await.unwrap(), 1_000_000);
+}
+
+#[tokio::test]
+async fn no_tip_is_suggested_that_the_pool_refuses() {
+    let limits = RpcLimits { min_tip: 7_000_000, ..RpcLimits::default() };
+    let mut node = Node::start_evm_with(limits, RpcApis::default()).await;
+    node.block(vec![]).await;
+    let client = provider(&node);
+    assert_eq!(client.get_max_priority_fee_per_gas().await.unwrap(), 7_000_000);
+    assert_eq!(client.estimate_eip1559_fees().await.unwrap().max_priority_fee_per_gas, 7_000_000);
 }
 
 #[tokio::test]
