@@ -34,6 +34,11 @@ pub enum ExecutionClientError {
         "the execution client refuses the token; compare the JWT secrets and the clocks, and restart the node if its file has changed"
     )]
     Unauthorized,
+    /// geth says this of a host name that it does not expect, other clients of a token.
+    #[error(
+        "the execution client answers with HTTP status 403: geth needs the host name of execution_client.url in --authrpc.vhosts; with other clients compare the JWT secrets and the clocks"
+    )]
+    Forbidden,
     /// An HTTP status that is no success.
     #[error("the execution client answered {method} with HTTP status {status}")]
     Http {
@@ -142,7 +147,9 @@ pub enum ExecutionClientError {
     )]
     NotStored(u64),
     /// The client lacks a block whose requests this node does not have.
-    #[error("the execution client needs the requests of block {0}, whose receipts are not here")]
+    #[error(
+        "the execution client needs the requests of block {0}, whose receipts are not here: give it the data of another client of this chain, or remove [execution_client]"
+    )]
     NoRequests(u64),
     /// The stored blocks cannot be read.
     #[error("stored blocks cannot be read: {0}")]

@@ -128,9 +128,8 @@ impl Transport {
             .await
             .map_err(unreachable)?;
         match response.status() {
-            StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
-                return Err(ExecutionClientError::Unauthorized);
-            }
+            StatusCode::UNAUTHORIZED => return Err(ExecutionClientError::Unauthorized),
+            StatusCode::FORBIDDEN => return Err(ExecutionClientError::Forbidden),
             status if !status.is_success() => {
                 return Err(ExecutionClientError::Http { method, status: status.as_u16() });
             }

@@ -314,7 +314,7 @@ async fn senseless_answers_are_no_verdicts() {
         (Reply::Error(-32601, "the method does not exist"), "-32601"),
         (Reply::Error(-38005, "unsupported fork"), "unsupported fork"),
         (Reply::Status(401), "refuses the token"),
-        (Reply::Status(403), "refuses the token"),
+        (Reply::Status(403), "--authrpc.vhosts"),
         (Reply::Status(404), "status 404"),
         (Reply::Status(301), "status 301"),
     ] {

@@ -57,6 +57,7 @@ pub(super) const ALERTS: &[Alert] = &[
         ],
         act: &[
             "Start or repair the [client](../execution-client.md). The node gives it what it missed.",
+            "If the log says `lost states` or `too deep reorg` again and again, the client keeps blocks that it cannot execute on. Call its `debug_setHead` with its `eth_blockNumber`, or remove its data.",
             "If it judges otherwise, one of the two has a bug or other forks: keep both logs, and compare the genesis files.",
         ],
         hides: &["AndeQuorumAtRisk"],

@@ -97,6 +97,15 @@ impl Checker {
         if chain.executor == ExecutorConfig::None {
             self.problem("[execution_client] has no meaning with executor \"none\"".into());
         }
+        if let ExecutorConfig::Evm { kept, blocks, .. } = &chain.executor
+            && (blocks.is_some() || kept.receipt_blocks.is_some())
+        {
+            self.remarks.push(
+                "evm.history or evm.receipt_blocks removes what [execution_client] needs when it has lost blocks, as a \
+                 killed geth does: then it needs the data of another client"
+                    .into(),
+            );
+        }
         if let Err(error) = check_client_block_time(chain.block_time) {
             self.problem(format!("chain.block_time_ms with [execution_client]: {error}"));
         }
