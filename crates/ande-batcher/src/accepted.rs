@@ -15,7 +15,7 @@ use ande_consensus::DataLayer;
 use ande_contracts::{AndeSequencerCoordinator as Coordinator, batch_header_from_sol};
 use ande_l1::{BlobSource, Coordinators, L1Block, L1Client, LogSpan, find_staging, inner_calls};
 use ande_primitives::{DaKind, DaPointer};
-use ande_store::{BatchRow, BatchState};
+use ande_store::{BatchRow, BatchState, Store};
 
 use crate::{
     BatcherError, HistorySource,
@@ -63,10 +63,14 @@ pub(crate) struct AcceptedBatch {
 
 impl Accepted {
     /// Reads what most endpoints of a source say.
-    pub(crate) async fn of(source: &HistorySource, until: &L1Block) -> Result<Self, BatcherError> {
+    pub(crate) async fn of(
+        source: &HistorySource,
+        store: &Store,
+        until: &L1Block,
+    ) -> Result<Self, BatcherError> {
         let client = source.client.by_majority();
-        let first = Coordinators::first(source.coordinator);
-        let coordinators = first.at(&client, source.consensus, until).await?;
+        let known = Coordinators::stored(store, source.coordinator).await?;
+        let coordinators = known.at(&client, source.consensus, until).await?;
         Ok(Self { client, coordinators, blobs: source.blobs.clone(), layer: source.layer.clone() })
     }
 

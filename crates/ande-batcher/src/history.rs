@@ -91,7 +91,7 @@ impl History {
         until: L1Block,
     ) -> Result<Self, BatcherError> {
         let client = source.client.by_majority();
-        let accepted = Accepted::of(&source, &until).await?;
+        let accepted = Accepted::of(&source, &store, &until).await?;
         let last = read_tip(&client, accepted.coordinators.present(), until.hash).await?;
         let at = BlockId::hash(until.hash);
         let era = Era(client.call(source.consensus, &AndeConsensus::eraCall {}, at).await?);
@@ -262,19 +262,19 @@ impl History {
     }
 }
 
-/// Stores a final batch that the next ones follow, for a node that has no earlier one. Somebody names its
-/// number and settlement block; the settlement chain says whether it is there.
+/// A final batch of which somebody names number and settlement block; the settlement chain says whether it is there.
 ///
 /// # Errors
-/// It is not, or is not final, or ends with another block than the store has.
-pub async fn begin_after(
+/// It is not, or is not final.
+pub async fn read_final_batch(
     source: &HistorySource,
     store: &Store,
     (index, l1_block): (u64, u64),
     final_block: u64,
-) -> Result<(), BatcherError> {
+) -> Result<BatchRow, BatcherError> {
     let unreadable = |reason: &str| BatcherError::Unreadable { index, reason: reason.into() };
-    let accepted = Accepted::of(source, &source.client.by_majority().latest_block().await?).await?;
+    let latest = source.client.by_majority().latest_block().await?;
+    let accepted = Accepted::of(source, store, &latest).await?;
     let acceptance = accepted.since(index, l1_block..=l1_block).await?.remove(&index);
     let acceptance = acceptance
         .filter(|_| l1_block <= final_block)
@@ -283,13 +283,22 @@ pub async fn begin_after(
         return Err(unreadable("it is not the one that the contract has"));
     }
     let AcceptedBatch { row, .. } = accepted.read(index, &acceptance).await?;
+    Ok(BatchRow { state: BatchState::Finalized, ..row })
+}
+
+/// Stores [such a batch](read_final_batch) for a node that has no earlier one, so that the next ones follow it.
+///
+/// # Errors
+/// It ends with another block than the store has.
+pub async fn begin_after(store: &Store, row: BatchRow) -> Result<(), BatcherError> {
     let last = store.commit_at(row.header.end_height).await?;
     if last.map(|commit| commit.certificate.block_hash) != Some(row.header.last_block_hash) {
-        return Err(unreadable("it does not end with a block that is here"));
+        let reason = "it does not end with a block that is here".into();
+        return Err(BatcherError::Unreadable { index: row.header.batch_index, reason });
     }
-    store.put_batch(&BatchRow { state: BatchState::Finalized, ..row }).await?;
+    store.put_batch(&row).await?;
     // That block may have the next batches too.
-    store_cursor(store, l1_block.saturating_sub(1)).await
+    store_cursor(store, row.l1_block.unwrap_or(0).saturating_sub(1)).await
 }
 
 fn wrong(row: &BatchRow, source: BatchError) -> BatcherError {

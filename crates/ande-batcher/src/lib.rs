@@ -41,6 +41,8 @@ pub use config::{BatcherConfig, DataChoice, MAX_CALLDATA_BYTES, MAX_IN_FLIGHT};
 pub use cut::{CutRules, OpenBatch};
 pub use da_cost::DaCost;
 pub use error::BatcherError;
-pub use history::{History, HistorySource, PostedBlocks, ProvenBatch, begin_after};
+pub use history::{
+    History, HistorySource, PostedBlocks, ProvenBatch, begin_after, read_final_batch,
+};
 pub use ledger::Ledger;
 pub use recut::follow_cut_rules;

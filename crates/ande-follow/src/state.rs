@@ -34,7 +34,7 @@ const OFFERED_BLOCKS: u64 = 128;
 /// A state that nobody asks for is held for so long.
 const UNUSED: Duration = Duration::from_secs(600);
 /// And never longer than this, or than until so much memory is taken by what was written meanwhile.
-const LONGEST: Duration = Duration::from_secs(3600);
+const LONGEST: Duration = Duration::from_secs(6 * 3600);
 const MOST_BYTES: u64 = 1 << 30;
 /// Time between looks for states that nobody needs.
 const LOOK: Duration = Duration::from_secs(5);

@@ -25,8 +25,17 @@ impl Coordinators {
         Self { all: vec![address], named_at: None }
     }
 
+    /// The same for a node that needs no old events: it takes the operator's word that this one came first, and does
+    /// without those whose events the endpoints have dropped.
+    pub(crate) fn assuming_first(address: Address) -> Self {
+        Self { all: vec![address], named_at: Some(0) }
+    }
+
     /// Those that a node has seen in a final block, of a chain that began with `first`.
-    pub(crate) async fn stored(store: &Store, first: Address) -> Result<Self, StoreError> {
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    pub async fn stored(store: &Store, first: Address) -> Result<Self, StoreError> {
         Ok(Self::decode(store.meta(KEY).await?, first))
     }
 
@@ -86,7 +95,10 @@ impl Coordinators {
             Filter::new().address(consensus).event_signature(CoordinatorSet::SIGNATURE_HASH);
         let mut span = LogSpan::down_to(self.named_at.map_or(0, |at| at + 1));
         let (mut later, mut end) = (vec![named], Some(block.number));
-        while let Some(logs) = span.back(client, &filter, &mut end).await? {
+        while let Some(logs) = match self.named_at {
+            Some(_) => span.back_while_kept(client, &filter, &mut end).await?,
+            None => span.back(client, &filter, &mut end).await?,
+        } {
             for event in
                 logs.iter().rev().filter_map(|log| CoordinatorSet::decode_log(&log.inner).ok())
             {

@@ -1,12 +1,14 @@
 //! What is final on the settlement chain, kept in the store: eras, the forced queue, validator sets.
 
+use std::time::{Duration, Instant};
+
 use alloy::{
     eips::{BlockId, BlockNumberOrTag},
-    primitives::{Address, B256},
+    primitives::Address,
 };
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator as Coordinator};
-use ande_primitives::{Epoch, EpochSet, Era, Height, ScheduleRules};
-use ande_store::{L1Cursor, Store, StoreError};
+use ande_primitives::{Epoch, EpochSet, Era, ForcedPosition, Height, ScheduleRules};
+use ande_store::{EraStart, L1Cursor, Store, StoreError};
 use tracing::{debug, info, warn};
 
 use crate::{
@@ -27,6 +29,8 @@ const SETS_PER_LOOK: u64 = 16;
 /// Entries of the forced queue stored together, and read in one look at the chain.
 const FORCED_PAGE: u64 = 32;
 const FORCED_PER_LOOK: u64 = 128;
+/// Time after which a look reads no further entry: the view stands still meanwhile, and posting with it.
+const FORCED_TIME: Duration = Duration::from_secs(10);
 
 /// Why one look failed.
 pub(crate) enum PollError {
@@ -56,6 +60,8 @@ pub(crate) struct FinalState {
     store: Store,
     /// First block that the store has or will have, and whose validators the contract names.
     first: Height,
+    /// Era of the first block that the store will have.
+    first_era: Era,
     /// Whether the contract was asked where it begins.
     is_beginning_known: bool,
     /// The last one, which an error may have interrupted.
@@ -75,7 +81,7 @@ impl FinalState {
         client: L1Client,
         (consensus, coordinators): (Address, Coordinators),
         store: Store,
-        first: Height,
+        (first, first_era): (Height, Era),
     ) -> Self {
         Self {
             client,
@@ -83,6 +89,7 @@ impl FinalState {
             coordinators,
             store,
             first,
+            first_era,
             is_beginning_known: false,
             era_search: None,
             next_epoch: None,
@@ -146,11 +153,16 @@ impl FinalState {
         self.store_beginning(at).await?;
         next.launched = client.call(consensus, &AndeConsensus::launchedCall {}, at).await?;
         next.era = Era(client.call(consensus, &AndeConsensus::eraCall {}, at).await?);
+        self.skip_eras(next.era, at).await?;
         self.store_eras(next.era, block).await?;
         next.final_tip = Some(read_tip(&client, self.coordinators.present(), block.hash).await?);
         // Sets that a halt made void are never used again.
         next.last_frozen_epoch = None;
-        if let Some(rules) = next.config.map(|config| config.rules).filter(|_| next.launched) {
+        let rules = next.config.map(|config| config.rules);
+        if let Some(rules) = rules.filter(|_| self.next_epoch.is_none() || self.lacks_ended_sets) {
+            self.try_ended_sets(&rules).await?;
+        }
+        if let Some(rules) = rules.filter(|_| next.launched) {
             let last = client.call(consensus, &AndeConsensus::lastFrozenEpochCall {}, at).await?;
             next.lacks_sets = !self.store_sets(Epoch(last), &rules, block).await?;
             next.last_frozen_epoch = Some(Epoch(last));
@@ -185,8 +197,7 @@ impl FinalState {
         let (client, coordinator) = (self.client.clone(), self.coordinators.present());
         let at = BlockId::hash(block.hash);
         let tail = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?.tail;
-        let last = self.store.last_forced().await?;
-        let (mut next, mut acc) = last.map_or((0, B256::ZERO), |last| (last.index + 1, last.acc));
+        let ForcedPosition { up_to: mut next, mut acc } = self.store.forced_end().await?;
         if tail < next {
             // Final entries stay; the block of an endpoint that is behind has fewer.
             debug!(tail, stored = next, "the forced queue of this final block is shorter");
@@ -203,12 +214,13 @@ impl FinalState {
             self.forced_checked = true;
         }
         let until = tail.min(next.saturating_add(FORCED_PER_LOOK));
-        while next < until {
-            let end = until.min(next + FORCED_PAGE);
-            let page = read_forced(&client, &self.coordinators, next, end, acc, block).await?;
+        let deadline = Instant::now() + FORCED_TIME;
+        while next < until && Instant::now() < deadline {
+            let page = next..until.min(next + FORCED_PAGE);
+            let page = read_forced(&client, &self.coordinators, page, acc, block, deadline).await?;
             self.store.put_forced(&page).await?;
             acc = page.last().map_or(acc, |entry| entry.acc);
-            next = end;
+            next += page.len() as u64;
         }
         if next > view.tail {
             info!(from = view.tail, to = next, "forced transactions are final and stored");
@@ -244,6 +256,20 @@ impl FinalState {
         Ok(())
     }
 
+    /// To a store the eras up to that of its first block all begin with this block, so it needs no event of them.
+    async fn skip_eras(&self, now: Era, at: BlockId) -> Result<(), PollError> {
+        let (known, first) = (self.store.era(), self.first);
+        if self.first_era <= known || self.first_era > now {
+            return Ok(());
+        }
+        // Whatever the contract counts as consumed and no block has, an escape batch took.
+        let call = Coordinator::forcedStateCall {};
+        let forced_up_to = self.client.call(self.coordinators.present(), &call, at).await?.head;
+        let start = |era| EraStart { era: Era(era), first, forced_up_to, l1_block: 0 };
+        let starts: Vec<_> = (known.0 + 1..=self.first_era.0).map(start).collect();
+        Ok(self.store.put_eras(&starts).await?)
+    }
+
     /// Stores where the eras up to `now` began, before anything of them is stored or shown.
     async fn store_eras(&mut self, now: Era, block: &L1Block) -> Result<(), PollError> {
         let known = self.store.era();
@@ -274,9 +300,6 @@ impl FinalState {
         rules: &ScheduleRules,
         block: &L1Block,
     ) -> Result<bool, PollError> {
-        if self.next_epoch.is_none() || self.lacks_ended_sets {
-            self.try_ended_sets(rules).await?;
-        }
         let first = match self.next_epoch {
             Some(epoch) => epoch,
             None => self.check_stored_sets(rules, block).await?,

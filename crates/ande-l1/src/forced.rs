@@ -1,6 +1,9 @@
 //! The forced queue of the coordinator, read at one block.
 
-use std::ops::{Range, RangeInclusive};
+use std::{
+    ops::{Range, RangeInclusive},
+    time::Instant,
+};
 
 use alloy::{
     eips::BlockId,
@@ -15,17 +18,18 @@ use crate::{Coordinators, L1Block, L1Client, L1Error};
 
 /// Reads the entries `from..to` at `block`, which must be final. `previous` is the accumulator
 /// before `from`. The bytes are in events; the accumulator of the contract proves that they are the
-/// queued ones, in order, whoever answered. So many as `from..to` are read and held at once.
+/// queued ones, in order, whoever answered. So many as `from..to` are read and held at once, fewer when
+/// the `deadline` passes.
 ///
 /// # Errors
 /// When the chain cannot be asked, or what it answers is not the queue.
 pub(crate) async fn read_forced(
     client: &L1Client,
     coordinators: &Coordinators,
-    from: u64,
-    to: u64,
+    Range { start: from, end: to }: Range<u64>,
     mut previous: B256,
     block: &L1Block,
+    deadline: Instant,
 ) -> Result<Vec<ForcedTransaction>, L1Error> {
     let at = BlockId::hash(block.hash);
     let coordinator = coordinators.present();
@@ -70,6 +74,9 @@ pub(crate) async fn read_forced(
         }
         previous = entry.acc;
         entries.push(entry);
+        if Instant::now() >= deadline {
+            break;
+        }
     }
     Ok(entries)
 }
@@ -80,24 +87,33 @@ async fn blocks_at(
     timestamp: u64,
     last: &L1Block,
 ) -> Result<RangeInclusive<u64>, L1Error> {
-    let (mut bounds, mut high) = ([0; 2], last.number + 1);
-    // The first block of a later time, then the first one of this time.
-    for (bound, from) in bounds.iter_mut().zip([timestamp.saturating_add(1), timestamp]) {
-        let mut low = 0;
-        while low < high {
-            let middle = low + (high - low) / 2;
-            let block = client.block(middle.into()).await?;
-            let block = block.ok_or_else(|| L1Error::UnknownBlock(middle.to_string()))?;
-            if block.timestamp < from {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        *bound = low;
-    }
-    let [after, first] = bounds;
+    let time_of = |number: u64| async move {
+        let block = client.block(number.into()).await?;
+        Ok(block.ok_or_else(|| L1Error::UnknownBlock(number.to_string()))?.timestamp)
+    };
+    let after = first_from(timestamp.saturating_add(1), last.number + 1, time_of).await?;
+    let first = first_from(timestamp, after, time_of).await?;
     Ok(first..=after.saturating_sub(1).max(first))
+}
+
+/// The first block below `high` that is not older than `timestamp`, or `high`. Most are near it, so the steps back double
+/// until halving can take over.
+async fn first_from<F: Future<Output = Result<u64, L1Error>>>(
+    timestamp: u64,
+    mut high: u64,
+    time_of: impl Fn(u64) -> F,
+) -> Result<u64, L1Error> {
+    let (mut low, mut step) = (0, 1u64);
+    while low < high {
+        let asked = high.saturating_sub(step).max(low.midpoint(high));
+        step = step.saturating_mul(2);
+        if time_of(asked).await? < timestamp {
+            low = asked + 1;
+        } else {
+            high = asked;
+        }
+    }
+    Ok(low)
 }
 
 /// The events of entries in some blocks. Their number is bounded by `entries`: anybody can fill a block
@@ -141,4 +157,25 @@ fn topic_of(index: u64) -> B256 {
 
 fn wrong(address: Address, reason: String) -> L1Error {
     L1Error::WrongAnswer { address, call: "forcedEntry(uint64)", reason }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_recent_time_is_found_with_few_questions() {
+        const HIGH: u64 = 400_000_000;
+        for (back, most) in [(0, 1), (4, 6), (4_000, 24), (HIGH, 60)] {
+            let asked = Cell::new(0);
+            let time_of = |number: u64| {
+                asked.set(asked.get() + 1);
+                std::future::ready(Ok(number / 4))
+            };
+            assert_eq!(first_from((HIGH - back) / 4, HIGH, time_of).await.unwrap(), HIGH - back);
+            assert!(asked.get() <= most, "{back}: {asked:?}");
+        }
+    }
 }

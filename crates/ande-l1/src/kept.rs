@@ -31,7 +31,7 @@ pub(crate) async fn keep(store: &Store, before: &L1View, now: &L1View) -> Result
 /// # Errors
 /// The database cannot be read.
 pub(crate) async fn kept(store: &Store) -> Result<L1View, StoreError> {
-    let entries = store.last_forced().await?.map_or(0, |last| last.index + 1);
+    let entries = store.forced_end().await?.up_to;
     Ok(L1View {
         validators: read(store, VALIDATORS).await?,
         accepted_at: read(store, ACCEPTED_AT).await?,

@@ -11,7 +11,7 @@ use alloy::{
     rpc::types::Filter,
 };
 use ande_contracts::AndeSequencerCoordinator as Coordinator;
-use ande_primitives::Height;
+use ande_primitives::{Era, Height};
 use ande_store::{Store, StoreError};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -73,7 +73,7 @@ impl Poller {
         config: L1Config,
         pace: Pace,
         (coordinators, bridge): (Coordinators, Option<Address>),
-        (store, first): (Store, Height),
+        (store, first): (Store, (Height, Era)),
         view: watch::Sender<L1View>,
     ) -> Self {
         let contracts = (config.consensus, coordinators.clone());

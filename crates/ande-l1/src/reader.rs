@@ -1,7 +1,7 @@
 //! The entrance to the settlement chain: checks the deployment and starts to follow the chain.
 
 use alloy::primitives::{Address, B256};
-use ande_primitives::Height;
+use ande_primitives::{Era, Height};
 use ande_store::{ChainReader, Store, StoreError};
 use tokio::{sync::watch, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
@@ -26,7 +26,7 @@ pub struct L1Reader {
     client: L1Client,
     config: L1Config,
     pace: Pace,
-    first: Height,
+    first: (Height, Era),
     coordinators: Coordinators,
     bridge: Option<Address>,
 }
@@ -39,7 +39,8 @@ impl L1Reader {
     pub fn connect(config: L1Config) -> Result<Self, L1Error> {
         let client = L1Client::new(&config.rpc_urls, config.chain_id, config.timeout)?;
         let coordinators = Coordinators::first(config.coordinator);
-        Ok(Self { client, config, pace: Pace::new(), first: Height(0), coordinators, bridge: None })
+        let first = (Height(0), Era(0));
+        Ok(Self { client, config, pace: Pace::new(), first, coordinators, bridge: None })
     }
 
     /// Begins with the coordinators that an earlier reader has left in the store.
@@ -60,10 +61,12 @@ impl L1Reader {
         Ok(self)
     }
 
-    /// Leaves out the sets of epochs that end before the first block that the store will have.
+    /// For a store that will begin with a block of this height and era. Leaves out the sets and eras that end
+    /// before it, and needs no event of them or of the coordinators of their time.
     #[must_use]
-    pub const fn beginning_with(mut self, first: Height) -> Self {
-        self.first = first;
+    pub fn beginning_with(mut self, first: Height, era: Era) -> Self {
+        self.first = (first, era);
+        self.coordinators = Coordinators::assuming_first(self.config.coordinator);
         self
     }
 

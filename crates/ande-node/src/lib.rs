@@ -42,7 +42,7 @@ pub use phases::present;
 pub use probe::{
     check_celestia, check_client, check_client_secret, check_settlement, genesis_hash, remarks,
 };
-pub use restore::{Rebuilt, rebuild, restore};
+pub use restore::{Rebuilt, Restored, rebuild, restore};
 pub use secrets::without_secrets;
 pub use snapshot::{
     Exported, FormatError, Imported, Refusal, SnapshotError, export_snapshot, export_state,

@@ -46,6 +46,16 @@ pub struct Rebuilt {
     pub state_root: B256,
 }
 
+/// What a data directory was made of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct Restored {
+    /// What it has.
+    #[serde(flatten)]
+    pub rebuilt: Rebuilt,
+    /// Accepted batches that it lacks, because they were not final when the reading began.
+    pub later_batches: u64,
+}
+
 /// Makes the data directory of a configuration as [`rebuild`] does. After an interruption the next
 /// call goes on where this one was. Of a chain that ran before it had contracts, the blocks before them must be
 /// there.
@@ -56,7 +66,7 @@ pub async fn restore(
     config: &NodeConfig,
     from: u64,
     told: impl FnMut(&Rebuilt, u64),
-) -> Result<Rebuilt, NodeError> {
+) -> Result<Restored, NodeError> {
     let data_dir = &config.data_dir;
     let draft = draft_of(data_dir, DRAFT);
     let drafted = NodeConfig { data_dir: draft.clone(), ..config.clone() };
@@ -80,9 +90,9 @@ pub async fn restore(
     // The node needs them before its first vote. A halted chain has none for the next height.
     let stored = store_sets(reader, &store).await;
     store.close().await;
-    stored?;
+    let accepted = stored?.tip.map_or(0, |tip| tip.index);
     publish(&draft, data_dir)?;
-    Ok(rebuilt)
+    Ok(Restored { rebuilt, later_batches: accepted.saturating_sub(rebuilt.batches) })
 }
 
 /// Reads every batch that is final on the settlement chain, proves it (certificates, hashes, that

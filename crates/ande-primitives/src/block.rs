@@ -4,7 +4,10 @@ use alloy_primitives::{Address, B256, Bytes, keccak256};
 use alloy_rlp::{Decodable, RlpDecodable, RlpEncodable};
 use serde::{Deserialize, Serialize};
 
-use crate::{Canonical, DecodeError, Epoch, Era, Height, ScheduleRules, Skip, Term, Transactions};
+use crate::{
+    Canonical, DecodeError, Epoch, Era, ForcedPosition, Height, ScheduleRules, Skip, Term,
+    Transactions,
+};
 
 /// Largest canonical block in bytes.
 pub const MAX_BLOCK_BYTES: usize = 4 << 20;
@@ -56,6 +59,12 @@ impl Header {
     #[must_use]
     pub fn hash(&self) -> B256 {
         keccak256(self.to_canonical())
+    }
+
+    /// What the chain has consumed of the forced queue with this block.
+    #[must_use]
+    pub const fn forced(&self) -> ForcedPosition {
+        ForcedPosition { up_to: self.forced_up_to, acc: self.forced_acc }
     }
 
     /// Term of the block under `rules`.

@@ -29,6 +29,15 @@ pub fn forced_accumulator(
     keccak256(entry.abi_encode_params())
 }
 
+/// A place in the forced queue.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, RlpEncodable, RlpDecodable)]
+pub struct ForcedPosition {
+    /// Entries before it.
+    pub up_to: u64,
+    /// Accumulator of these.
+    pub acc: B256,
+}
+
 /// An entry of the forced queue.
 #[derive(Clone, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]
 pub struct ForcedTransaction {
@@ -71,6 +80,12 @@ impl ForcedTransaction {
     pub fn extends(&self, previous: B256) -> bool {
         let Self { sender, index, l1_block, enqueued_at, raw, .. } = self;
         self.acc == forced_accumulator(previous, *sender, *index, *l1_block, *enqueued_at, raw)
+    }
+
+    /// The place after it.
+    #[must_use]
+    pub const fn end(&self) -> ForcedPosition {
+        ForcedPosition { up_to: self.index + 1, acc: self.acc }
     }
 
     /// Block time, in milliseconds, from which a block that leaves the entry out is not voted for:

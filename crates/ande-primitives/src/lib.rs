@@ -40,7 +40,8 @@ pub use committee::{
 };
 pub use epoch_set::EpochSet;
 pub use forced::{
-    ForcedOutcome, ForcedTransaction, MAX_FORCED_BYTES, MAX_FORCED_PER_BATCH, forced_accumulator,
+    ForcedOutcome, ForcedPosition, ForcedTransaction, MAX_FORCED_BYTES, MAX_FORCED_PER_BATCH,
+    forced_accumulator,
 };
 pub use ids::{Epoch, Era, Height, Round, Skip, Term, Window};
 pub use keys::{KeyError, NodeId, NodeKey, NodeSignature, ValidatorKey};

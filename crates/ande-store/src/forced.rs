@@ -1,16 +1,35 @@
 //! The forced queue, as far as it is final on the settlement chain.
 
 use alloy_primitives::B256;
-use ande_primitives::{Canonical as _, ForcedTransaction};
-use sqlx::sqlite::SqliteRow;
+use alloy_rlp::{RlpDecodable, RlpEncodable};
+use ande_primitives::{Canonical, ForcedPosition, ForcedTransaction};
+use sqlx::{SqliteConnection, sqlite::SqliteRow};
 
 use crate::{
     Store, StoreError,
     checksum::KeyBytes,
+    meta,
     sql::{RowReader, limit_to_sql, to_sql},
 };
 
 const TABLE: &str = "forced";
+const READING: &str = "read forced transactions";
+
+/// What the chain had consumed of the queue when a store began with the state of another node. It has none of these entries.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, RlpEncodable, RlpDecodable)]
+pub struct ForcedStart {
+    /// Where the stored queue begins.
+    pub position: ForcedPosition,
+    /// Messages of the bridge that had arrived.
+    pub deposits: u64,
+    /// The gate's `arrivedHash` after them.
+    pub arrived_hash: B256,
+}
+
+impl Canonical for ForcedStart {
+    const VERSION: u8 = 1;
+    const MAX_BYTES: usize = 96;
+}
 
 impl Store {
     /// Appends entries to the stored queue, all or none; durable on return.
@@ -21,18 +40,12 @@ impl Store {
     pub async fn put_forced(&self, entries: &[ForcedTransaction]) -> Result<(), StoreError> {
         let failed = || StoreError::sql("store forced transactions");
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
-        let row =
-            sqlx::query("SELECT queue_index, body FROM forced ORDER BY queue_index DESC LIMIT 1")
-                .fetch_optional(&mut *tx)
-                .await
-                .map_err(failed())?;
-        let last = row.as_ref().map(decode).transpose()?;
-        let (mut next, mut acc) = last.map_or((0, B256::ZERO), |last| (last.index + 1, last.acc));
+        let mut end = end_of(&mut tx).await?;
         for entry in entries {
-            if entry.index != next || !entry.extends(acc) {
-                return Err(StoreError::ForcedQueue { expected: next, got: entry.index });
+            if entry.index != end.up_to || !entry.extends(end.acc) {
+                return Err(StoreError::ForcedQueue { expected: end.up_to, got: entry.index });
             }
-            (next, acc) = (next + 1, entry.acc);
+            end = entry.end();
             let index = to_sql("forced index", entry.index)?;
             sqlx::query("INSERT INTO forced (queue_index, body) VALUES (?, ?)")
                 .bind(index)
@@ -61,21 +74,42 @@ impl Store {
         .bind(limit_to_sql(limit))
         .fetch_all(&self.inner.readers)
         .await
-        .map_err(StoreError::sql("read forced transactions"))?;
+        .map_err(StoreError::sql(READING))?;
         rows.iter().map(decode).collect()
     }
 
-    /// The last stored entry.
+    /// Where the stored queue ends.
     ///
     /// # Errors
-    /// The database cannot be read or the row is damaged.
-    pub async fn last_forced(&self) -> Result<Option<ForcedTransaction>, StoreError> {
-        let row =
-            sqlx::query("SELECT queue_index, body FROM forced ORDER BY queue_index DESC LIMIT 1")
-                .fetch_optional(&self.inner.readers)
-                .await
-                .map_err(StoreError::sql("read forced transactions"))?;
-        row.as_ref().map(decode).transpose()
+    /// The database cannot be read or a row is damaged.
+    pub async fn forced_end(&self) -> Result<ForcedPosition, StoreError> {
+        let connection = self.inner.readers.acquire().await;
+        end_of(&mut *connection.map_err(StoreError::sql(READING))?).await
+    }
+
+    /// What lies before it; nothing, unless the store began with the state of another node.
+    ///
+    /// # Errors
+    /// The database cannot be read or the value is damaged.
+    pub async fn forced_start(&self) -> Result<ForcedStart, StoreError> {
+        meta::load_forced_start(&self.inner.readers).await
+    }
+
+    /// Sets that; durable on return. The position must not change once an entry is stored.
+    ///
+    /// # Errors
+    /// The database cannot be written.
+    pub async fn put_forced_start(&self, start: &ForcedStart) -> Result<(), StoreError> {
+        meta::store_forced_start(&self.inner.writer, start).await
+    }
+}
+
+async fn end_of(database: &mut SqliteConnection) -> Result<ForcedPosition, StoreError> {
+    let last =
+        sqlx::query("SELECT queue_index, body FROM forced ORDER BY queue_index DESC LIMIT 1");
+    match last.fetch_optional(&mut *database).await.map_err(StoreError::sql(READING))? {
+        Some(row) => Ok(decode(&row)?.end()),
+        None => Ok(meta::load_forced_start(database).await?.position),
     }
 }
 

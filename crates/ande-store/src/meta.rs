@@ -4,12 +4,12 @@
 use std::path::Path;
 
 use alloy_primitives::B256;
-use ande_primitives::{Canonical as _, Era, Height, with_causes};
+use ande_primitives::{Canonical, Era, Height, with_causes};
 use sqlx::{Row as _, SqliteConnection, SqliteExecutor, SqlitePool};
 use tokio::sync::watch;
 
 use crate::{
-    ChainIdentity, ContractStart, EraStart, Store, StoreError,
+    ChainIdentity, ContractStart, EraStart, ForcedStart, Store, StoreError,
     checksum::{Checksum, KeyBytes},
 };
 
@@ -24,6 +24,7 @@ const SETTLED: &str = "settled";
 const CURSOR: &str = "l1_cursor";
 const ERAS: &str = "eras";
 const VOTES_FROM: &str = "votes_from";
+const FORCED_START: &str = "forced_start";
 const PAUSED: &str = "paused";
 const CONTRACT_START: &str = "contract_start";
 /// Bytes of an era in its list.
@@ -169,12 +170,17 @@ pub(crate) async fn storage_version(
 }
 
 pub(crate) async fn load_identity(pool: &SqlitePool) -> Result<Option<ChainIdentity>, StoreError> {
-    match get(pool, IDENTITY).await? {
-        None => Ok(None),
-        Some(value) => ChainIdentity::from_canonical(&value).map(Some).map_err(|error| {
-            with_checksum(IDENTITY, |checksum| checksum.corrupt(IDENTITY, error.to_string()))
-        }),
-    }
+    decoded(pool, IDENTITY).await
+}
+
+async fn decoded<T: Canonical>(
+    database: impl SqliteExecutor<'_>,
+    key: &str,
+) -> Result<Option<T>, StoreError> {
+    let Some(value) = get(database, key).await? else { return Ok(None) };
+    T::from_canonical(&value)
+        .map(Some)
+        .map_err(|error| with_checksum(key, |checksum| checksum.corrupt(key, error.to_string())))
 }
 
 /// Binds a new database to its chain: version and identity together.
@@ -216,12 +222,20 @@ pub(crate) async fn store_settled(
 }
 
 pub(crate) async fn load_contract(pool: &SqlitePool) -> Result<Option<ContractStart>, StoreError> {
-    let Some(value) = get(pool, CONTRACT_START).await? else { return Ok(None) };
-    ContractStart::from_canonical(&value).map(Some).map_err(|error| {
-        with_checksum(CONTRACT_START, |checksum| {
-            checksum.corrupt(CONTRACT_START, error.to_string())
-        })
-    })
+    decoded(pool, CONTRACT_START).await
+}
+
+pub(crate) async fn load_forced_start(
+    database: impl SqliteExecutor<'_>,
+) -> Result<ForcedStart, StoreError> {
+    Ok(decoded(database, FORCED_START).await?.unwrap_or_default())
+}
+
+pub(crate) async fn store_forced_start(
+    pool: &SqlitePool,
+    start: &ForcedStart,
+) -> Result<(), StoreError> {
+    put(pool, FORCED_START, start.to_canonical()).await
 }
 
 /// Binds the database to the chain that its own becomes.
@@ -295,11 +309,11 @@ fn wrong(key: &str) -> StoreError {
     with_checksum(key, |checksum| checksum.corrupt(key, "the value has a wrong length"))
 }
 
-async fn get(pool: &SqlitePool, key: &str) -> Result<Option<Vec<u8>>, StoreError> {
+async fn get(database: impl SqliteExecutor<'_>, key: &str) -> Result<Option<Vec<u8>>, StoreError> {
     let doing = "read table meta";
     let row = sqlx::query("SELECT value FROM meta WHERE key = ?")
         .bind(key)
-        .fetch_optional(pool)
+        .fetch_optional(database)
         .await
         .map_err(StoreError::sql(doing))?;
     let Some(row) = row else { return Ok(None) };

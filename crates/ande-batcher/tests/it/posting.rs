@@ -106,7 +106,8 @@ async fn batches_that_leave_an_overdue_entry_out_are_posted_after_an_outage() {
     cluster.l1.force(b"queued before the outage").await;
     cluster.l1.mine(2).await;
     let store = cluster.nodes[0].store().clone();
-    let entry = eventually("the entry is final", async || store.last_forced().await.unwrap()).await;
+    let entry =
+        eventually("the entry is final", async || store.forced(0, 1).await.unwrap().pop()).await;
     // No transaction gets into a block any more. Two batches are made without the entry.
     cluster.l1.automine(false).await;
     cluster.blocks(7).await;

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use ande_node::{
-    Rebuilt,
+    Rebuilt, Restored,
     config::{self, Overrides},
     restore,
 };
@@ -43,7 +43,14 @@ impl RestoreArgs {
         let restored = restore(&node, self.from_block, reporter())
             .await
             .wrap_err("the data directory is not restored")?;
-        output.show(&restored, |it: &Rebuilt| {
+        if restored.later_batches > 0 {
+            note(&format!(
+                "{} accepted batches were not final yet and are left out. If no node has their blocks, move the \
+                 data directory aside and begin again when they are final: the chain cannot go on without them",
+                restored.later_batches
+            ));
+        }
+        output.show(&restored, |Restored { rebuilt: it, .. }| {
             format!(
                 "batches      {}, final at settlement block {}\n\
                  blocks       {}\n\

@@ -136,6 +136,12 @@ impl SnapshotCommand {
             }
             Self::Import { file, .. } => {
                 let imported = import_snapshot(&node, &file, reporter()).await?;
+                if imported.void_blocks > 0 {
+                    let void = imported.void_blocks;
+                    note(&format!(
+                        "the last {void} blocks are void since a new era began, and left out"
+                    ));
+                }
                 output.show(&imported, |it: &Imported| {
                     format!(
                         "blocks       {} with {} transactions, all proved\n\

@@ -98,7 +98,7 @@ async fn one_of_three_neither_deceives_nor_stops_the_reader() {
         })
         .await;
         assert_eq!(seen.final_hash, hash, "{lie:?}");
-        assert_eq!(store.last_forced().await.unwrap().unwrap().raw, vec![forced as u8]);
+        assert_eq!(store.forced(forced - 1, 1).await.unwrap()[0].raw, vec![forced as u8]);
         if let Some(standing) = standing {
             let judged = |view: &L1View| view.endpoints[0].standing == standing;
             until(&view, &format!("{lie:?} is noticed"), judged).await;

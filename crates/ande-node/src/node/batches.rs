@@ -79,7 +79,9 @@ pub(super) async fn start(
         services.spawn_steady("forced queue", watch.run(node.stop.clone()));
     }
     let alarm = Alarm::of(node, draining);
-    let watch = chain.execution.reader().and_then(|evm| BridgeWatch::of(node, evm, alarm.clone()));
+    let start = store.forced_start().await?;
+    let watch =
+        chain.execution.reader().and_then(|evm| BridgeWatch::of(node, evm, alarm.clone(), start));
     let has_bridge = watch.is_some();
     if let Some(watch) = watch {
         services.spawn_steady("bridge watch", watch.run(node.stop.clone()));

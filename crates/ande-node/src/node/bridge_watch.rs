@@ -15,7 +15,7 @@ use ande_contracts::AndeGate;
 use ande_execution::EvmReader;
 use ande_l1::{BridgeView, L1View};
 use ande_primitives::{Era, Height};
-use ande_store::Store;
+use ande_store::{ForcedStart, Store};
 use ande_telemetry::Metrics;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -30,7 +30,7 @@ const PAGE: u64 = 256;
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
 /// The first entries of the forced queue.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy)]
 struct Queue {
     entries: u64,
     /// Those of the bridge.
@@ -64,7 +64,13 @@ fn forged_deposits(honest: u64, forged: u64) -> String {
 
 impl BridgeWatch {
     /// None for a chain without a bridge.
-    pub(super) fn of(node: &Node, evm: EvmReader, alarm: Alarm) -> Option<Self> {
+    pub(super) fn of(
+        node: &Node,
+        evm: EvmReader,
+        alarm: Alarm,
+        start: ForcedStart,
+    ) -> Option<Self> {
+        let ForcedStart { position, deposits, arrived_hash: hash } = start;
         Some(Self {
             bridge: evm.bridge()?.bridge,
             evm,
@@ -73,7 +79,7 @@ impl BridgeWatch {
             l1: node.l1.clone(),
             metrics: node.metrics.clone(),
             alarm,
-            queue: Queue::default(),
+            queue: Queue { entries: position.up_to, deposits, hash },
             checked: 0,
             has_forged_deposit: false,
             compared: HashSet::new(),
@@ -106,7 +112,7 @@ impl BridgeWatch {
         is_alarmed: bool,
     ) -> Result<()> {
         let head = self.evm.head().number;
-        let known = self.store.last_forced().await?.map_or(0, |last| last.index + 1);
+        let known = self.store.forced_end().await?.up_to;
         self.compare_deposits(self.last_within(known, head).await?).await?;
         // So far it needs only what is stored.
         let Some(view) = view else { return Ok(()) };

@@ -10,7 +10,7 @@ use std::{
 use alloy_primitives::B256;
 use ande_execution::Executor;
 use ande_l1::L1Reader;
-use ande_primitives::{Domain, Height, Lineage};
+use ande_primitives::{Domain, Header, Height, Lineage};
 use ande_sequencer::{Replay, SenderCache, SequencerError};
 use ande_store::{ChainIdentity, Store, StoreError};
 use serde::Serialize;
@@ -47,6 +47,8 @@ pub struct Imported {
     pub execution_hash: B256,
     /// State root after it.
     pub state_root: B256,
+    /// Further blocks of the file, which a new era has made void.
+    pub void_blocks: u64,
 }
 
 /// Makes the data directory of a configuration out of a snapshot, which nobody need trust: every
@@ -122,7 +124,7 @@ async fn import_chain(
     }
     let store = Store::open(&config.data_dir, identity).await?;
     let made = async {
-        let settlement = learn_sets(config, &store, Height(0)).await?;
+        let settlement = learn_sets(config, &store, None).await?;
         let members = members(config, &store).await?;
         let senders = Arc::new(SenderCache::new());
         let execution = execution::open(genesis, None, config, &store, senders).await?;
@@ -143,22 +145,26 @@ pub(super) struct Settlement {
     settled: Height,
 }
 
-/// Stores the validator sets with which blocks from the first one on are proved.
+/// Stores the validator sets with which blocks are proved: from this one on, or all.
 pub(super) async fn learn_sets(
     config: &NodeConfig,
     store: &Store,
-    first: Height,
+    first: Option<&Header>,
 ) -> Result<Option<Settlement>, SnapshotError> {
     if !config.settles() {
         cluster::store_sets(&config.clusters, store).await?;
         return Ok(None);
     }
-    let reader = L1Reader::connect(config.l1.clone()).map_err(NodeError::from)?;
+    let mut reader = L1Reader::connect(config.l1.clone()).map_err(NodeError::from)?;
+    if let Some(first) = first {
+        reader = reader.beginning_with(first.height, first.era);
+    }
     let genesis_hash = store.identity().genesis_hash;
     let deployed = reader.check_deployment(config.chain.l2_chain_id, genesis_hash).await;
     deployed.map_err(NodeError::from)?;
-    let view = store_sets(reader.clone().beginning_with(first), store).await?;
-    match view.last_frozen_epoch.and(view.final_tip) {
+    let view = store_sets(reader.clone(), store).await?;
+    // A halted chain has no frozen sets.
+    match view.final_tip.filter(|tip| tip.index > 0 || view.last_frozen_epoch.is_some()) {
         Some(tip) => Ok(Some(Settlement { reader, settled: tip.end_height })),
         None => Err(SnapshotError::NotLaunched),
     }
@@ -189,13 +195,17 @@ async fn fill<E: Executor + ?Sized>(
     executor.recover(None).await?;
     let mut replay = Replay::from_genesis(executor);
     let mut links = Links::from_genesis(chain.genesis_hash);
-    let (mut lineage, mut transactions) = (Lineage::default(), 0);
+    let (mut lineage, mut transactions, mut void_blocks) = (Lineage::default(), 0, 0);
     loop {
         let height = snapshot.height();
         let next = snapshot.next();
         let Some(commit) = next.map_err(|source| SnapshotError::Damaged { height, source })? else {
             break;
         };
+        if commit.block.header.era < store.era_of(height) {
+            void_blocks = header.last.next().0 - height.0;
+            break;
+        }
         let refused = |source| SnapshotError::Refused { height, source };
         let set = store.set_at(height).await?.ok_or(SnapshotError::NoSet(height))?;
         links.extend(&commit.block).map_err(refused)?;
@@ -219,17 +229,18 @@ async fn fill<E: Executor + ?Sized>(
         .finish()
         .map_err(|error| SnapshotError::Refused { height: header.last, source: error.into() })?;
     let (expected, got) = (header.last_hash, links.hash());
-    if expected != got {
+    if expected != got && void_blocks == 0 {
         let source = Refusal::Last { expected, got };
         return Err(SnapshotError::Refused { height: header.last, source });
     }
     let head = executor.head().await;
     Ok(Imported {
-        height: header.last.0,
+        height: header.last.0 - void_blocks,
         transactions,
-        block_hash: header.last_hash,
+        block_hash: got,
         execution_hash: head.hash,
         state_root: head.state_root,
+        void_blocks,
     })
 }
 

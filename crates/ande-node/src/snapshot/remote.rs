@@ -28,7 +28,7 @@ pub(super) const MAX_PIECE_BYTES: usize = 64 << 20;
 const TRIES: usize = 4;
 const PAUSE: Duration = Duration::from_secs(2);
 /// Requests at the same time.
-const AT_ONCE: usize = 4;
+const AT_ONCE: usize = 8;
 
 /// A node that has a state.
 #[derive(Clone, Debug)]
@@ -176,6 +176,7 @@ impl Remote {
     async fn block(&self, height: Height) -> Result<Commit, SnapshotError> {
         let found = certified_block(&self.http, &self.url, height).await;
         let found = found.map_err(|error| failed(&self.url, error.to_string()))?;
+        let found = found.filter(|commit| commit.block.height() == height);
         found.ok_or_else(|| failed(&self.url, format!("it has no block {height}")))
     }
 

@@ -2,30 +2,32 @@
 
 use std::{io::BufRead, path::Path, sync::Arc};
 
-use alloy::{consensus::Header, eips::BlockId};
+use alloy::{consensus::Header, eips::BlockId, primitives::B256};
 use ande_batch::check_transactions;
-use ande_batcher::begin_after;
+use ande_batcher::{begin_after, read_final_batch};
+use ande_contracts::AndeGate;
 use ande_execution::{
-    EvmGenesis, ImportError, Payload, finish_import,
+    CallError, EvmGenesis, EvmReader, ExecutionError, ImportError, Payload, finish_import,
     state::{BLOCK_HASHES, StateImport, StateOptions},
 };
-use ande_l1::read_beginning;
+use ande_l1::{L1Reader, read_beginning};
 use ande_primitives::{Certificate, Commit, CommitError, Domain, Height};
-use ande_store::{ChainIdentity, Store};
+use ande_sequencer::SenderCache;
+use ande_store::{BatchRow, ChainIdentity, ChainReader, ForcedStart, Store};
 use url::Url;
 
 use crate::{
     config::NodeConfig,
     draft_dir::{check_vacant, draft_of, publish},
     error::NodeError,
-    execution::{Genesis, STATE_DIR},
+    execution::{self, Genesis, STATE_DIR},
     file_error::FileError,
     node::identity,
     restore::history_source,
     snapshot::{
         Exported, Imported, Refusal, SnapshotError,
-        copy::{Beginning, Pieces, Tables, copy},
-        import::{Settlement, discard, learn_sets, members},
+        copy::{Beginning, FinalBatch, Pieces, Tables, copy},
+        import::{discard, learn_sets, members},
         links::Links,
         new_file::NewFile,
         parts::PartReader,
@@ -54,7 +56,8 @@ pub async fn fetch_snapshot(
     let genesis = with_state(config, Genesis::read(config)?)?;
     check_vacant(&config.data_dir)?;
     let draft = draft_of(&config.data_dir, DRAFT);
-    let before = std::fs::read(draft.join(OFFER)).ok();
+    let is_proved = has_blocks(&draft).await;
+    let before = std::fs::read(draft.join(OFFER)).ok().filter(|_| is_proved);
     let before: Option<Extent> = before.and_then(|text| serde_json::from_slice(&text).ok());
     let chain = identity(config, genesis.0.hash());
     let mut remote = Remote::connect(source, &chain, before.map(|extent| extent.offer)).await?;
@@ -75,7 +78,13 @@ pub async fn fetch_snapshot(
     }
     let drafted = NodeConfig { data_dir: draft.clone(), ..config.clone() };
     let made = make(&drafted, &genesis, identity, beginning, &mut remote, resumes, told).await;
-    if let Err(SnapshotError::Copied(_) | SnapshotError::TooFewBlocks) = &made {
+    if let Err(
+        SnapshotError::Copied(_)
+        | SnapshotError::TooFewBlocks
+        | SnapshotError::Refused { .. }
+        | SnapshotError::NoSet(_),
+    ) = &made
+    {
         begin_anew(&draft, identity).await?;
     }
     let imported = made?;
@@ -83,6 +92,14 @@ pub async fn fetch_snapshot(
     let offer = config.data_dir.join(OFFER);
     std::fs::remove_file(&offer).map_err(FileError::when("remove", &offer))?;
     Ok(imported)
+}
+
+/// Until it has, a draft has only what the source said of its blocks.
+async fn has_blocks(draft: &Path) -> bool {
+    let Ok(Some(chain)) = ChainReader::find(draft).await else { return false };
+    let tip = chain.tip().await;
+    chain.close().await;
+    tip.is_ok_and(|tip| tip.is_some())
 }
 
 /// Removes what was copied. First what says that it can go on.
@@ -184,9 +201,20 @@ async fn make(
 ) -> Result<Imported, SnapshotError> {
     let store = Store::open(&config.data_dir, identity).await?;
     let made = async {
-        let first = beginning.blocks.first().map_or(Height(0), |commit| commit.block.height());
-        let settlement = learn_sets(config, &store, first).await?;
-        prove(&mut beginning.blocks, identity, &store).await?;
+        let first = beginning.blocks.first().ok_or(SnapshotError::Empty)?.block.header.clone();
+        // A node with all blocks can execute them again, in a new era, and needs the whole queue for that.
+        let is_late = first.height > Height(1);
+        if is_late && !resumes {
+            let position = last_block(&beginning)?.block.header.forced();
+            store.put_forced_start(&ForcedStart { position, ..ForcedStart::default() }).await?;
+        }
+        let settlement = learn_sets(config, &store, is_late.then_some(&first)).await?;
+        let batch = match &settlement {
+            Some(it) => final_batch(config, &it.reader, &store, beginning.batch, is_late).await?,
+            None => None,
+        };
+        let settled = batch.as_ref().map(|row| row.header.last_block_hash);
+        prove(&mut beginning.blocks, settled, &store).await?;
         let headers = beginning.blocks.iter().map(header_of).collect::<Result<Vec<_>, _>>()?;
         let last = last_block(&beginning)?;
         let state_root = header_of(last)?.state_root;
@@ -203,30 +231,14 @@ async fn make(
                 members.read(&commit.block).await?;
             }
         }
-        if let Some(Settlement { reader, .. }) = &settlement {
-            match beginning.batch {
-                Some(batch) => {
-                    let source = history_source(config, reader, identity.genesis_hash)?;
-                    let until = reader.final_block().await.map_err(NodeError::from)?;
-                    begin_after(&source, &store, (batch.index, batch.l1_block), until.number)
-                        .await
-                        .map_err(NodeError::from)?;
-                }
-                // The next batch begins with block 1 then, unless the contracts came later.
-                None if first == Height(1) => {
-                    let (client, at) = (reader.client().by_majority(), BlockId::latest());
-                    let begins = read_beginning(&client, config.l1.coordinator, at).await;
-                    if begins.map_err(NodeError::from)?.is_some() {
-                        return Err(SnapshotError::TooFewBlocks);
-                    }
-                }
-                None => return Err(SnapshotError::TooFewBlocks),
-            }
+        if let Some(batch) = batch {
+            begin_after(&store, batch).await.map_err(NodeError::from)?;
         }
         let import = StateImport::open(&config.data_dir.join(STATE_DIR), options)?;
         let import = Arc::new(import);
         let mut tables = Tables { import, resumes };
         copy(state_root, beginning.accounts, pieces, &mut tables, told).await?;
+        let has_bridge = genesis.bridge().is_some();
         let (record, genesis) = (beginning.record.clone(), genesis.clone());
         let import = Arc::into_inner(tables.import).ok_or(SnapshotError::Interrupted)?;
         let transactions = last.block.transactions.clone();
@@ -236,12 +248,16 @@ async fn make(
             ImportError::Wrong(reason) => SnapshotError::Copied(reason),
             ImportError::State(error) => error.into(),
         })?;
+        if is_late && has_bridge {
+            note_deposits(config, &store).await?;
+        }
         Ok(Imported {
             height: last.block.height().0,
             transactions: beginning.transactions(),
             block_hash: last.certificate.block_hash,
             execution_hash: last.block.header.execution_hash,
             state_root,
+            void_blocks: 0,
         })
     };
     let made = made.await;
@@ -249,18 +265,59 @@ async fn make(
     made
 }
 
-/// Checks that a quorum signed the last block, and that the others lead to it. Votes for those that cannot
-/// be checked, because their validators are no longer known, are dropped: nothing depends on them.
+/// The batch that the next ones follow, as the settlement chain has it; none before the first.
+async fn final_batch(
+    config: &NodeConfig,
+    reader: &L1Reader,
+    store: &Store,
+    named: Option<FinalBatch>,
+    is_late: bool,
+) -> Result<Option<BatchRow>, SnapshotError> {
+    let Some(FinalBatch { index, l1_block }) = named else {
+        // The next batch begins with block 1 then, unless the contracts came later.
+        let (client, at) = (reader.client().by_majority(), BlockId::latest());
+        let begins = read_beginning(&client, config.l1.coordinator, at).await;
+        let is_enough = !is_late && begins.map_err(NodeError::from)?.is_none();
+        return is_enough.then_some(None).ok_or(SnapshotError::TooFewBlocks);
+    };
+    let source = history_source(config, reader, store.identity().genesis_hash)?;
+    let until = reader.final_block().await.map_err(NodeError::from)?;
+    let row = read_final_batch(&source, store, (index, l1_block), until.number).await;
+    Ok(Some(row.map_err(NodeError::from)?))
+}
+
+/// Notes which deposits the copied state has: the node compares only the later ones with the queue.
+async fn note_deposits(config: &NodeConfig, store: &Store) -> Result<(), NodeError> {
+    let (start, height) = (store.forced_start().await?, store.latest().0);
+    let senders = Arc::new(SenderCache::new());
+    let execution = execution::open(Genesis::read(config)?, None, config, store, senders).await?;
+    let ask = |evm: EvmReader| -> Result<_, CallError> {
+        let deposits = evm.ask_gate(height, &AndeGate::arrivedCall {})?;
+        let arrived_hash = evm.ask_gate(height, &AndeGate::arrivedHashCall {})?;
+        Ok(ForcedStart { deposits, arrived_hash, ..start })
+    };
+    let asked = execution.reader().map_or(Ok(start), ask);
+    execution.close().await;
+    let start = asked.map_err(|error| ExecutionError::State(error.to_string()))?;
+    Ok(store.put_forced_start(&start).await?)
+}
+
+/// Checks that a quorum signed the last block, or that it is the `settled` one, and that the others lead to it. Votes
+/// that cannot be checked, because their validators are no longer known, are dropped: nothing depends on them.
 async fn prove(
     blocks: &mut [Commit],
-    identity: ChainIdentity,
+    settled: Option<B256>,
     store: &Store,
 ) -> Result<(), SnapshotError> {
+    let identity = store.identity();
     let domain = Domain::new(identity.l1_chain_id, identity.consensus, identity.l2_chain_id);
     let Some(last) = blocks.last() else { return Err(SnapshotError::Empty) };
     let height = last.block.height();
-    let set = store.set_at(height).await?.ok_or(SnapshotError::NoSet(height))?;
-    last.verify(&domain, &set).map_err(|error| refused(last, error.into()))?;
+    // After a halt nodes stand at that block, and the contract has forgotten its validators.
+    if settled != Some(last.block.hash()) {
+        let set = store.set_at(height).await?.ok_or(SnapshotError::NoSet(height))?;
+        last.verify(&domain, &set).map_err(|error| refused(last, error.into()))?;
+    }
     let first = blocks[0].block.height();
     if first > Height(1) && height.0.saturating_sub(first.0) < BLOCK_HASHES {
         return Err(SnapshotError::TooFewBlocks);

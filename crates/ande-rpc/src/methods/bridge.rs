@@ -27,6 +27,9 @@ pub(crate) async fn get_deposit(
     args: Args,
 ) -> Result<Option<DepositView>, RpcError> {
     let number = args.index(0)?;
+    if number < context.services.store.forced_start().await?.deposits {
+        return Err(forced::not_kept(&format!("deposit {number}")));
+    }
     let Some((entry, message)) = find_entry(&context, number).await? else { return Ok(None) };
     let arrived = forced::entry(&context, entry).await?.filter(|it| it.block_number.is_some());
     let waiting = AndeGate::waitingCall { number };

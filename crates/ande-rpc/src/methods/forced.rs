@@ -24,6 +24,9 @@ pub(super) async fn entry(context: &Context, index: u64) -> Result<Option<Forced
     if index >= MAX_STORED {
         return Ok(None);
     }
+    if index < context.services.store.forced_start().await?.position.up_to {
+        return Err(not_kept(&format!("forced transaction {index}")));
+    }
     let entries = context.services.store.forced(index, 1).await?;
     let Some(entry) = entries.into_iter().find(|entry| entry.index == index) else {
         return Ok(None);
@@ -64,6 +67,11 @@ pub(super) async fn entry(context: &Context, index: u64) -> Result<Option<Forced
     view.block_number = Some(height);
     view.block_hash = Some(commit.block.header.execution_hash);
     Ok(Some(view))
+}
+
+/// What the chain had consumed when this node began with the state of another one.
+pub(super) fn not_kept(what: &str) -> RpcError {
+    RpcError::Pruned(format!("{what} is older than the state with which this node began"))
 }
 
 /// The block that consumed an entry: the position in the queue never goes back, so it is found by

@@ -2,18 +2,8 @@
 
 use std::time::Duration;
 
-use alloy_primitives::B256;
 use ande_consensus::{BuiltIn, Candidate, StartHeight, Verdict};
-use ande_primitives::MAX_FORCED_PER_BATCH;
-
-/// Position in the forced-transaction queue after a block.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct ForcedPosition {
-    /// Entries consumed.
-    pub(crate) up_to: u64,
-    /// Accumulator at `up_to`.
-    pub(crate) acc: B256,
-}
+use ande_primitives::{ForcedPosition, MAX_FORCED_PER_BATCH};
 
 /// Checks what a candidate's header and parts say on `start`, except which forced transactions it
 /// consumes; `Err` is the verdict to give.
@@ -56,13 +46,18 @@ pub struct ClockTolerance {
     pub behind: Duration,
 }
 
-/// Compares a candidate's timestamp with the local clock; `Err` is the verdict to give.
+/// Compares a candidate's timestamp with the local clock; `Err` is the verdict to give. The `earliest` time that its
+/// parent leaves may be twice as far ahead: otherwise a proposer at the limit could have the next one passed over.
 pub(crate) fn check_time(
     candidate: &Candidate,
     now_ms: u64,
-    tolerance: ClockTolerance,
+    earliest: u64,
+    mut tolerance: ClockTolerance,
 ) -> Result<(), Verdict> {
     let timestamp = candidate.block.header.timestamp_ms;
+    if earliest == timestamp {
+        tolerance.ahead = tolerance.ahead.saturating_mul(2);
+    }
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let off = timestamp.abs_diff(now_ms);
     // A quorum prevoted for a block that is proposed again: it may have waited.
@@ -79,7 +74,7 @@ pub(crate) fn check_time(
 mod tests {
     use std::sync::Arc;
 
-    use alloy_primitives::{Address, Bytes, keccak256};
+    use alloy_primitives::{Address, B256, Bytes, keccak256};
     use ande_consensus::Parent;
     use ande_primitives::{
         Block, Committee, Epoch, EpochSet, Era, Header, Height, Member, QuorumFraction, Round,
@@ -210,7 +205,7 @@ mod tests {
         let mut at = |timestamp_ms, valid_round| {
             candidate.block.header.timestamp_ms = timestamp_ms;
             candidate.valid_round = valid_round;
-            check_time(&candidate, NOW, tolerance)
+            check_time(&candidate, NOW, 0, tolerance)
         };
         for good in [NOW, NOW + 5_000, NOW - 15_000] {
             assert_eq!(at(good, None), Ok(()));
@@ -219,6 +214,16 @@ mod tests {
             assert!(matches!(at(bad, None), Err(Verdict::Unknown(_))), "{bad}");
         }
         assert_eq!(at(NOW - 15_001, Some(Round(0))), Ok(()), "a quorum prevoted for it");
+        candidate.valid_round = None;
+        for (time, earliest, is_good) in [
+            (NOW + 6_000, NOW + 6_000, true),
+            (NOW + 6_001, NOW + 6_000, false),
+            (NOW + 11_000, NOW + 11_000, false),
+            (NOW - 16_000, NOW - 16_000, false),
+        ] {
+            candidate.block.header.timestamp_ms = time;
+            assert_eq!(check_time(&candidate, NOW, earliest, tolerance).is_ok(), is_good);
+        }
     }
 
     #[test]

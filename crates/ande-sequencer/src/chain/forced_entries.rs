@@ -10,11 +10,12 @@ use ande_failpoint::corrupts;
 use ande_forks::Fork;
 use ande_pool::{BlockRoom, PoolError, PooledTransaction, check_type};
 use ande_primitives::{
-    ForcedOutcome, ForcedTransaction, Header, Height, MAX_FORCED_PER_BATCH, with_causes,
+    ForcedOutcome, ForcedPosition, ForcedTransaction, Header, Height, MAX_FORCED_PER_BATCH,
+    with_causes,
 };
 use parking_lot::Mutex;
 
-use super::{Chain, candidate_rules::ForcedPosition, pace::QUICK_GAS, unavailable};
+use super::{Chain, pace::QUICK_GAS, unavailable};
 use crate::pool::Busy;
 
 /// How long blocks that leave out a due entry are refused at one position in the queue. Some honest
@@ -87,7 +88,7 @@ impl ForcedPlan {
         }
         (self.bytes, self.gas) = (bytes, gas);
         self.inputs.push(input);
-        self.position = Some(ForcedPosition { up_to: entry.index + 1, acc: entry.acc });
+        self.position = Some(entry.end());
         true
     }
 }

@@ -5,9 +5,7 @@ use std::time::Instant;
 use alloy_primitives::{Address, B256};
 use ande_consensus::Parent;
 use ande_execution::{Attributes, Payload};
-use ande_primitives::Header;
-
-use super::candidate_rules::ForcedPosition;
+use ande_primitives::{ForcedPosition, Header};
 
 /// The tip, with what the next block needs to know of it.
 #[derive(Clone, Copy, Debug)]
@@ -40,7 +38,7 @@ impl Tip {
         Self {
             parent: Parent::of(header),
             execution_hash: header.execution_hash,
-            forced: ForcedPosition { up_to: header.forced_up_to, acc: header.forced_acc },
+            forced: header.forced(),
             genesis_ms: None,
             since: Instant::now(),
             shares_seconds: false,

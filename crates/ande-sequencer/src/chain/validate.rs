@@ -12,10 +12,11 @@ use ande_store::StoreError;
 
 use super::{
     Chain, Ordering,
+    build::block_timestamp,
     candidate_rules::{check_candidate, check_time},
     forced_entries::check_outcomes,
     ordering::{base_fee, judge_order},
-    tip::{Tip, next_second},
+    tip::Tip,
 };
 
 /// What is being judged.
@@ -49,11 +50,11 @@ impl Chain {
         let config = &self.parts.config;
         check_candidate(config.l2_chain_id, start, tip.forced, candidate)?;
         if stage == Stage::Candidate {
-            check_time(candidate, now_ms(), config.clock_tolerance)?;
-            // Certified, it would stop every execution client at this height for good.
             let time = candidate.block.header.timestamp_ms;
-            if config.own_second && !tip.shares_seconds && time < next_second(tip.time_before(time))
-            {
+            let earliest = block_timestamp(0, tip.time_before(time), config.own_second);
+            check_time(candidate, now_ms(), earliest, config.clock_tolerance)?;
+            // Certified, it would stop every execution client at this height for good.
+            if config.own_second && !tip.shares_seconds && time < earliest {
                 let reason = "the block is in its parent's second: chain.block_time_ms is a second or more here; is it equal on all validators?";
                 return Err(Verdict::Invalid(reason.into()));
             }

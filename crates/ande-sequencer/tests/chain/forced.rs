@@ -51,7 +51,7 @@ pub fn queue_of<'a>(
 /// As the reader does: stored, then shown.
 pub async fn final_on(node: &Node, entries: &[ForcedTransaction]) {
     node.store.put_forced(entries).await.unwrap();
-    let tail = node.store.last_forced().await.unwrap().map_or(0, |last| last.index + 1);
+    let tail = node.store.forced_end().await.unwrap().up_to;
     node.l1.send_modify(|view| view.forced.tail = tail);
 }
 

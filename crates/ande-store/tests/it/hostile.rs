@@ -78,7 +78,7 @@ async fn read_all(dir: &Path) -> Vec<StoreError> {
         store.set(Epoch(1)),
         store.last_set(),
         store.forced(0, 9),
-        store.last_forced(),
+        store.forced_end(),
         store.journal_load(),
         store.batch(1),
         store.batches(0, 100),

@@ -12,7 +12,11 @@ const BUSY: Duration = Duration::from_secs(120);
 const BLOCKS: u64 = 130;
 
 /// Has a node read the settlement chain over these endpoints from now on.
-async fn read_over(cluster: &mut TestCluster, index: usize, liars: &[Liar]) -> Result<()> {
+pub(crate) async fn read_over(
+    cluster: &mut TestCluster,
+    index: usize,
+    liars: &[Liar],
+) -> Result<()> {
     cluster.kill(index).await?;
     let old = format!("[\"{}\"]", cluster.cluster().l1_url());
     let urls: Vec<String> = liars.iter().map(|liar| format!("\"{}\"", liar.url())).collect();

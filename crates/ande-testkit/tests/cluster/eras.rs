@@ -2,14 +2,17 @@
 
 use std::time::{Duration, Instant};
 
+use alloy::providers::Provider as _;
 use ande_devnet::{BANK_KEY, wait_until};
+use ande_l1::test_support::{Liar, Lie};
 use ande_testkit::{Plan, TestCluster, cast};
 use eyre::{ContextCompat as _, Result, ensure};
 
 use crate::{
+    endpoints::read_over,
     forced::{consumed, force},
     rebuild::{lose_data, restore_one, restored, verify_up_to, wait_final},
-    snapshot::replace_data,
+    snapshot::{begin_with_state, done, imported_beside, replace_data},
 };
 
 const LIMIT: Duration = Duration::from_secs(120);
@@ -106,6 +109,18 @@ async fn chain_goes_on_from_an_escape_batch_with_what_it_consumed() -> Result<()
         .await
 }
 
+/// Has a node begin with a state, over an endpoint that no longer has the settlement chain's state of now.
+async fn begin_without_old_sets(cluster: &mut TestCluster, node: usize) -> Result<Liar> {
+    const KEPT: u64 = 32;
+    let endpoint = [Liar::start(cluster.cluster().l1_url().parse()?).await];
+    endpoint[0].tell(Lie::Forgetful(KEPT));
+    let () = cluster.l1()?.raw_request("anvil_mine".into(), (KEPT, 0)).await?;
+    read_over(cluster, node, &endpoint).await?;
+    begin_with_state(cluster, node, true).await?;
+    let [endpoint] = endpoint;
+    Ok(endpoint)
+}
+
 #[tokio::test]
 async fn halted_chain_goes_on_from_its_last_batch_after_a_relaunch() -> Result<()> {
     TestCluster::start(Plan::default())
@@ -121,6 +136,9 @@ async fn halted_chain_goes_on_from_its_last_batch_after_a_relaunch() -> Result<(
             let report = load.finish().await?;
             cluster.wait_in_sync(LIMIT).await?;
             cluster.kill(LATE).await?;
+            let (dir, file) =
+                (cluster.node(LATE)?.dir().to_owned(), cluster.dir().join("void.snapshot"));
+            let exported = done("export", &dir, &file).await?;
             cluster.pass_on_l1(HOUR * 25).await?;
             send(cluster, &consensus, &["declareHalt()"]).await?;
             let contract = cluster.consensus()?;
@@ -137,6 +155,11 @@ async fn halted_chain_goes_on_from_its_last_batch_after_a_relaunch() -> Result<(
                 .await?;
             }
             cluster.say(&format!("halted; all nodes wait at height {}", tip.endHeight));
+            let imported = imported_beside(&dir, &file).await?;
+            let void = exported["height"].as_u64().map(|top| top - tip.endHeight);
+            ensure!(imported["height"] == tip.endHeight, "{imported}");
+            ensure!(imported["void_blocks"].as_u64() == void, "{imported} of {exported}");
+            let _endpoint = begin_without_old_sets(cluster, 2).await?;
 
             cluster.pass_on_l1(HOUR * 72).await?;
             cluster.fund_nodes(100).await?;

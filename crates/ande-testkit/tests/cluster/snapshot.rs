@@ -81,6 +81,15 @@ async fn prunes(cluster: &TestCluster, dir: &Path, file: &Path) -> Result<()> {
     Ok(fs::remove_dir_all(dir.join("data"))?)
 }
 
+/// What an import into another directory than that of a node's data answers.
+pub(crate) async fn imported_beside(dir: &Path, file: &Path) -> Result<Value> {
+    let mut command = Command::new(cli_binary()?);
+    command.args(["snapshot", "import", "--json", "--config", "node.toml"]).arg(file);
+    let output = command.current_dir(dir).env("ANDE_DATA_DIR", "beside").output().await?;
+    ensure!(output.status.success(), "{output:?}");
+    Ok(serde_json::from_slice(&output.stdout)?)
+}
+
 /// Replaces the data of a node by a snapshot of another one.
 pub(crate) async fn replace_data(cluster: &mut TestCluster) -> Result<()> {
     let dir = |node: usize| cluster.cluster().nodes()[node].dir().to_path_buf();

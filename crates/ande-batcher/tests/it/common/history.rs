@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ande_batcher::{BatcherError, History, HistorySource, begin_after};
+use ande_batcher::{BatcherError, History, HistorySource, begin_after, read_final_batch};
 use ande_celestia::test_support::LocalNode;
 use ande_l1::{BlobSource, L1Client, test_support::GENESIS};
 use ande_primitives::{Block, Height};
@@ -35,7 +35,8 @@ pub async fn keep_only(cluster: &mut Cluster, node: usize, batch: u64) {
         store.commit(&commit).await.unwrap();
     }
     let source = source(cluster, &cluster.l1.client(), None);
-    begin_after(&source, &store, (batch, l1_block), l1_block).await.unwrap();
+    let row = read_final_batch(&source, &store, (batch, l1_block), l1_block).await.unwrap();
+    begin_after(&store, row).await.unwrap();
     store.close().await;
 }
 

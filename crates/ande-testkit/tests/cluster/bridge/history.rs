@@ -9,6 +9,8 @@ use alloy::{
 };
 use ande_contracts::{AndeGate, AndeSequencerCoordinator};
 use ande_devnet::{cli_binary, wait_until, wei};
+use ande_execution::state::BLOCK_HASHES;
+use ande_l1::test_support::{Liar, Lie};
 use ande_testkit::{Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 use rand::{Rng as _, rngs::StdRng, seq::SliceRandom as _};
@@ -21,6 +23,7 @@ use super::{
 };
 use crate::{
     devnet::BUSY,
+    endpoints::read_over,
     eras::{HOUR, in_era, send},
     rebuild::{restore_one, wait_final},
     snapshot::{begin_with_state, replace_data},
@@ -53,6 +56,7 @@ async fn no_fault_changes_what_users_have_by_a_wei() -> Result<()> {
                 let sums = check_sums(cluster).await?;
                 cluster.say(&format!("after {fault:?} and kill -9 of all nodes: {sums}"));
             }
+            let after_faults = cluster.height().await;
             let words =
                 ["batches", "--config", "node.toml", "--last", "9999", "--json"].map(str::to_owned);
             let listed = run_program(&cli_binary()?, &words, cluster.node(0)?.dir()).await?;
@@ -60,9 +64,12 @@ async fn no_fault_changes_what_users_have_by_a_wei() -> Result<()> {
             ensure!(oldest["index"] == 1, "the batches of the first coordinator are not listed");
             restore_one(cluster, 3).await?;
             replace_data(cluster).await?;
+            let load = cluster.load(10).await?;
+            cluster.wait_height(0, after_faults + BLOCK_HASHES + 1, BUSY).await?;
+            load.finish().await?;
             cluster.wait_in_sync(BUSY).await?;
             cluster.check_agreement().await?;
-            begin_with_state(cluster, 3, false).await?;
+            let _endpoint = begin_without_old_logs(cluster, 3).await?;
             withdraw(cluster, wei(50)).await?;
             claim_all(cluster, 3).await?;
             collect_all(cluster).await?;
@@ -131,6 +138,32 @@ async fn suffer(cluster: &mut TestCluster, fault: Fault, random: &mut StdRng) ->
     claim_all(cluster, 0).await
 }
 
+/// Has a node begin with a state, over an endpoint that has no event of an era, a coordinator or a deposit so far.
+async fn begin_without_old_logs(cluster: &mut TestCluster, node: usize) -> Result<Liar> {
+    let endpoint = [Liar::start(cluster.cluster().l1_url().parse()?).await];
+    endpoint[0].tell(Lie::LogsFrom(cluster.l1()?.get_block_number().await?));
+    wait_final(cluster, cluster.height().await + 1).await?;
+    read_over(cluster, node, &endpoint).await?;
+    begin_with_state(cluster, node, false).await?;
+    let (number, rpc) = (bridge(cluster)?.sent().call().await?, cluster.rpc(node)?);
+    deposit(cluster, 1).await?;
+    wait_until("the new node knows of the next deposit", BUSY, async || {
+        let said = rpc.call::<Value>("ande_getDeposit", json!([number])).await;
+        Ok(said.is_ok_and(|said| said["delivered"] == true).then_some(()))
+    })
+    .await?;
+    for method in ["ande_getDeposit", "ande_forcedTransaction"] {
+        let refusal = format!("{:?}", rpc.call::<Value>(method, json!([number - 1])).await);
+        ensure!(refusal.contains("older than the state"), "{method}: {refusal}");
+    }
+    wait_until("its watch has compared that deposit alone", BUSY, async || {
+        Ok((cluster.counter(node, "ande_bridge_deposits_total").await? == 1).then_some(()))
+    })
+    .await?;
+    let [endpoint] = endpoint;
+    Ok(endpoint)
+}
+
 async fn restart_all(cluster: &mut TestCluster, env: &[(String, String)]) -> Result<()> {
     for node in 0..cluster.size() {
         cluster.kill(node).await?;
@@ -178,8 +211,10 @@ async fn forge_deposit(cluster: &mut TestCluster) -> Result<()> {
     restart_all(cluster, &[("ANDE_FAILPOINT".into(), "forced-as-messages:corrupt".into())]).await?;
     queue_as_stranger(cluster).await?;
     for times in [1, 2] {
-        let found = async || Ok(mismatches(cluster, 0).await.filter(|found| *found == 1));
-        wait_until("the watch finds a deposit that nobody made", BUSY, found).await?;
+        for node in [0, 3] {
+            let found = async || Ok(mismatches(cluster, node).await.filter(|found| *found == 1));
+            wait_until("the watch finds a deposit that nobody made", BUSY, found).await?;
+        }
         let last = gate(cluster)?.Received_filter().from_block(0).query().await?.pop();
         let forged = last.and_then(|(_, log)| log.block_number).wrap_err("nothing arrived")?;
         let finding = format!("forged deposits after block {}, up to {forged}", forged - 1);

@@ -58,7 +58,7 @@ async fn invent_entry(cluster: &TestCluster, node: usize) -> Result<()> {
         genesis_hash: cluster.rpc(0)?.block(0).await?.wrap_err("no genesis")?.hash,
     };
     let store = Store::open(&cluster.node(node)?.dir().join("data"), identity).await?;
-    let last = store.last_forced().await?.wrap_err("the deposit is not stored")?;
+    let last = store.forced(0, usize::MAX).await?.pop().wrap_err("the deposit is not stored")?;
     let message = AndeGate::Message { number: 1, to: INSIDE, amount: wei(1), ..Default::default() };
     let raw = Bytes::from(AndeGate::deliverCall { message }.abi_encode());
     let (sender, index) = (addresses(cluster)?.bridge, last.index + 1);
