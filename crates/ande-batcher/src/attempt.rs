@@ -7,7 +7,8 @@
 use alloy_primitives::Address;
 use ande_primitives::{Committee, Member};
 
-/// Attempts that are signed for one batch, over all posters. The guard remembers as many.
+/// Attempts that are signed for one batch, over all posters; in a larger set each has one. Guards of all releases remember
+/// as many.
 const MAX_ATTEMPTS: u32 = 64;
 
 fn size(committee: &Committee) -> u32 {

@@ -15,7 +15,7 @@ use crate::{BatcherError, Ledger, attempt, blobs::check_blobs, ledger::blocks_of
 
 /// Batches after the accepted one that are signed for others. A sign guard has room for all attempts of so many; with
 /// more, a hostile poster could make it close the batch that is due.
-const MAX_AHEAD: u64 = 16;
+const MAX_AHEAD: u64 = ande_store::GUARDED_BATCHES as u64;
 /// How long a request waits for this node's chain to complete the batch.
 const PATIENCE: Duration = Duration::from_secs(3);
 /// Longest wait for the data layer; the one who asks waits for 15 s.
@@ -103,6 +103,10 @@ impl CheckpointService {
         request: &CheckpointRequest,
     ) -> Result<(), PeerRefusal> {
         check_distance(&self.view, &request.header)?;
+        // A new guard does not know with which data the key has signed this attempt, and the poster does.
+        if self.is_settled(&request.header) {
+            return Err(PeerRefusal::Unavailable("this batch is settled".to_owned()));
+        }
         let set = self.set(&request.header).await?;
         let (view, attempt) = (self.view.borrow(), request.checkpoint.attempt);
         let poster = attempt::poster(&set.committee, attempt).and_then(|it| view.endpoint_of(it));
@@ -115,6 +119,13 @@ impl CheckpointService {
             return Err(PeerRefusal::Invalid(format!("attempt {attempt} is too high")));
         }
         Ok(())
+    }
+
+    /// The store lags while a node catches up, and the view may lack what is final.
+    fn is_settled(&self, header: &BatchHeader) -> bool {
+        let view = self.view.borrow();
+        view.final_tip.or(view.tip).is_some_and(|tip| header.batch_index <= tip.index)
+            || header.end_height <= self.ledger.store().heads().borrow().finalized
     }
 
     /// Checks and signs.

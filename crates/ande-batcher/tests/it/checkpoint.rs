@@ -125,6 +125,25 @@ async fn only_own_batches_are_signed_in(format: u8) {
 }
 
 #[tokio::test]
+async fn nobody_gets_a_signature_for_a_final_batch() {
+    log();
+    let mut cluster = Cluster::start(1, config()).await;
+    cluster.blocks(5).await;
+    cluster.until(1, ande_store::BatchState::Included).await;
+    cluster.l1.mine(3).await;
+    let node = &cluster.nodes[0];
+    let row = node.row(1).await.unwrap();
+    node.store().heads().wait_for(|heads| heads.finalized >= row.header.end_height).await.unwrap();
+    let again = request(&row, row.da, Bytes::new(), row.attempt + 1);
+    let answer =
+        node.running.as_ref().unwrap().service.checkpoint(node.validator.node.id(), again).await;
+    assert!(
+        matches!(&answer, Err(PeerRefusal::Unavailable(it)) if it.contains("settled")),
+        "{answer:?}"
+    );
+}
+
+#[tokio::test]
 async fn nobody_gets_signatures_far_ahead_of_the_accepted_batch() {
     log();
     let interval = std::time::Duration::from_secs(1);
@@ -143,9 +162,9 @@ async fn nobody_gets_signatures_far_ahead_of_the_accepted_batch() {
             .await
     };
     assert!(
-        matches!(ask(17).await, Err(PeerRefusal::Unavailable(it)) if it.contains("more than 16"))
+        matches!(ask(13).await, Err(PeerRefusal::Unavailable(it)) if it.contains("more than 12"))
     );
-    ask(16).await.unwrap();
+    ask(12).await.unwrap();
 }
 
 #[tokio::test]

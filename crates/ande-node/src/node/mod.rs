@@ -195,9 +195,14 @@ async fn assemble(
     }
     let forgetful = node.signer.clone().filter(|_| has_forgotten);
     let (store, freeze) = (node.store.clone(), node.freeze.clone());
+    let (posting, l1) = (node.signer.clone().filter(|_| node.config.settles()), node.l1.clone());
     services.spawn("consensus engine", async move {
         freeze.run_until_cancelled(catching_up).await.unwrap_or(Ok(()))?;
         caught_up.cancel();
+        if let Some(signer) = posting {
+            let closed = storage::close_posted_heights(&signer, &store, l1);
+            freeze.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
+        }
         if let Some(signer) = forgetful {
             let next = async {
                 let start = application.start_height().await.map_err(EngineError::from)?;

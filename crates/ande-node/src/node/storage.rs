@@ -4,9 +4,11 @@ use std::{path::Path, sync::Arc};
 
 use alloy_primitives::B256;
 use ande_consensus_bft::recover_log;
+use ande_l1::L1View;
 use ande_primitives::{Domain, EpochSet, Era, Height, ValidatorKey};
 use ande_store::{GuardedSigner, HighWater, Store};
-use tracing::warn;
+use tokio::sync::watch;
+use tracing::{info, warn};
 
 use super::{identity, keys::Keys};
 use crate::{config::NodeConfig, eras, error::NodeError, resync::remove};
@@ -86,6 +88,29 @@ pub(super) async fn close_forgotten_height(
     signer.close_votes(high.era, high.height).await.map_err(NodeError::Sign)
 }
 
+/// A guard without votes may stand for one that was lost, and a node that catches up has its old turns again. So it
+/// waits for the settlement chain, and signs no vote for a height that is in an accepted batch.
+pub(super) async fn close_posted_heights(
+    signer: &GuardedSigner,
+    store: &Store,
+    mut l1: watch::Receiver<L1View>,
+) -> Result<(), NodeError> {
+    if signer.high_water().is_some() {
+        return Ok(());
+    }
+    info!("the sign guard has no votes yet; the first one waits for the settlement chain");
+    // Beside a chain the guard has closed the open height, and an outage must not keep the node from following.
+    let has_chain = store.latest() > Height(0);
+    let is_over = |view: &L1View| view.tip.is_some() || has_chain && view.error.is_some();
+    let tip = l1.wait_for(is_over).await.map(|view| view.tip);
+    // The reader has ended, and with it the node does.
+    let Ok(tip) = tip else { return std::future::pending().await };
+    let Some(tip) = tip.filter(|tip| tip.index > 0) else { return Ok(()) };
+    signer.close_votes(store.era(), tip.end_height).await.map_err(NodeError::Sign)?;
+    info!(height = tip.end_height.0, "no more votes for heights in accepted batches");
+    Ok(())
+}
+
 /// A new guard beside an existing chain means that what the key signed last is unknown. The height
 /// being decided is given up for this validator, so that nothing in it can be signed twice.
 fn open_guard(
@@ -109,6 +134,7 @@ fn open_guard(
 #[cfg(test)]
 mod tests {
     use ande_consensus::ConsensusSigner as _;
+    use ande_l1::BatchTip;
     use ande_primitives::{Committee, QuorumFraction, Vote};
     use ande_store::EraStart;
 
@@ -131,6 +157,38 @@ mod tests {
             assert_eq!(signer.sign_vote(&vote(2, 0)).await.is_ok(), signs, "{name}");
             signer.sign_vote(&vote(3, 0)).await.unwrap();
         }
+    }
+
+    #[tokio::test]
+    async fn a_new_guard_beside_no_chain_signs_nothing_that_is_posted() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(&dir.path().join("data"), identity()).await.unwrap();
+        let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
+        let signer = open_guard(&key, domain(), &dir.path().join("guard"), &store).unwrap();
+        let tip = BatchTip { index: 2, end_height: Height(7), ..Default::default() };
+        let (reader, l1) = watch::channel(L1View { tip: Some(tip), ..L1View::default() });
+        close_posted_heights(&signer, &store, l1.clone()).await.unwrap();
+        signer.sign_vote(&vote(7, 0)).await.unwrap_err();
+        signer.sign_vote(&vote(8, 0)).await.unwrap();
+        // No wrong answer closes one that knows its votes.
+        reader.send_modify(|view| view.tip = Some(BatchTip { end_height: Height(99), ..tip }));
+        close_posted_heights(&signer, &store, l1).await.unwrap();
+        signer.sign_vote(&vote(9, 0)).await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn in_an_outage_only_a_node_without_blocks_waits_with_its_first_vote() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(&dir.path().join("data"), identity()).await.unwrap();
+        let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
+        let signer = open_guard(&key, domain(), &dir.path().join("guard"), &store).unwrap();
+        let (_reader, l1) =
+            watch::channel(L1View { error: Some("down".into()), ..L1View::default() });
+        let goes_on =
+            || futures::FutureExt::now_or_never(close_posted_heights(&signer, &store, l1.clone()));
+        assert!(goes_on().is_none());
+        store.commit(&chain(1)[0]).await.unwrap();
+        goes_on().unwrap().unwrap();
     }
 
     #[tokio::test]

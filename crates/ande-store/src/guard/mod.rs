@@ -7,5 +7,5 @@ mod signer;
 
 pub use error::GuardError;
 pub use file::check_guard;
-pub use rules::HighWater;
+pub use rules::{GUARDED_BATCHES, HighWater};
 pub use signer::GuardedSigner;

@@ -4,17 +4,18 @@ use std::collections::BTreeMap;
 
 use alloy_primitives::B256;
 use alloy_rlp::{Decodable, Encodable, RlpDecodable, RlpEncodable};
-use ande_primitives::{Checkpoint, Era, Height, Round, Signature, Vote, VoteKind};
+use ande_primitives::{Checkpoint, Era, Height, MAX_COMMITTEE, Round, Signature, Vote, VoteKind};
 
 /// Votes of the present height that are remembered with their signatures; older ones of the height
 /// are refused by order alone.
 const MAX_VOTES: usize = 256;
 /// A batch this far below the highest signed one is refused.
 const CHECKPOINT_WINDOW: u64 = 64;
-/// Attempts remembered for one batch.
-const MAX_ATTEMPTS: usize = 64;
-/// Attempts remembered for all batches; beyond, the lowest batch is closed.
-const MAX_CHECKPOINTS: usize = 1024;
+/// Attempts remembered for one batch: each member of the largest set has one.
+const MAX_ATTEMPTS: usize = MAX_COMMITTEE;
+/// Batches of which all attempts are remembered; beyond so many attempts, the lowest batch is closed.
+pub const GUARDED_BATCHES: usize = 12;
+const MAX_CHECKPOINTS: usize = GUARDED_BATCHES * MAX_ATTEMPTS;
 
 /// Order of everything that is voted on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, RlpEncodable, RlpDecodable)]

@@ -100,10 +100,10 @@ async fn checkpoints_that_would_be_slashed_are_refused() {
     let mut other_epoch = checkpoint(100, 0, 1, 1, 1);
     other_epoch.epoch = Epoch(3);
     assert!(refused(sign(&signer, other_epoch).await));
-    for attempt in 1..64 {
+    for attempt in 1..256 {
         sign(&signer, checkpoint(100, attempt, 1, 1, 1)).await.unwrap();
     }
-    assert!(refused(sign(&signer, checkpoint(100, 64, 1, 1, 1)).await), "attempts are bounded");
+    assert!(refused(sign(&signer, checkpoint(100, 256, 1, 1, 1)).await), "attempts are bounded");
 }
 
 #[tokio::test]

@@ -215,10 +215,16 @@ async fn a_node_that_lost_its_data_has_the_chain_again_from_a_snapshot() -> Resu
 
             // Votes of epochs whose sets are no longer read are not copied with their blocks.
             cluster.was_restored();
+            cluster.kill(LOST).await?;
+            fs::remove_file(lost.join("validator.key.guard"))?;
             for (node, through_file) in [(LOST, false), (LOST + 1, true)] {
                 begin_with_state(cluster, node, through_file).await?;
                 cluster.wait_in_sync(LIMIT).await?;
             }
+            let process = cluster.processes().node_mut(LOST)?.process().wrap_err("not started")?;
+            let is_closed =
+                async || Ok(process.log_since_start().contains("no more votes").then_some(()));
+            wait_until("the new guard closes the posted heights", LIMIT, is_closed).await?;
             // They are needed: without them there are not two thirds of the votes.
             cluster.kill(SOURCE).await?;
             let load = cluster.load_without(Some(SOURCE), 50).await?;
