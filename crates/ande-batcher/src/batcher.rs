@@ -23,10 +23,11 @@ use crate::{
     equivocation::EquivocationDetector,
     follower::Follower,
     keeper::{Keeper, Turns},
+    ledger::MAX_STEPS,
     poster::Poster,
     prepare::Preparer,
     submit::Submitter,
-    turn::{Pause, Waiting},
+    turn::{Pause, Waiting, step},
 };
 
 /// Longest time between two looks when nothing changes.
@@ -104,9 +105,7 @@ impl Batcher {
             "batcher started"
         );
         let Self { config, parts } = self;
-        let takeover = config.takeover * config.transactions(config.max_data_bytes);
-        parts.metrics.batcher_interval.set((config.interval + takeover).as_secs_f64());
-        let followed = follow(parts.clone(), config.enabled, shutdown.clone());
+        let followed = follow(config, parts.clone(), shutdown.clone());
         if !config.enabled {
             // There is nothing to warn of where no key pays.
             parts.metrics.l1_signer_balance.set(f64::NAN);
@@ -121,11 +120,9 @@ impl Batcher {
 }
 
 /// Cuts batches and keeps rows and settled heads up to date.
-///
-/// `pays`: whether this node's key pays for anything.
 async fn follow(
+    config: BatcherConfig,
     parts: BatcherParts,
-    pays: bool,
     shutdown: CancellationToken,
 ) -> Result<(), BatcherError> {
     let equivocations = equivocations(&parts);
@@ -139,12 +136,18 @@ async fn follow(
     let mut reported = None;
     let mut finalized = None;
     loop {
-        match ledger.extend().await {
-            Ok(cut) => metrics.settlement_created.inc_by(cut),
+        let cut = match ledger.extend().await {
+            Ok(cut) => cut,
             Err(error) if error.is_fatal() => return Err(error),
-            Err(error) => report(&mut reported, &error, "batches cannot be cut"),
-        }
+            Err(error) => {
+                report(&mut reported, &error, "batches cannot be cut");
+                0
+            }
+        };
+        metrics.settlement_created.inc_by(cut);
         let seen = view.borrow_and_update().clone();
+        let takeover = step(config.takeover, &seen) * config.transactions(config.max_data_bytes);
+        metrics.batcher_interval.set((config.interval + takeover).as_secs_f64());
         let complete = match follower.follow(&seen).await {
             Ok(complete) => {
                 reported = None;
@@ -161,7 +164,7 @@ async fn follow(
         };
         if housekeeping.is_none_or(|at| at.elapsed() >= HOUSEKEEPING) && seen.is_up() {
             housekeeping = Some(Instant::now());
-            keep_house(&transactions, pays, &seen, &metrics).await?;
+            keep_house(&transactions, config.enabled, &seen, &metrics).await?;
             let kept = u64::try_from(SIGNATURES_KEPT.as_millis()).unwrap_or(u64::MAX);
             ledger.store().forget_checkpoints(now_ms().saturating_sub(kept)).await?;
             ledger.store().forget_ended_l1_txs().await?;
@@ -176,7 +179,7 @@ async fn follow(
             let before = finalized.replace(tip.index).unwrap_or(tip.index);
             metrics.settlement_finalised.inc_by(tip.index.saturating_sub(before));
         }
-        if !complete && seen.tip.is_some() {
+        if cut == MAX_STEPS || (!complete && seen.tip.is_some()) {
             if shutdown.is_cancelled() {
                 return Ok(());
             }
@@ -226,6 +229,7 @@ async fn post(
         view: parts.view,
         metrics: parts.metrics,
         waiting: Waiting::default(),
+        taken_over: None,
         queued: BTreeSet::new(),
         pause: Pause::default(),
     };

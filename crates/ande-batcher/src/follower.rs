@@ -16,11 +16,9 @@ use crate::{
     BatcherError, Ledger,
     accepted::{Acceptance, Accepted, AcceptedBatch},
     equivocation::EquivocationDetector,
-    ledger::is_escape,
+    ledger::{MAX_STEPS, is_escape},
 };
 
-/// Batches brought up to date in one go, so that a long history does not hold up everything else.
-const MAX_STEPS: u64 = 64;
 /// Time after which an event that was not found is searched for again.
 const SEARCH_AGAIN: Duration = Duration::from_secs(60);
 /// Blocks whose logs an endpoint may show later than themselves.

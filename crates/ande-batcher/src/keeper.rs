@@ -134,10 +134,10 @@ impl Keeper {
     }
 
     /// Freezes the set of the epoch after the next, where the contract leaves that to its users: with
-    /// more than 16 candidates, whatever the size of the running set is.
+    /// more than 16 candidates, whatever the size of the running set is. It does not wait until the epoch's first batch is
+    /// final: the set would need finality twice.
     async fn freeze_next(&mut self, view: &L1View) -> Result<bool, BatcherError> {
-        let (Some(tip), Some(last), Some(config)) =
-            (view.final_tip, view.last_frozen_epoch, view.config)
+        let (Some(tip), Some(last), Some(config)) = (view.tip, view.last_frozen_epoch, view.config)
         else {
             return Ok(false);
         };
@@ -154,6 +154,12 @@ impl Keeper {
         }
         let wait = step(self.takeover, view);
         if !self.turns.freezing.is_over(next, rank.saturating_add(1), wait) {
+            return Ok(false);
+        }
+        // Mostly the contract has done it by itself. To send takes the turn of the batches.
+        let (call, at) = (AndeConsensus::lastFrozenEpochCall {}, BlockId::latest());
+        if self.transactions.client().call(self.consensus, &call, at).await? >= next {
+            self.turns.freezing.again();
             return Ok(false);
         }
         let input = AndeConsensus::freezeEpochCall { epoch: next }.abi_encode();

@@ -17,6 +17,10 @@ use crate::{BatcherError, CutRules, OpenBatch, attempt, background};
 /// Bytes of blocks that are read at once.
 const PAGE_BYTES: usize = 1 << 20;
 
+/// Batches that are cut, and as many that are followed, in one go. A long history must not hold up everything else, and
+/// what is cut after a batch that was accepted with another content is cut in vain.
+pub(crate) const MAX_STEPS: u64 = 64;
+
 /// The batches of this node's chain. Clones share one lock: rows are written one at a time.
 #[derive(Clone, Debug)]
 pub struct Ledger {
@@ -94,14 +98,14 @@ impl Ledger {
         last_tip(&self.inner.store, &self.genesis()).await
     }
 
-    /// Cuts every batch that the chain completes and stores it as created; returns how many.
+    /// Cuts the next batches that the chain completes, at most [`MAX_STEPS`], and stores them as created; returns how many.
     ///
     /// # Errors
     /// When the store fails or stored blocks do not form a batch.
-    pub async fn extend(&self) -> Result<u64, BatcherError> {
+    pub(crate) async fn extend(&self) -> Result<u64, BatcherError> {
         let mut count = 0;
         let mut open = self.inner.writing.lock().await;
-        while self.cut_one(&mut open).await? {
+        while count < MAX_STEPS && self.cut_one(&mut open).await? {
             count += 1;
             failpoint("batcher-after-create").await;
         }

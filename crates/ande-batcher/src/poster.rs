@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use alloy_primitives::Address;
+use ande_clock::now_ms;
 use ande_l1::{BlobBundle, L1View, TxTurn};
 use ande_primitives::BatchHeader;
 use ande_store::{BatchRow, BatchSummary, Store};
@@ -14,8 +15,8 @@ use crate::{
     BatcherError, Ledger,
     prepare::Preparer,
     steps::{Role, Step, steps},
-    submit::Submitter,
-    turn::{Pause, Waiting, posting_rank, step},
+    submit::{Posted, Submitter},
+    turn::{Pause, TakenOver, Waiting, posting_rank, step},
 };
 
 /// Pause before a batch is tried again whose turn has not come.
@@ -32,6 +33,7 @@ pub(crate) struct Poster {
     pub(crate) view: watch::Receiver<L1View>,
     pub(crate) metrics: Metrics,
     pub(crate) waiting: Waiting,
+    pub(crate) taken_over: Option<TakenOver>,
     pub(crate) pause: Pause,
     /// Batches that were sent behind others.
     pub(crate) queued: BTreeSet<u64>,
@@ -55,6 +57,7 @@ impl Poster {
             // Those whose turn it is come first when the layer is back.
             if matches!(error, BatcherError::Layer { .. }) {
                 self.waiting.again();
+                self.taken_over = None;
             }
         }
         self.pause.after(posted, "posting failed, trying again")
@@ -68,7 +71,9 @@ impl Poster {
         let accepted = self.queued.extract_if(..index, |_| true).count();
         self.metrics.settlement_included.inc_by(accepted as u64);
         let store = self.ledger.store();
-        let Some(BatchSummary { header, da, .. }) = store.batch_summary(index).await? else {
+        let Some(BatchSummary { header, da, created_at_ms, .. }) =
+            store.batch_summary(index).await?
+        else {
             return Ok(false);
         };
         // Until the follower replaced what extends another batch there is nothing to post.
@@ -81,7 +86,11 @@ impl Poster {
         };
         let transactions = self.preparer.config.transactions(da.size as usize);
         let step = step(self.takeover, &view).saturating_mul(transactions);
-        if !self.waiting.is_over(index, rank, step) {
+        let age = Duration::from_millis(now_ms().saturating_sub(created_at_ms));
+        let is_left = |last: TakenOver| {
+            last.is_followed_by((index, header.term), age, step.saturating_mul(rank))
+        };
+        if !self.waiting.is_over(index, rank, step) && !self.taken_over.is_some_and(is_left) {
             return Ok(false);
         }
         let Some(row) = store.batch(index).await?.filter(|row| row.header == header) else {
@@ -96,20 +105,23 @@ impl Poster {
         let posted = self.post(&row, bundle.as_ref()).await.inspect_err(|_| {
             self.metrics.contract_submit_failed.inc();
         })?;
-        if posted {
-            self.metrics.settlement_included.inc();
-            if rank > 0 {
-                self.metrics.settlement_recovered.inc();
-            }
+        if posted == Posted::Not {
+            return Ok(false);
         }
-        Ok(posted)
+        self.metrics.settlement_included.inc();
+        if rank > 0 {
+            self.metrics.settlement_recovered.inc();
+            self.taken_over =
+                (posted == Posted::ByThisNode).then_some(TakenOver { index, term: header.term });
+        }
+        Ok(true)
     }
 
     async fn post(
         &mut self,
         row: &BatchRow,
         bundle: Option<&Arc<BlobBundle>>,
-    ) -> Result<bool, BatcherError> {
+    ) -> Result<Posted, BatcherError> {
         let Self { preparer, submitter, queued, metrics, pause, .. } = self;
         if !queued.remove(&row.header.batch_index) {
             metrics.contract_submits.inc();
@@ -117,7 +129,7 @@ impl Poster {
                 metrics.contract_submit_retries.inc();
             }
             if !submitter.is_wanted(row).await? {
-                return Ok(false);
+                return Ok(Posted::Not);
             }
         }
         let turn = submitter.transactions.turn().await;
@@ -135,11 +147,12 @@ impl Poster {
                 }
                 std::future::pending().await
             };
-            if submitter.submit(&turn, row, step, meanwhile).await? {
-                return Ok(true);
+            let posted = submitter.submit(&turn, row, step, meanwhile).await?;
+            if posted != Posted::Not {
+                return Ok(posted);
             }
         }
-        Ok(false)
+        Ok(Posted::Not)
     }
 }
 

@@ -39,6 +39,15 @@ pub(crate) struct Submitter {
     pub(crate) metrics: Metrics,
 }
 
+/// What has become of a batch after one of its transactions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Posted {
+    Not,
+    /// The own transaction has no receipt yet.
+    BySomebody,
+    ByThisNode,
+}
+
 impl Submitter {
     pub(crate) fn coordinator(&self) -> Address {
         self.view.borrow().coordinators.present()
@@ -160,8 +169,8 @@ impl Submitter {
         }
     }
 
-    /// Sends a transaction of the batch and waits for its block, or until somebody else's posting is accepted; returns
-    /// whether the batch is accepted now. `meanwhile` runs while the transaction is on its way, and ends only with a
+    /// Sends a transaction of the batch and waits for its block, or until somebody else's posting is accepted.
+    /// `meanwhile` runs while the transaction is on its way, and ends only with a
     /// fatal error.
     pub(crate) async fn submit(
         &self,
@@ -169,7 +178,7 @@ impl Submitter {
         row: &BatchRow,
         Step { role, purpose, request }: &Step,
         meanwhile: impl Future<Output = BatcherError> + Send,
-    ) -> Result<bool, BatcherError> {
+    ) -> Result<Posted, BatcherError> {
         let index = row.header.batch_index;
         let content = row.header.content_hash();
         self.note_submitted(row).await?;
@@ -185,14 +194,14 @@ impl Submitter {
                 Ok(outcome) => outcome,
                 Err(TxError::WouldRevert(reverted)) => {
                     self.refused(row, &reverted).await?;
-                    return Ok(false);
+                    return Ok(Posted::Not);
                 }
                 Err(error) => return Err(error.into()),
             },
             // The open transaction is replaced by the next one or refused by the contract.
             () = accepted => {
                 info!(batch = index, "batch is accepted, own transaction is not waited for");
-                return Ok(true);
+                return Ok(Posted::BySomebody);
             }
             fatal = meanwhile => return Err(fatal),
         };
@@ -200,7 +209,7 @@ impl Submitter {
         match outcome.status {
             TxStatus::Succeeded if *role == Role::Stages => {
                 info!(batch = index, l1_block = outcome.block, transaction = %outcome.hash, "blobs staged");
-                Ok(false)
+                Ok(Posted::Not)
             }
             TxStatus::Succeeded => {
                 info!(batch = index, l1_block = outcome.block, transaction = %outcome.hash, gas = outcome.gas_used, "batch posted");
@@ -215,12 +224,12 @@ impl Submitter {
                     })
                     .await?;
                 self.wait_for_view(index).await;
-                Ok(true)
+                Ok(Posted::ByThisNode)
             }
             TxStatus::Reverted(reverted) => {
                 let reverted = reverted.unwrap_or_else(|| Reverted::decode(Default::default()));
                 self.refused(row, &reverted).await?;
-                Ok(false)
+                Ok(Posted::Not)
             }
         }
     }

@@ -4,14 +4,14 @@ use std::time::{Duration, Instant};
 
 use alloy_primitives::Address;
 use ande_l1::L1View;
-use ande_primitives::{BatchHeader, Committee, EpochSet, Skip};
+use ande_primitives::{BatchHeader, Committee, EpochSet, Skip, Term};
 use tracing::warn;
 
 use crate::BatcherError;
 
 /// Settlement blocks that a transaction is given at least, and the longest time that they count
-/// for.
-const TAKEOVER_BLOCKS: u32 = 3;
+/// for. On Ethereum its sender raises the fee after four.
+const TAKEOVER_BLOCKS: u32 = 5;
 const MAX_ON_ITS_WAY: Duration = Duration::from_secs(60);
 /// First and longest pause after a failed attempt.
 const MIN_PAUSE: Duration = Duration::from_millis(500);
@@ -34,6 +34,21 @@ pub(crate) fn posting_rank(set: &EpochSet, header: &BatchHeader, signer: Address
         let skip = Skip(first.saturating_add(*step));
         set.proposer_address(header.end_height, skip) == signer
     })
+}
+
+/// The last batch that this node has posted in the place of others.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TakenOver {
+    pub(crate) index: u64,
+    pub(crate) term: Term,
+}
+
+impl TakenOver {
+    /// Whether the same ones have left this batch too: it is their next one, and was cut so long ago that they had their
+    /// time. A new wait for each batch would let one proposer's backlog hold up posting for hours.
+    pub(crate) fn is_followed_by(self, batch: (u64, Term), age: Duration, wait: Duration) -> bool {
+        batch == (self.index + 1, self.term) && age >= wait
+    }
 }
 
 /// Place of `signer` in the order in which the members do a task that everyone may do; the order
@@ -131,6 +146,23 @@ mod tests {
     use ande_primitives::Member;
 
     use super::*;
+
+    #[test]
+    fn nobody_takes_over_before_a_higher_fee_had_its_chance() {
+        let slot = Duration::from_secs(12);
+        let view = L1View { block_time: Some(slot), ..L1View::default() };
+        assert!(step(Duration::ZERO, &view) >= ande_l1::TxConfig::default().resubmit_after + slot);
+    }
+
+    #[test]
+    fn only_the_overdue_next_batch_of_the_same_proposer_is_taken_over_at_once() {
+        let (term, wait) = (Term(3), Duration::from_secs(60));
+        let last = TakenOver { index: 7, term };
+        assert!(last.is_followed_by((8, term), wait, wait));
+        for (batch, age) in [((8, term), wait / 2), ((9, term), wait), ((8, Term(4)), wait)] {
+            assert!(!last.is_followed_by(batch, age, wait), "{batch:?} {age:?}");
+        }
+    }
 
     #[test]
     fn accusers_follow_each_other_without_the_offender_and_outsiders_come_last() {

@@ -241,7 +241,7 @@ metrics! {
     batcher_waiting: FloatGauge = "ande_da_waiting_seconds", "seconds",
         "Age of the oldest batch that the contract has not accepted, 0 without one";
     batcher_interval: FloatGauge = "ande_da_interval_seconds", "seconds",
-        "Longest time between two batches that is in order: `batcher.interval_ms`, and `batcher.takeover_ms` for each transaction of the largest batch";
+        "Longest time between two batches that is in order: `batcher.interval_ms`, and the wait before a takeover for each transaction of the largest batch";
 
     // External execution client.
     client_up: Gauge = "ande_execution_client_up", "flag",

@@ -308,7 +308,6 @@ async fn sets_of_large_committees_are_frozen_by_the_keepers() {
     let mut cluster = Cluster::start_some(17, 12, config).await;
     cluster.blocks(4).await;
     cluster.until(1, BatchState::Included).await;
-    cluster.l1.mine(3).await;
     let call = ande_contracts::AndeConsensus::lastFrozenEpochCall {};
     eventually("epoch 2 is frozen", async || {
         let at = alloy::eips::BlockId::latest();

@@ -71,7 +71,8 @@ pub struct RawBatcher {
     /// in none can become void. When absent twelve hours, or `interval_ms` and an hour if that is longer.
     /// With a `haltTimeout` below a day in the contract, at most five sixths of that.
     pub max_unposted_ms: Option<u64>,
-    /// Time after which the next validator in the schedule posts instead, milliseconds.
+    /// Time after which the next validator in the schedule posts instead, milliseconds. At least five settlement
+    /// blocks, as far as they take less than a minute.
     pub takeover_ms: u64,
 }
 
