@@ -16,7 +16,7 @@ use crate::{
     error::{EXIT_CODES, NodeError},
     node::{self, Sockets},
     phases::present,
-    probe, resync,
+    probe, resync, rewind,
 };
 
 /// Stack of a thread, of which only what is used takes memory. Futures are large where they are not
@@ -28,7 +28,8 @@ const AFTER_HELP: &str = "Every key of the file can be set by the environment: \
     Examples:\n  \
     ande-node --config node.toml --check-config\n  \
     ande-node --config node.toml --log debug\n  \
-    ande-node --config node.toml resync";
+    ande-node --config node.toml resync\n  \
+    ande-node --config node.toml rewind 1200";
 
 /// Exit codes as a line of help.
 #[must_use]
@@ -78,6 +79,14 @@ enum Command {
     /// with what the validators certified. The node must be stopped; an interrupted run is continued
     /// by the next start of the node.
     Resync,
+    /// Drops the blocks after the last honest one, on a node that has found a forgery
+    ///
+    /// The node then proves the state of that block, and goes on refusing later ones. It must be stopped. Copy its data
+    /// directory first if you want to keep the forged blocks. See docs/guardian.md.
+    Rewind {
+        /// The last honest block
+        block: u64,
+    },
 }
 
 /// Parses the command line, runs the node, and gives the exit code.
@@ -124,6 +133,7 @@ fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
         match cli.command {
             None => node::run(config, sockets).await,
             Some(Command::Resync) => resync_only(&present(config).await?).await,
+            Some(Command::Rewind { block }) => rewind_only(&present(config).await?, block).await,
         }
     });
     runtime.shutdown_timeout(std::time::Duration::from_secs(5));
@@ -144,6 +154,13 @@ fn raise_open_files() {
 async fn resync_only(config: &NodeConfig) -> Result<(), NodeError> {
     let height = resync::resync(config).await?;
     println!("the state was made again up to block {height}");
+    Ok(())
+}
+
+#[allow(clippy::print_stdout, reason = "the answer belongs on standard output")]
+async fn rewind_only(config: &NodeConfig, block: u64) -> Result<(), NodeError> {
+    rewind::rewind(config, ande_primitives::Height(block)).await?;
+    println!("the chain ends with block {block} now");
     Ok(())
 }
 

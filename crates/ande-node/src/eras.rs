@@ -48,13 +48,22 @@ pub(crate) async fn open_store(
         to = latest.0,
         "dropping blocks that are void in this era"
     );
-    // Both before the blocks: interrupted, the next start does it all again.
-    rewind_state(config, &store, to).await?;
-    remove(&config.data_dir.join(ENGINE_DIR)).map_err(|source| NodeError::Rewind { source })?;
-    store.rewind(to).await?;
+    drop_above(config, store, to).await?;
     let store = Store::open(&config.data_dir, identity).await?;
     info!(height = store.latest().0, "the chain goes on from the last settled block");
     Ok(store)
+}
+
+/// Drops the blocks above a height with what came of them, and closes the store.
+pub(crate) async fn drop_above(
+    config: &NodeConfig,
+    store: Store,
+    to: Height,
+) -> Result<(), NodeError> {
+    // Both before the blocks: interrupted, it can all be done again.
+    rewind_state(config, &store, to).await?;
+    remove(&config.data_dir.join(ENGINE_DIR)).map_err(|source| NodeError::Rewind { source })?;
+    Ok(store.rewind(to).await?)
 }
 
 /// Takes the state back to a block. Where its history is too short, the state goes, and the blocks make it

@@ -143,11 +143,19 @@ pub enum NodeError {
         #[source]
         source: Option<std::io::Error>,
     },
+    /// `rewind` is refused.
+    #[error("this node does not go back to block {to}: {reason}")]
+    NotRewound {
+        /// The block.
+        to: Height,
+        /// Why not.
+        reason: &'static str,
+    },
     /// The log of the consensus engine cannot be looked at.
     #[error("the log of the consensus engine cannot be read or repaired")]
     EngineLog(#[source] std::io::Error),
-    /// What a new era made void cannot be removed.
-    #[error("what is void in the new era cannot be removed")]
+    /// Blocks that are void or forged cannot be dropped.
+    #[error("what came of blocks that no longer count cannot be removed")]
     Rewind {
         /// Why.
         #[source]

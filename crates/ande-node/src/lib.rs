@@ -19,6 +19,7 @@ mod phases;
 mod probe;
 mod restore;
 mod resync;
+mod rewind;
 mod secrets;
 mod settled_sets;
 mod settlement;

@@ -3,15 +3,19 @@
 use std::{
     fs::{self, File},
     io::{self, Write as _},
-    path::PathBuf,
+    path::{Path, PathBuf},
 };
 
+use ande_primitives::Era;
 use ande_rpc::Draining;
 use ande_telemetry::Metrics;
 use tokio_util::sync::CancellationToken;
 use tracing::{error, warn};
 
 use super::Node;
+
+/// The findings that no new era ends.
+const LASTING: &str = "forgeries.txt";
 
 #[derive(Clone)]
 pub(super) struct Alarm {
@@ -23,11 +27,25 @@ pub(super) struct Alarm {
     file: PathBuf,
 }
 
+fn findings_file(data_dir: &Path, era: Era) -> PathBuf {
+    data_dir.join(format!("forgeries-{}.txt", era.0))
+}
+
+/// Has the findings of an era stop the node in all later ones too. False when it has made none.
+pub(crate) fn make_findings_last(data_dir: &Path, era: Era) -> io::Result<bool> {
+    let (of_era, lasting) = (findings_file(data_dir, era), data_dir.join(LASTING));
+    if of_era.exists() && !lasting.exists() {
+        fs::rename(of_era, &lasting)?;
+        ande_store::sync_parent(&lasting)?;
+    }
+    Ok(lasting.exists())
+}
+
 impl Alarm {
     /// It sounds at once if it did before this start.
     pub(super) fn of(node: &Node, draining: Draining) -> Self {
         let (metrics, freeze) = (node.metrics.clone(), node.freeze.clone());
-        let file = node.config.data_dir.join(format!("forgeries-{}.txt", node.era.0));
+        let file = findings_file(&node.config.data_dir, node.era);
         let alarm = Self { metrics, draining, freeze, file };
         alarm.kept().lines().for_each(|finding| alarm.sound(finding));
         alarm
@@ -58,12 +76,13 @@ impl Alarm {
     }
 
     fn kept(&self) -> String {
-        match fs::read(&self.file) {
+        let read = |file: PathBuf| match fs::read(file) {
             Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             // Only a finding makes the file.
-            Err(error) => format!("earlier findings cannot be read: {error}"),
-        }
+            Err(error) => format!("earlier findings cannot be read: {error}\n"),
+        };
+        read(self.file.with_file_name(LASTING)) + &read(self.file.clone())
     }
 
     fn keep(&self, finding: &str) -> io::Result<()> {

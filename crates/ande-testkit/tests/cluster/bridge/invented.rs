@@ -1,12 +1,17 @@
 //! A quorum delivers a deposit whose entry the queue never had.
 
-use alloy::{primitives::Bytes, sol_types::SolCall as _};
+use alloy::{
+    primitives::{Bytes, U64},
+    providers::Provider as _,
+    sol_types::SolCall as _,
+};
 use ande_contracts::AndeGate;
-use ande_devnet::{L2_CHAIN_ID, wait_until, wei};
+use ande_devnet::{L2_CHAIN_ID, node_binary, wait_until, wei};
 use ande_primitives::{ForcedTransaction, forced_accumulator};
 use ande_store::{ChainIdentity, Store};
-use ande_testkit::{Plan, TestCluster};
+use ande_testkit::{Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
+use serde_json::{Value, json};
 
 use super::{INSIDE, addresses, arrived, deposit, forgery::forge_root, gate, mismatches};
 use crate::devnet::BUSY;
@@ -18,11 +23,14 @@ async fn the_guardian_learns_the_last_block_before_an_invented_deposit() -> Resu
         .observed(async |cluster| {
             deposit(cluster, 0).await?;
             arrived(cluster).await?;
+            let honest = gate(cluster)?.provider().get_balance(INSIDE).await?;
             cluster.wait_in_sync(BUSY).await?;
             for node in 1..cluster.size() {
                 cluster.kill(node).await?;
                 invent_entry(cluster, node).await?;
             }
+            let refused = format!("{:?}", rewind(cluster, 1, 1).await);
+            ensure!(refused.contains("has found no forgery"), "{refused}");
             (1..cluster.size()).try_for_each(|node| cluster.restart(node))?;
             let forged = wait_until("the honest node follows", BUSY, async || {
                 let received = gate(cluster)?.Received_filter().from_block(0).query().await?;
@@ -39,12 +47,25 @@ async fn the_guardian_learns_the_last_block_before_an_invented_deposit() -> Resu
             // It could not find that again without the settlement chain.
             cluster.processes().anvil().stop().await?;
             cluster.kill(0).await?;
+            for _ in 0..2 {
+                rewind(cluster, 0, forged - 1).await?;
+            }
             cluster.restart(0)?;
             let found = wait_until("it answers", BUSY, async || Ok(mismatches(cluster, 0).await));
             ensure!(found.await? > 0, "the findings are lost");
+            let proof = cluster
+                .rpc(0)?
+                .call::<Value>("eth_getProof", json!([INSIDE, [], U64::from(forged - 1)]))
+                .await?;
+            ensure!(proof["balance"] == json!(honest), "{proof}");
             Ok(())
         })
         .await
+}
+
+async fn rewind(cluster: &TestCluster, node: usize, block: u64) -> Result<String> {
+    let words = ["--config", "node.toml", "rewind", &block.to_string()].map(str::to_owned);
+    run_program(&node_binary()?, &words, cluster.node(node)?.dir()).await
 }
 
 /// Adds an entry of the bridge to the queue of a stopped node.
