@@ -10,6 +10,8 @@ use crate::blocks::HEADER_HEIGHT;
 
 /// Longest time for a block to arrive, beside the wait for it.
 const TRANSFER: Duration = Duration::from_secs(15);
+/// Longest time after that wait for the answer to begin. A source that vanishes without a word shows in no other way.
+const OVERDUE: Duration = Duration::from_secs(4);
 
 /// Why a source is left.
 #[derive(Debug, thiserror::Error)]
@@ -17,6 +19,9 @@ pub enum SourceError {
     /// It does not answer, or too slowly.
     #[error(transparent)]
     Http(reqwest::Error),
+    /// Its answer does not come when its wait for a block is over.
+    #[error("it does not answer")]
+    Silent,
     /// It has removed the block, or never had it.
     #[error(
         "it does not keep blocks that old; `ande snapshot fetch` gets the state of a newer one"
@@ -47,7 +52,7 @@ impl SourceError {
     /// Whether the same question may have another answer in a moment.
     pub(crate) fn is_passing(&self) -> bool {
         match self {
-            Self::Http(_) => true,
+            Self::Http(_) | Self::Silent => true,
             Self::Status(status) => {
                 status.is_server_error() || *status == StatusCode::TOO_MANY_REQUESTS
             }
@@ -80,7 +85,9 @@ pub(crate) async fn get(
         url.set_query(Some(&format!("wait={wait}")));
     }
     let limit = TRANSFER + Duration::from_secs(wait);
-    let response = http.get(url).timeout(limit).send().await?;
+    let begins = if wait > 0 { OVERDUE + Duration::from_secs(wait) } else { limit };
+    let response = tokio::time::timeout(begins, http.get(url).timeout(limit).send()).await;
+    let response = response.map_err(|_| SourceError::Silent)??;
     let latest = response.headers().get(HEADER_HEIGHT).and_then(|value| value.to_str().ok());
     let latest = latest.and_then(|text| text.parse().ok()).map(Height);
     match (response.status(), latest) {
@@ -95,4 +102,19 @@ pub(crate) async fn get(
     let commit =
         Commit::from_canonical(&bytes).map_err(|error| SourceError::Wrong(error.to_string()))?;
     Ok((latest.unwrap_or(height).max(height), Some(commit)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_source_that_vanishes_is_given_up_soon_after_its_wait() {
+        let mute = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let source = format!("http://{}", mute.local_addr().unwrap()).parse().unwrap();
+        let (http, begun) =
+            (ande_peer::http_client(10 * TRANSFER).unwrap(), tokio::time::Instant::now());
+        let error = get(&http, &source, Height(1), 10).await.unwrap_err();
+        assert!(error.is_passing() && begun.elapsed() < TRANSFER, "{error}");
+    }
 }

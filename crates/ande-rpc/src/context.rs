@@ -1,16 +1,12 @@
 //! What every method gets: the services, and what is derived from them once.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-    time::Instant,
-};
+use std::{collections::BTreeSet, sync::Arc, time::Instant};
 
 use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::{B256, keccak256};
 use ande_consensus::Heads;
 use ande_http::AnswerBudget;
-use ande_primitives::{Commit, Domain, EpochSet, Height, NodeId};
+use ande_primitives::{Commit, Domain, EpochSet, Height, Member};
 use ande_telemetry::BuildLabels;
 use tokio::sync::{Semaphore, watch};
 
@@ -167,17 +163,13 @@ impl Context {
         let posted = l1.tip.map_or(Height(0), |tip| tip.end_height);
         let claimed = set.map_or(Height(0), |set| {
             let peers = self.services.peers.borrow();
-            let ids: BTreeMap<NodeId, u32> =
-                l1.validators.iter().map(|info| (info.node_id, info.id)).collect();
-            let weight_of = |node: &NodeId| {
-                let id = ids.get(node)?;
-                set.committee.members().iter().find(|member| member.id == *id)
+            // From the members: anybody can register the node id of another.
+            let claim_of = |member: &Member| {
+                let node = l1.endpoint_of(member)?.node_id;
+                let hello = peers.get(&node).filter(|_| node != self.services.info.node_id)?;
+                Some((hello.height, member.weight))
             };
-            let mut claims: Vec<(Height, u64)> = peers
-                .iter()
-                .filter(|(node, _)| **node != self.services.info.node_id)
-                .filter_map(|(node, hello)| Some((hello.height, weight_of(node)?.weight)))
-                .collect();
+            let mut claims: Vec<_> = set.committee.members().iter().filter_map(claim_of).collect();
             claims.sort_unstable_by(|a, b| b.cmp(a));
             let may_lie =
                 if set.quorum.is_majority() { 0 } else { set.committee.total_weight() / 3 };

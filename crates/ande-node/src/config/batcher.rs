@@ -36,7 +36,8 @@ pub enum RawData {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RawBatcher {
-    /// Whether this node posts when it is the proposer. It signs checkpoints either way.
+    /// Whether this node sends transactions to the settlement chain: batches, evidence, and those by which its validator
+    /// leaves jail and keeps its seat after a halt. It signs checkpoints either way.
     pub enabled: bool,
     /// Longest time between batches while there are blocks, milliseconds.
     pub interval_ms: u64,

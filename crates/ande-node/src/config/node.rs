@@ -214,6 +214,13 @@ impl NodeConfig {
         let keys = c.keys(raw.keys);
         let p2p = c.p2p(raw.p2p, keys.validator.is_none());
         let mut batcher = c.batcher(&raw.batcher, settles, raw.celestia.is_some());
+        if settles && keys.validator.is_some() && !batcher.enabled {
+            c.remarks.push(
+                "with batcher.enabled = false this validator does not leave jail or keep its seat after a halt by itself: \
+                 see `ande validator unjail` and `confirm-presence`"
+                    .into(),
+            );
+        }
         batcher.enabled &= keys.validator.is_some();
         let config = Self {
             file: PathBuf::new(),

@@ -42,6 +42,13 @@ impl Checker {
                 "p2p.advertise = \"{advertise}\" is not host:port that other nodes can reach"
             ));
         }
+        // Names are dialled over IPv4, and a listener of IPv6 takes nothing else.
+        if !follows && listen.is_ipv6() != advertise.starts_with('[') {
+            self.remarks.push(format!(
+                "p2p.listen = \"{listen}\" and p2p.advertise = \"{advertise}\" are not of one IP version, and a name \
+                 counts as IPv4: no node can connect, unless something between them translates"
+            ));
+        }
         P2pConfig { listen, advertise }
     }
 }
@@ -55,4 +62,27 @@ fn is_host_port(text: &str) -> bool {
         .bytes()
         .all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'-' | b'[' | b']' | b':'));
     port_ok && dialable && plain
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::checker::checked;
+
+    #[test]
+    fn a_listener_that_the_advertised_address_does_not_reach_is_remarked_on() {
+        for (listen, advertise, remarks) in [
+            ("0.0.0.0:1", "node.example:1", 0),
+            ("[::]:1", "[2001:db8::1]:1", 0),
+            ("0.0.0.0:1", "[2001:db8::1]:1", 1),
+            ("[::]:1", "node.example:1", 1),
+        ] {
+            let raw = RawP2p { listen: listen.into(), advertise: Some(advertise.into()) };
+            let said = checked(None, |checker| {
+                checker.p2p(raw, false);
+                checker.remarks.len()
+            });
+            assert_eq!(said.unwrap(), remarks, "{listen} {advertise}");
+        }
+    }
 }
