@@ -17,6 +17,8 @@ use crate::L1Error;
 
 /// Purpose of transactions that do nothing.
 const CANCEL: &str = "cancel";
+/// Seconds without a block after which the endpoints count as cut off from the settlement chain.
+const STALE: u64 = 60;
 
 impl TxManager {
     /// Journals and sends the first transaction of a fresh nonce.
@@ -230,7 +232,10 @@ impl TxManager {
         let old = self.highest_fees(slot)?;
         let suggested = self.suggested(draft.blobs.is_some()).await?;
         // More would not help, and would be paid when the endpoints work again.
-        if last.purpose == purpose && old.cover(suggested) && self.is_shut_out(&last).await? {
+        if last.purpose == purpose
+            && old.cover(suggested)
+            && (self.is_shut_out(&last).await? || self.waits_for_blocks(&last).await?)
+        {
             return Ok(());
         }
         match suggested.replacing(old).check(&self.inner.config.fees) {
@@ -246,6 +251,13 @@ impl TxManager {
             Err(other) => return Err(other),
         }
         Ok(())
+    }
+
+    /// Whether no block has come of late, and no pool wants more for a transaction that is sent again now.
+    async fn waits_for_blocks(&self, row: &L1TxRow) -> Result<bool, TxError> {
+        let age =
+            (now_ms() / 1_000).saturating_sub(self.inner.client.latest_block().await?.timestamp);
+        Ok(age > STALE && self.offer(row).await? != Broadcast::Underpriced)
     }
 
     /// Whether nothing of an open nonce is known to be there to be replaced.

@@ -550,6 +550,22 @@ async fn fees_do_not_rise_while_no_pool_takes_the_transaction() {
 }
 
 #[tokio::test]
+async fn fees_do_not_rise_while_no_block_comes() {
+    let setup = Setup::new().await;
+    setup.l1.rpc("anvil_setTime", [ande_clock::now_ms() / 1_000 - 600]).await;
+    setup.l1.mine(1).await;
+    setup.l1.automine(false).await;
+    let pool = Liar::start(setup.l1.anvil.url()).await;
+    let manager = setup.manager_over(&pool, TxConfig { resubmit_after: Duration::ZERO, ..quick() });
+    let request = nothing(None);
+    tokio::select! {
+        outcome = manager.send("waits", &request) => panic!("{outcome:?}"),
+        () = eventually("many looks", async || (pool.asked() > 100).then_some(())) => {}
+    }
+    assert_eq!(setup.store.l1_txs_for("waits").await.unwrap().len(), 1);
+}
+
+#[tokio::test]
 async fn what_no_pool_has_taken_gives_its_nonce_away_at_the_usual_fees() {
     let setup = Setup::new().await;
     let pool = Liar::start(setup.l1.anvil.url()).await;
