@@ -308,6 +308,8 @@ async fn sets_of_large_committees_are_frozen_by_the_keepers() {
     let mut cluster = Cluster::start_some(17, 12, config).await;
     cluster.blocks(4).await;
     cluster.until(1, BatchState::Included).await;
+    // Blocks come quickly, and the batch is not final yet.
+    cluster.l1.mine(1).await;
     let call = ande_contracts::AndeConsensus::lastFrozenEpochCall {};
     eventually("epoch 2 is frozen", async || {
         let at = alloy::eips::BlockId::latest();

@@ -21,7 +21,7 @@ fn middle(answers: &[&NodeStatus]) -> Option<u64> {
 pub(super) fn block_ahead(answers: &[&NodeStatus]) -> Option<u64> {
     let latest = answers.iter().filter_map(|node| node.blocks.first()).map(|it| it.timestamp_ms);
     let ahead = latest.max()?.saturating_sub(middle(answers)?);
-    (ahead > CLOCK_SKEW_MS).then_some(ahead)
+    (ahead > 2 * CLOCK_SKEW_MS).then_some(ahead)
 }
 
 /// Who is far from the middle of all clocks.

@@ -53,7 +53,7 @@ pub(super) fn why_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> (Cause
             "clocks went back: no block after {latest}, which is {} ahead of the nodes' clocks; \
              none votes for the next one before that is {}; height {}, round {}",
             time(ahead),
-            time(CLOCK_SKEW_MS),
+            time(2 * CLOCK_SKEW_MS),
             consensus.height,
             consensus.round
         );

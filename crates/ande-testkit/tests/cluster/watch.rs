@@ -21,8 +21,8 @@ const BUSY: Duration = Duration::from_secs(120);
 const ALL: [usize; 4] = [0, 1, 2, 3];
 /// How late a block may be: less than a proposer is waited for.
 const PATIENCE: &str = "500ms";
-/// How far the clocks run ahead. Nobody votes for blocks that are more than 5 s ahead of its own.
-const AHEAD_SECS: u32 = 12;
+/// How far the clocks run ahead. Nobody votes for blocks that are more than 10 s ahead of its own.
+const AHEAD_SECS: u32 = 17;
 
 /// Runs `ande` over the nodes at `indexes`; its exit code and what it printed.
 pub(crate) async fn ande(

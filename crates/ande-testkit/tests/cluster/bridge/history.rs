@@ -57,6 +57,7 @@ async fn no_fault_changes_what_users_have_by_a_wei() -> Result<()> {
                 cluster.say(&format!("after {fault:?} and kill -9 of all nodes: {sums}"));
             }
             let after_faults = cluster.height().await;
+            cluster.say(&check_rewards(cluster, first_paid).await?);
             let words =
                 ["batches", "--config", "node.toml", "--last", "9999", "--json"].map(str::to_owned);
             let listed = run_program(&cli_binary()?, &words, cluster.node(0)?.dir()).await?;
@@ -74,7 +75,6 @@ async fn no_fault_changes_what_users_have_by_a_wei() -> Result<()> {
             claim_all(cluster, 3).await?;
             collect_all(cluster).await?;
             cluster.say(&format!("after restore and snapshots: {}", check_sums(cluster).await?));
-            cluster.say(&check_rewards(cluster, first_paid).await?);
             forge_deposit(cluster).await
         })
         .await
@@ -208,13 +208,11 @@ async fn claim_all(cluster: &TestCluster, node: usize) -> Result<()> {
 
 /// All validators take a stranger's entry for the bridge's: their blocks and roots agree.
 async fn forge_deposit(cluster: &mut TestCluster) -> Result<()> {
-    restart_all(cluster, &[("ANDE_FAILPOINT".into(), "forced-as-messages:corrupt".into())]).await?;
+    let corrupt = ("ANDE_FAILPOINT".into(), "forced-as-messages:corrupt".into());
+    restart_all(cluster, std::slice::from_ref(&corrupt)).await?;
     queue_as_stranger(cluster).await?;
     for times in [1, 2] {
-        for node in [0, 3] {
-            let found = async || Ok(mismatches(cluster, node).await.filter(|found| *found == 1));
-            wait_until("the watch finds a deposit that nobody made", BUSY, found).await?;
-        }
+        finds_the_forgery(cluster, 0).await?;
         let last = gate(cluster)?.Received_filter().from_block(0).query().await?.pop();
         let forged = last.and_then(|(_, log)| log.block_number).wrap_err("nothing arrived")?;
         let finding = format!("forged deposits after block {}, up to {forged}", forged - 1);
@@ -225,5 +223,14 @@ async fn forge_deposit(cluster: &mut TestCluster) -> Result<()> {
         wait_until(&format!("start {times} of the node says: {finding}"), BUSY, said).await?;
         restart_all(cluster, &[]).await?;
     }
-    Ok(())
+    // The one that began with a state may have missed the block, and the others' engines have stopped.
+    cluster.kill(3).await?;
+    let env = [corrupt, ("ANDE_FOLLOW__SOURCES".into(), cluster.node(0)?.rpc_url())];
+    cluster.processes().start_node_with(3, &env)?;
+    finds_the_forgery(cluster, 3).await
+}
+
+async fn finds_the_forgery(cluster: &TestCluster, node: usize) -> Result<()> {
+    let found = async || Ok(mismatches(cluster, node).await.filter(|found| *found == 1).map(drop));
+    wait_until("the watch finds a deposit that nobody made", BUSY, found).await
 }
