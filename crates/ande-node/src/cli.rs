@@ -79,13 +79,16 @@ enum Command {
     /// with what the validators certified. The node must be stopped; an interrupted run is continued
     /// by the next start of the node.
     Resync,
-    /// Drops the blocks after the last honest one, on a node that has found a forgery
+    /// Drops the blocks after the last honest one, and keeps the node there
     ///
-    /// The node then proves the state of that block, and goes on refusing later ones. It must be stopped. Copy its data
-    /// directory first if you want to keep the forged blocks. See docs/guardian.md.
+    /// For a node that has found a forgery. It then proves the state of that block, takes no later one, and ignores new
+    /// eras. It must be stopped. Copy its data directory first. See docs/guardian.md.
     Rewind {
         /// The last honest block
         block: u64,
+        /// Also without a finding, for a rollup that ends
+        #[arg(long)]
+        force: bool,
     },
 }
 
@@ -133,7 +136,9 @@ fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
         match cli.command {
             None => node::run(config, sockets).await,
             Some(Command::Resync) => resync_only(&present(config).await?).await,
-            Some(Command::Rewind { block }) => rewind_only(&present(config).await?, block).await,
+            Some(Command::Rewind { block, force }) => {
+                rewind_only(&present(config).await?, block, force).await
+            }
         }
     });
     runtime.shutdown_timeout(std::time::Duration::from_secs(5));
@@ -158,8 +163,8 @@ async fn resync_only(config: &NodeConfig) -> Result<(), NodeError> {
 }
 
 #[allow(clippy::print_stdout, reason = "the answer belongs on standard output")]
-async fn rewind_only(config: &NodeConfig, block: u64) -> Result<(), NodeError> {
-    rewind::rewind(config, ande_primitives::Height(block)).await?;
+async fn rewind_only(config: &NodeConfig, block: u64, force: bool) -> Result<(), NodeError> {
+    rewind::rewind(config, ande_primitives::Height(block), force).await?;
     println!("the chain ends with block {block} now");
     Ok(())
 }

@@ -18,7 +18,7 @@ use crate::{
     config::{ExecutorConfig, NodeConfig},
     error::NodeError,
     execution::STATE_DIR,
-    node::Sockets,
+    node::{Sockets, is_held},
     resync::{remove, remove_whole},
 };
 
@@ -40,7 +40,8 @@ pub(crate) async fn open_store(
         let clusters = cluster::known(&config.clusters, &store).await?;
         cluster::store_sets(&clusters, &store).await?;
     }
-    let Some(first) = store.void_from().await? else { return Ok(store) };
+    let void = store.void_from().await?.filter(|_| !is_held(&config.data_dir));
+    let Some(first) = void else { return Ok(store) };
     let (to, latest) = (Height(first.0.saturating_sub(1)), store.latest());
     warn!(
         era = store.era().0,

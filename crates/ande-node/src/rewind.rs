@@ -1,4 +1,4 @@
-//! Takes a node that has found a forgery back to the last honest block.
+//! Takes a node back to the last block by which a bridge pays.
 
 use ande_primitives::Height;
 use ande_store::Store;
@@ -9,15 +9,15 @@ use crate::{
     eras::drop_above,
     error::NodeError,
     execution::Genesis,
-    node::{identity, make_findings_last},
+    node::{hold, identity},
 };
 
-/// Drops the blocks after this one from a stopped node. Only the newest states can be proved, and a forged deposit shows
-/// many blocks later.
+/// Drops the blocks after this one from a stopped node, and holds it there. Only the newest states can be proved,
+/// and the users of a bridge need those proofs two months later. `force` does it without a finding.
 ///
 /// # Errors
 /// The node runs, has found no forgery, lacks the block, or its state cannot go back.
-pub(crate) async fn rewind(config: &NodeConfig, to: Height) -> Result<(), NodeError> {
+pub(crate) async fn rewind(config: &NodeConfig, to: Height, force: bool) -> Result<(), NodeError> {
     init_tracing(&config.log)?;
     let genesis_hash = Genesis::read(config)?.payload().hash();
     let store = Store::open(&config.data_dir, identity(config, genesis_hash)).await?;
@@ -25,9 +25,14 @@ pub(crate) async fn rewind(config: &NodeConfig, to: Height) -> Result<(), NodeEr
     if store.commit_at(to).await?.is_none() {
         return refused("it does not have that block");
     }
-    let has_findings = make_findings_last(&config.data_dir, store.era());
-    if !has_findings.map_err(|source| NodeError::Rewind { source })? {
-        return refused("it has found no forgery, and would take the later blocks again");
+    if !config.settles() {
+        return refused("it has no contracts, or has left them");
+    }
+    let is_held = hold(&config.data_dir, store.era(), force.then_some("held by `rewind --force`"));
+    if !is_held.map_err(|source| NodeError::Rewind { source })? {
+        return refused(
+            "it has found no forgery; with --force it stays at that block all the same",
+        );
     }
     match drop_above(config, store, to).await {
         Err(NodeError::CannotRewind { .. }) => {

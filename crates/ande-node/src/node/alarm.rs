@@ -31,14 +31,28 @@ fn findings_file(data_dir: &Path, era: Era) -> PathBuf {
     data_dir.join(format!("forgeries-{}.txt", era.0))
 }
 
-/// Has the findings of an era stop the node in all later ones too. False when it has made none.
-pub(crate) fn make_findings_last(data_dir: &Path, era: Era) -> io::Result<bool> {
+/// Whether the node stays with the blocks that it has, in all eras.
+pub(crate) fn is_held(data_dir: &Path) -> bool {
+    data_dir.join(LASTING).exists()
+}
+
+/// [Holds](is_held) the node by the findings of an era, or else by this one. False when there is none.
+pub(crate) fn hold(data_dir: &Path, era: Era, finding: Option<&str>) -> io::Result<bool> {
     let (of_era, lasting) = (findings_file(data_dir, era), data_dir.join(LASTING));
-    if of_era.exists() && !lasting.exists() {
-        fs::rename(of_era, &lasting)?;
-        ande_store::sync_parent(&lasting)?;
+    match finding {
+        _ if lasting.exists() => {}
+        _ if of_era.exists() => fs::rename(of_era, &lasting)?,
+        Some(finding) => keep(&lasting, finding)?,
+        None => return Ok(false),
     }
-    Ok(lasting.exists())
+    ande_store::sync_parent(&lasting).map(|()| true)
+}
+
+fn keep(path: &Path, finding: &str) -> io::Result<()> {
+    let mut file = File::options().append(true).create(true).open(path)?;
+    file.write_all(format!("{finding}\n").as_bytes())?;
+    file.sync_all()?;
+    ande_store::sync_parent(path)
 }
 
 impl Alarm {
@@ -56,7 +70,7 @@ impl Alarm {
         if self.kept().lines().any(|kept| kept == finding) {
             return;
         }
-        if let Err(error) = self.keep(&finding) {
+        if let Err(error) = keep(&self.file, &finding) {
             warn!(%error, "the finding cannot be kept for the next start");
         }
         self.sound(&finding);
@@ -83,12 +97,5 @@ impl Alarm {
             Err(error) => format!("earlier findings cannot be read: {error}\n"),
         };
         read(self.file.with_file_name(LASTING)) + &read(self.file.clone())
-    }
-
-    fn keep(&self, finding: &str) -> io::Result<()> {
-        let mut file = File::options().append(true).create(true).open(&self.file)?;
-        file.write_all(format!("{finding}\n").as_bytes())?;
-        file.sync_all()?;
-        ande_store::sync_parent(&self.file)
     }
 }

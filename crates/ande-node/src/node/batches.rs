@@ -97,9 +97,9 @@ pub(super) async fn start(
             ended => ended,
         }
     });
-    services.spawn(
-        "era",
-        eras::watch_era(node.l1.clone(), node.store.clone(), node.era, node.stop.clone()),
-    );
+    if !super::is_held(&config.data_dir) {
+        let era = eras::watch_era(node.l1.clone(), store.clone(), node.era, node.stop.clone());
+        services.spawn("era", era);
+    }
     Ok(checkpoints)
 }

@@ -22,7 +22,7 @@ mod surface;
 
 use std::{sync::Arc, time::Duration};
 
-pub(crate) use alarm::make_findings_last;
+pub(crate) use alarm::{hold, is_held};
 use alloy_primitives::B256;
 use ande_consensus::{
     Application as _, ConsensusSigner, EngineError, EnginePhase, NoSigner, Transfer,

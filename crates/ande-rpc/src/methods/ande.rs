@@ -5,10 +5,10 @@ use std::sync::Arc;
 use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::B256;
 use ande_consensus::Parent;
-use ande_primitives::{Epoch, EpochSet, Height, Skip, inclusion_proof};
+use ande_primitives::{Epoch, EpochSet, Era, Height, Skip, inclusion_proof};
 use serde_json::Value;
 
-use super::args::Args;
+use super::args::{Args, missing};
 use crate::{
     RpcError,
     chain::{Reference, locate},
@@ -46,10 +46,14 @@ pub(crate) async fn get_validators(
     context: Arc<Context>,
     args: Args,
 ) -> Result<Option<CommitteeView>, RpcError> {
-    let set = match args.number(0)? {
-        Some(epoch) if epoch > MAX_STORED => None,
-        Some(epoch) => context.services.store.set(Epoch(epoch)).await?,
-        None => context.current_set().await?,
+    let store = &context.services.store;
+    let set = match (args.number(0)?, args.number(1)?.map(u32::try_from)) {
+        (Some(epoch), _) if epoch > MAX_STORED => None,
+        (Some(epoch), None) => store.set(Epoch(epoch)).await?,
+        (Some(epoch), Some(Ok(era))) => store.set_in(Era(era), Epoch(epoch)).await?,
+        (Some(_), Some(Err(_))) => None,
+        (None, None) => context.current_set().await?,
+        (None, Some(_)) => return Err(missing(0)),
     };
     Ok(set.map(|set| CommitteeView::from(&*set)))
 }

@@ -121,7 +121,7 @@ impl Table {
         self.add("rpc_modules", 0, node::rpc_modules)?;
         self.add("ande_status", 0, ande::get_status)?;
         self.add("ande_getCertificate", 1, ande::get_certificate)?;
-        self.add("ande_getValidators", 1, ande::get_validators)?;
+        self.add("ande_getValidators", 2, ande::get_validators)?;
         self.add("ande_getSchedule", 2, ande::get_schedule)?;
         self.add("ande_getBatch", 1, ande::get_batch)?;
         self.add("ande_getBatches", 2, ande::get_batches)?;

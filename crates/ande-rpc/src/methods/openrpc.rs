@@ -42,7 +42,15 @@ fn methods() -> Vec<Value> {
         method(
             "ande_getValidators",
             "The frozen validator set of an epoch; null while it is unknown",
-            &[("epoch", "The epoch being decided if left out", component("Count"), false)],
+            &[
+                ("epoch", "The epoch being decided if left out", component("Count"), false),
+                (
+                    "era",
+                    "The last one with that epoch if left out; a relaunch freezes it anew",
+                    component("Count"),
+                    false,
+                ),
+            ],
             nullable(component("Committee")),
         ),
         method(

@@ -20,7 +20,7 @@ pub(crate) struct SignatureView {
 ///
 /// To verify: `keccak256(headerBytes) == blockHash`; `header.executionHash` is the hash of the
 /// Ethereum block; `voteDigest` is the EIP-712 digest of `typedData`; every signature recovers to
-/// its signer; the signers are in the set of `header.epoch` that the contract froze and have more
+/// its signer; the signers are in the set that the contract froze for `header.epoch` in `header.era` and have more
 /// than two thirds of its weight. A node that was restored from the settlement chain has no
 /// signatures for older blocks: those for the next block that has some prove them, through
 /// `header.parentHash`.

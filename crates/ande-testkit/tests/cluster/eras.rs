@@ -2,11 +2,15 @@
 
 use std::time::{Duration, Instant};
 
-use alloy::providers::Provider as _;
-use ande_devnet::{BANK_KEY, wait_until};
+use alloy::{
+    primitives::{Address, U64},
+    providers::Provider as _,
+};
+use ande_devnet::{BANK_KEY, node_binary, wait_until};
 use ande_l1::test_support::{Liar, Lie};
-use ande_testkit::{Plan, TestCluster, cast};
+use ande_testkit::{Plan, TestCluster, cast, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
+use serde_json::{Value, json};
 
 use crate::{
     endpoints::read_over,
@@ -109,6 +113,31 @@ async fn chain_goes_on_from_an_escape_batch_with_what_it_consumed() -> Result<()
         .await
 }
 
+/// `ande-node rewind` for a stopped node.
+pub(crate) async fn rewind(cluster: &TestCluster, node: usize, words: &[&str]) -> Result<String> {
+    let words = ["--config", "node.toml", "rewind"].iter().chain(words);
+    let words: Vec<String> = words.map(|word| (*word).to_owned()).collect();
+    run_program(&node_binary()?, &words, cluster.node(node)?.dir()).await
+}
+
+/// A stopped node is held at a block that era 1 makes void, and let go again.
+async fn proves_a_void_block(cluster: &mut TestCluster, node: usize, block: u64) -> Result<()> {
+    rewind(cluster, node, &["--force", &block.to_string()]).await?;
+    // It learns of the era, and it starts in it.
+    for _ in 0..2 {
+        cluster.restart(node)?;
+        let (rpc, asked) = (cluster.rpc(node)?, json!([Address::ZERO, [], U64::from(block)]));
+        wait_until("it proves the block in the new era", LIMIT, async || {
+            let knows = cluster.status(node).await.is_ok_and(|status| status["l1"]["era"] == 1);
+            Ok(rpc.call::<Value>("eth_getProof", asked.clone()).await.ok().filter(|_| knows))
+        })
+        .await?;
+        cluster.kill(node).await?;
+    }
+    std::fs::remove_file(cluster.node(node)?.dir().join("data/forgeries.txt"))?;
+    cluster.restart(node)
+}
+
 /// Has a node begin with a state, over an endpoint that no longer has the settlement chain's state of now.
 async fn begin_without_old_sets(cluster: &mut TestCluster, node: usize) -> Result<Liar> {
     const KEPT: u64 = 32;
@@ -136,6 +165,7 @@ async fn halted_chain_goes_on_from_its_last_batch_after_a_relaunch() -> Result<(
             let report = load.finish().await?;
             cluster.wait_in_sync(LIMIT).await?;
             cluster.kill(LATE).await?;
+            cluster.kill(1).await?;
             let (dir, file) =
                 (cluster.node(LATE)?.dir().to_owned(), cluster.dir().join("void.snapshot"));
             let exported = done("export", &dir, &file).await?;
@@ -144,6 +174,7 @@ async fn halted_chain_goes_on_from_its_last_batch_after_a_relaunch() -> Result<(
             let contract = cluster.consensus()?;
             ensure!(contract.era().call().await? == 1, "no era began");
             ensure!(!contract.launched().call().await?, "still launched");
+            proves_a_void_block(cluster, 1, tip.endHeight + 1).await?;
 
             // The blocks that are in no batch are void; there is no set for others.
             for node in (0..cluster.size()).filter(|node| *node != LATE) {
@@ -179,6 +210,13 @@ async fn halted_chain_goes_on_from_its_last_batch_after_a_relaunch() -> Result<(
             ensure!(last > tip.batchIndex, "no batch of the new era");
             let header = cluster.chain(LATE)?.block(first).await?.wrap_err("a block")?.header;
             ensure!(header.era.0 == 1, "block {first} is of era {}", header.era);
+            for era in [0, 1] {
+                let set: Value = cluster
+                    .rpc(0)?
+                    .call("ande_getValidators", json!([header.epoch.0, era]))
+                    .await?;
+                ensure!(set["era"] == era, "{set}");
+            }
             verify_up_to(cluster, top).await?;
             // Blocks of both eras, each proved by the validators of its own.
             restore_one(cluster, LATE).await?;

@@ -6,15 +6,15 @@ use alloy::{
     sol_types::SolCall as _,
 };
 use ande_contracts::AndeGate;
-use ande_devnet::{L2_CHAIN_ID, node_binary, wait_until, wei};
+use ande_devnet::{L2_CHAIN_ID, wait_until, wei};
 use ande_primitives::{ForcedTransaction, forced_accumulator};
 use ande_store::{ChainIdentity, Store};
-use ande_testkit::{Plan, TestCluster, run_program};
+use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::{INSIDE, addresses, arrived, deposit, forgery::forge_root, gate, mismatches};
-use crate::devnet::BUSY;
+use crate::{devnet::BUSY, eras::rewind};
 
 #[tokio::test]
 async fn the_guardian_learns_the_last_block_before_an_invented_deposit() -> Result<()> {
@@ -29,7 +29,7 @@ async fn the_guardian_learns_the_last_block_before_an_invented_deposit() -> Resu
                 cluster.kill(node).await?;
                 invent_entry(cluster, node).await?;
             }
-            let refused = format!("{:?}", rewind(cluster, 1, 1).await);
+            let refused = format!("{:?}", rewind(cluster, 1, &["1"]).await);
             ensure!(refused.contains("has found no forgery"), "{refused}");
             (1..cluster.size()).try_for_each(|node| cluster.restart(node))?;
             let forged = wait_until("the honest node follows", BUSY, async || {
@@ -48,7 +48,7 @@ async fn the_guardian_learns_the_last_block_before_an_invented_deposit() -> Resu
             cluster.processes().anvil().stop().await?;
             cluster.kill(0).await?;
             for _ in 0..2 {
-                rewind(cluster, 0, forged - 1).await?;
+                rewind(cluster, 0, &[&(forged - 1).to_string()]).await?;
             }
             cluster.restart(0)?;
             let found = wait_until("it answers", BUSY, async || Ok(mismatches(cluster, 0).await));
@@ -61,11 +61,6 @@ async fn the_guardian_learns_the_last_block_before_an_invented_deposit() -> Resu
             Ok(())
         })
         .await
-}
-
-async fn rewind(cluster: &TestCluster, node: usize, block: u64) -> Result<String> {
-    let words = ["--config", "node.toml", "rewind", &block.to_string()].map(str::to_owned);
-    run_program(&node_binary()?, &words, cluster.node(node)?.dir()).await
 }
 
 /// Adds an entry of the bridge to the queue of a stopped node.
