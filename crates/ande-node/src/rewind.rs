@@ -9,7 +9,7 @@ use crate::{
     eras::drop_above,
     error::NodeError,
     execution::Genesis,
-    node::{hold, identity},
+    node::{has_findings, hold, identity},
 };
 
 /// Drops the blocks after this one from a stopped node, and holds it there. Only the newest states can be proved,
@@ -28,16 +28,17 @@ pub(crate) async fn rewind(config: &NodeConfig, to: Height, force: bool) -> Resu
     if !config.settles() {
         return refused("it has no contracts, or has left them");
     }
-    let is_held = hold(&config.data_dir, store.era(), force.then_some("held by `rewind --force`"));
-    if !is_held.map_err(|source| NodeError::Rewind { source })? {
+    let era = store.era();
+    if !force && !has_findings(&config.data_dir, era) {
         return refused(
             "it has found no forgery; with --force it stays at that block all the same",
         );
     }
     match drop_above(config, store, to).await {
         Err(NodeError::CannotRewind { .. }) => {
-            refused("it no longer has that state; take one with more history")
+            return refused("it no longer has that state; take one with more history");
         }
-        dropped => dropped,
+        dropped => dropped?,
     }
+    hold(&config.data_dir, era).map_err(|source| NodeError::Rewind { source })
 }

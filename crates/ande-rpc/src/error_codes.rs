@@ -48,8 +48,8 @@ pub const ERROR_CODES: &[ErrorCode] = &[
     ),
     code(
         PRUNED,
-        "`pruned history unavailable`: the node no longer has receipts or logs of that block \
-         (EIP-4444)",
+        "`pruned history unavailable`: the node does not have that forced transaction or deposit, or \
+         receipts or logs of that block (EIP-4444)",
         "at a node that keeps more (`evm.receipt_blocks`)",
     ),
     code(

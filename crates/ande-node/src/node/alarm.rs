@@ -36,16 +36,20 @@ pub(crate) fn is_held(data_dir: &Path) -> bool {
     data_dir.join(LASTING).exists()
 }
 
-/// [Holds](is_held) the node by the findings of an era, or else by this one. False when there is none.
-pub(crate) fn hold(data_dir: &Path, era: Era, finding: Option<&str>) -> io::Result<bool> {
+pub(crate) fn has_findings(data_dir: &Path, era: Era) -> bool {
+    is_held(data_dir) || findings_file(data_dir, era).exists()
+}
+
+/// [Holds](is_held) the node, with the findings of an era if it has any.
+pub(crate) fn hold(data_dir: &Path, era: Era) -> io::Result<()> {
     let (of_era, lasting) = (findings_file(data_dir, era), data_dir.join(LASTING));
-    match finding {
-        _ if lasting.exists() => {}
-        _ if of_era.exists() => fs::rename(of_era, &lasting)?,
-        Some(finding) => keep(&lasting, finding)?,
-        None => return Ok(false),
+    match (lasting.exists(), of_era.exists()) {
+        (true, _) => Ok(()),
+        (false, true) => {
+            fs::rename(of_era, &lasting).and_then(|()| ande_store::sync_parent(&lasting))
+        }
+        (false, false) => keep(&lasting, "held by `rewind --force`"),
     }
-    ande_store::sync_parent(&lasting).map(|()| true)
 }
 
 fn keep(path: &Path, finding: &str) -> io::Result<()> {
@@ -82,8 +86,8 @@ impl Alarm {
     }
 
     fn sound(&self, finding: &str) {
-        let kept_in = self.file.display();
-        error!(finding, %kept_in, "the guardian must pause the bridge; this node takes no more blocks");
+        let kept_in = self.file.with_file_name("forgeries*.txt");
+        error!(finding, kept_in = %kept_in.display(), "the guardian must pause the bridge; this node takes no more blocks");
         self.metrics.bridge_mismatches.inc();
         self.draining.stop();
         self.freeze.cancel();

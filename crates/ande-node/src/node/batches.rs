@@ -1,7 +1,7 @@
 //! How the blocks of a node get to the settlement chain.
 
 use ande_batcher::{
-    Batcher, BatcherError, BatcherParts, CheckpointService, Ledger, follow_cut_rules,
+    Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, Ledger, follow_cut_rules,
 };
 use ande_l1::{BlobSource, TxConfig, TxManager};
 use ande_peer::PeerClient;
@@ -49,9 +49,13 @@ pub(super) async fn start(
             ..TxConfig::default()
         },
     );
-    fork_contract::start(node, chain, transactions.clone(), services)?;
+    // It will never vote again, so it must not tell the contracts that it is there.
+    let is_held = super::is_held(&config.data_dir);
+    if !is_held {
+        fork_contract::start(node, chain, transactions.clone(), services)?;
+    }
     let batcher = Batcher::new(
-        config.batcher,
+        BatcherConfig { enabled: config.batcher.enabled && !is_held, ..config.batcher },
         BatcherParts {
             ledger,
             service: checkpoints.clone(),
@@ -97,7 +101,7 @@ pub(super) async fn start(
             ended => ended,
         }
     });
-    if !super::is_held(&config.data_dir) {
+    if !is_held {
         let era = eras::watch_era(node.l1.clone(), store.clone(), node.era, node.stop.clone());
         services.spawn("era", era);
     }

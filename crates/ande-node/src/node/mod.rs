@@ -22,7 +22,7 @@ mod surface;
 
 use std::{sync::Arc, time::Duration};
 
-pub(crate) use alarm::{hold, is_held};
+pub(crate) use alarm::{has_findings, hold, is_held};
 use alloy_primitives::B256;
 use ande_consensus::{
     Application as _, ConsensusSigner, EngineError, EnginePhase, NoSigner, Transfer,
@@ -112,7 +112,8 @@ async fn assemble(
     let Shutdown { draining, stop } = shutdown;
     let configured = config.clone();
     let config = contract_start::begin(config, &stop).await?;
-    let config = fallback::begin(config).await?;
+    let is_held = is_held(&config.data_dir);
+    let config = if is_held { config } else { fallback::begin(config).await? };
     phases::fit_guard(&configured, &config, keys.validator.as_ref())?;
     let mut services = Services::new(stop.clone());
     let genesis = Genesis::read(&config)?;
@@ -175,7 +176,7 @@ async fn assemble(
         listeners,
         &mut services,
     )?;
-    if let Some(until) = node.config.until() {
+    if let Some(until) = node.config.until().filter(|_| !is_held) {
         services.spawn("phase", phases::watch_height(node.store.clone(), until, stop.clone()));
         if node.signer.is_some() {
             let (others, store) = (node.directory.book(), node.store.clone());
