@@ -170,8 +170,7 @@ impl Submitter {
     }
 
     /// Sends a transaction of the batch and waits for its block, or until somebody else's posting is accepted.
-    /// `meanwhile` runs while the transaction is on its way, and ends only with a
-    /// fatal error.
+    /// `meanwhile` runs while the transaction is on its way, and ends only with a fatal error.
     pub(crate) async fn submit(
         &self,
         turn: &TxTurn<'_>,

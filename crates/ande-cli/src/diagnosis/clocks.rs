@@ -8,6 +8,8 @@ use crate::{
 
 /// Clocks of healthy nodes that were asked at one time differ less.
 pub(crate) const CLOCK_SKEW_MS: u64 = 5_000;
+/// How far the latest block may be ahead for the next one to get votes.
+pub(super) const PARENT_AHEAD_MS: u64 = 2 * CLOCK_SKEW_MS;
 
 /// Clock in the middle of all.
 fn middle(answers: &[&NodeStatus]) -> Option<u64> {
@@ -21,7 +23,7 @@ fn middle(answers: &[&NodeStatus]) -> Option<u64> {
 pub(super) fn block_ahead(answers: &[&NodeStatus]) -> Option<u64> {
     let latest = answers.iter().filter_map(|node| node.blocks.first()).map(|it| it.timestamp_ms);
     let ahead = latest.max()?.saturating_sub(middle(answers)?);
-    (ahead > 2 * CLOCK_SKEW_MS).then_some(ahead)
+    (ahead > PARENT_AHEAD_MS).then_some(ahead)
 }
 
 /// Who is far from the middle of all clocks.

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use super::{
     cause::Cause,
-    clocks::CLOCK_SKEW_MS,
+    clocks::PARENT_AHEAD_MS,
     facts::Facts,
     missing::Missing,
     words::{named, time, trouble},
@@ -53,7 +53,7 @@ pub(super) fn why_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> (Cause
             "clocks went back: no block after {latest}, which is {} ahead of the nodes' clocks; \
              none votes for the next one before that is {}; height {}, round {}",
             time(ahead),
-            time(2 * CLOCK_SKEW_MS),
+            time(PARENT_AHEAD_MS),
             consensus.height,
             consensus.round
         );

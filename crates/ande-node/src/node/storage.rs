@@ -159,12 +159,18 @@ mod tests {
         }
     }
 
+    /// An empty store, and a new guard beside it.
+    async fn new_node(dir: &Path) -> (Store, GuardedSigner) {
+        let store = Store::open(&dir.join("data"), identity()).await.unwrap();
+        let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
+        let signer = open_guard(&key, domain(), &dir.join("guard"), &store).unwrap();
+        (store, signer)
+    }
+
     #[tokio::test]
     async fn a_new_guard_beside_no_chain_signs_nothing_that_is_posted() {
         let dir = tempfile::tempdir().unwrap();
-        let store = Store::open(&dir.path().join("data"), identity()).await.unwrap();
-        let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
-        let signer = open_guard(&key, domain(), &dir.path().join("guard"), &store).unwrap();
+        let (store, signer) = new_node(dir.path()).await;
         let tip = BatchTip { index: 2, end_height: Height(7), ..Default::default() };
         let (reader, l1) = watch::channel(L1View { tip: Some(tip), ..L1View::default() });
         close_posted_heights(&signer, &store, l1.clone()).await.unwrap();
@@ -179,9 +185,7 @@ mod tests {
     #[tokio::test]
     async fn in_an_outage_only_a_node_without_blocks_waits_with_its_first_vote() {
         let dir = tempfile::tempdir().unwrap();
-        let store = Store::open(&dir.path().join("data"), identity()).await.unwrap();
-        let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
-        let signer = open_guard(&key, domain(), &dir.path().join("guard"), &store).unwrap();
+        let (store, signer) = new_node(dir.path()).await;
         let (_reader, l1) =
             watch::channel(L1View { error: Some("down".into()), ..L1View::default() });
         let goes_on =

@@ -275,10 +275,12 @@ async fn final_batch(
 ) -> Result<Option<BatchRow>, SnapshotError> {
     let Some(FinalBatch { index, l1_block }) = named else {
         // The next batch begins with block 1 then, unless the contracts came later.
-        let (client, at) = (reader.client().by_majority(), BlockId::latest());
-        let begins = read_beginning(&client, config.l1.coordinator, at).await;
-        let is_enough = !is_late && begins.map_err(NodeError::from)?.is_none();
-        return is_enough.then_some(None).ok_or(SnapshotError::TooFewBlocks);
+        let client = reader.client().by_majority();
+        let begins = read_beginning(&client, config.l1.coordinator, BlockId::latest());
+        if is_late || begins.await.map_err(NodeError::from)?.is_some() {
+            return Err(SnapshotError::TooFewBlocks);
+        }
+        return Ok(None);
     };
     let source = history_source(config, reader, store.identity().genesis_hash)?;
     let until = reader.final_block().await.map_err(NodeError::from)?;

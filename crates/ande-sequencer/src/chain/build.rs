@@ -19,7 +19,7 @@ use super::{
     forced_entries::{ForcedPlan, count_included},
     ordering::{judge_order, reorder},
     pace::{LITTLE_GAS, Pace},
-    tip::{Tip, next_second},
+    tip::{Tip, earliest_after},
     unavailable,
     unposted::room,
 };
@@ -327,9 +327,8 @@ fn refused(chosen: &[Bytes], included: &[Bytes], forced: usize) -> Vec<B256> {
 /// Timestamp of a block built now: never before its parent's, and in a later second when each block
 /// has one of its own. With blocks a second or more apart that is at most a few milliseconds ahead
 /// of the clock.
-pub(super) fn block_timestamp(now_ms: u64, parent_ms: u64, own_second: bool) -> u64 {
-    let earliest = if own_second { next_second(parent_ms) } else { parent_ms };
-    now_ms.max(earliest)
+fn block_timestamp(now_ms: u64, parent_ms: u64, own_second: bool) -> u64 {
+    now_ms.max(earliest_after(parent_ms, own_second))
 }
 
 #[cfg(test)]

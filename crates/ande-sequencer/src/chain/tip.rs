@@ -74,7 +74,12 @@ impl Tip {
     }
 }
 
+/// The earliest time of a block after a parent of this one.
+pub(super) const fn earliest_after(parent_ms: u64, own_second: bool) -> u64 {
+    if own_second { next_second(parent_ms) } else { parent_ms }
+}
+
 /// When the second after that of a time begins.
-pub(crate) const fn next_second(time_ms: u64) -> u64 {
+const fn next_second(time_ms: u64) -> u64 {
     (time_ms / 1_000 + 1) * 1_000
 }

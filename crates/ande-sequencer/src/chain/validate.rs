@@ -12,11 +12,10 @@ use ande_store::StoreError;
 
 use super::{
     Chain, Ordering,
-    build::block_timestamp,
     candidate_rules::{check_candidate, check_time},
     forced_entries::check_outcomes,
     ordering::{base_fee, judge_order},
-    tip::Tip,
+    tip::{Tip, earliest_after},
 };
 
 /// What is being judged.
@@ -51,7 +50,7 @@ impl Chain {
         check_candidate(config.l2_chain_id, start, tip.forced, candidate)?;
         if stage == Stage::Candidate {
             let time = candidate.block.header.timestamp_ms;
-            let earliest = block_timestamp(0, tip.time_before(time), config.own_second);
+            let earliest = earliest_after(tip.time_before(time), config.own_second);
             check_time(candidate, now_ms(), earliest, config.clock_tolerance)?;
             // Certified, it would stop every execution client at this height for good.
             if config.own_second && !tip.shares_seconds && time < earliest {

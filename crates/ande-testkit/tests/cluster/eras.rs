@@ -141,12 +141,11 @@ async fn proves_a_void_block(cluster: &mut TestCluster, node: usize, block: u64)
 /// Has a node begin with a state, over an endpoint that no longer has the settlement chain's state of now.
 async fn begin_without_old_sets(cluster: &mut TestCluster, node: usize) -> Result<Liar> {
     const KEPT: u64 = 32;
-    let endpoint = [Liar::start(cluster.cluster().l1_url().parse()?).await];
-    endpoint[0].tell(Lie::Forgetful(KEPT));
+    let endpoint = Liar::start(cluster.cluster().l1_url().parse()?).await;
+    endpoint.tell(Lie::Forgetful(KEPT));
     let () = cluster.l1()?.raw_request("anvil_mine".into(), (KEPT, 0)).await?;
-    read_over(cluster, node, &endpoint).await?;
+    read_over(cluster, node, std::slice::from_ref(&endpoint)).await?;
     begin_with_state(cluster, node, true).await?;
-    let [endpoint] = endpoint;
     Ok(endpoint)
 }
 

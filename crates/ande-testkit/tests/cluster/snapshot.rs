@@ -222,9 +222,9 @@ async fn a_node_that_lost_its_data_has_the_chain_again_from_a_snapshot() -> Resu
                 cluster.wait_in_sync(LIMIT).await?;
             }
             let process = cluster.processes().node_mut(LOST)?.process().wrap_err("not started")?;
-            let is_closed =
+            let has_waited =
                 async || Ok(process.log_since_start().contains("has no votes yet").then_some(()));
-            wait_until("the new guard waits for the settlement chain", LIMIT, is_closed).await?;
+            wait_until("the new guard waits for the settlement chain", LIMIT, has_waited).await?;
             // They are needed: without them there are not two thirds of the votes.
             cluster.kill(SOURCE).await?;
             let load = cluster.load_without(Some(SOURCE), 50).await?;

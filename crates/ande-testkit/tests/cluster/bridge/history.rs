@@ -140,10 +140,10 @@ async fn suffer(cluster: &mut TestCluster, fault: Fault, random: &mut StdRng) ->
 
 /// Has a node begin with a state, over an endpoint that has no event of an era, a coordinator or a deposit so far.
 async fn begin_without_old_logs(cluster: &mut TestCluster, node: usize) -> Result<Liar> {
-    let endpoint = [Liar::start(cluster.cluster().l1_url().parse()?).await];
-    endpoint[0].tell(Lie::LogsFrom(cluster.l1()?.get_block_number().await?));
+    let endpoint = Liar::start(cluster.cluster().l1_url().parse()?).await;
+    endpoint.tell(Lie::LogsFrom(cluster.l1()?.get_block_number().await?));
     wait_final(cluster, cluster.height().await + 1).await?;
-    read_over(cluster, node, &endpoint).await?;
+    read_over(cluster, node, std::slice::from_ref(&endpoint)).await?;
     begin_with_state(cluster, node, false).await?;
     let (number, rpc) = (bridge(cluster)?.sent().call().await?, cluster.rpc(node)?);
     deposit(cluster, 1).await?;
@@ -160,7 +160,6 @@ async fn begin_without_old_logs(cluster: &mut TestCluster, node: usize) -> Resul
         Ok((cluster.counter(node, "ande_bridge_deposits_total").await? == 1).then_some(()))
     })
     .await?;
-    let [endpoint] = endpoint;
     Ok(endpoint)
 }
 
