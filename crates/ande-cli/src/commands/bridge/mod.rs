@@ -1,18 +1,16 @@
 //! `ande bridge`: ether between the settlement chain and the rollup.
 
+mod claim;
 mod ends;
 mod genesis;
+mod sender;
 mod status;
 mod transfer;
 
 use clap::{Args, Subcommand};
 use eyre::Result;
 
-use self::{
-    genesis::GenesisArgs,
-    status::StatusArgs,
-    transfer::{ClaimArgs, TransferArgs},
-};
+use self::{claim::ClaimArgs, genesis::GenesisArgs, status::StatusArgs, transfer::TransferArgs};
 use crate::output::Output;
 
 #[derive(Debug, Args)]

@@ -1,57 +1,27 @@
-//! `ande bridge deposit`, `withdraw` and `claim`.
-
-use std::{path::PathBuf, time::Duration};
+//! `ande bridge deposit` and `withdraw`.
 
 use alloy::{
-    contract::RawCallBuilder,
     eips::BlockId,
     primitives::{Address, B256, Bytes, U256},
     providers::{DynProvider, Provider as _},
-    rpc::types::{TransactionReceipt, TransactionRequest},
+    rpc::types::TransactionRequest,
     signers::local::PrivateKeySigner,
-    sol_types::{SolCall as _, SolEvent},
 };
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_forks::date;
 use clap::Args;
-use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
-use serde::Serialize;
+use eyre::{Context as _, ContextCompat as _, Result, ensure};
 
-use super::ends::{Deposit, Endpoints, Ends, OwedTokens, State, Withdrawal, claimed_ether};
+use super::{
+    ends::{Deposit, Ends, State, Withdrawal},
+    sender::{Sender, look_again},
+};
 use crate::{
     address::parse_address,
     amount::parse_tokens,
-    deployment::signer,
-    output::{BadNews, Output, note},
-    password::Password,
-    send::{Step, cast_line, describe, quoted, send_for_receipt},
+    output::{Output, note},
+    send::cast_line,
 };
-
-/// Time between two looks at a message that is waited for.
-const LOOK: Duration = Duration::from_secs(1);
-/// Looks in a row that may fail.
-const FAILED_LOOKS: usize = 30;
-
-/// Who sends, and where.
-#[derive(Debug, Args)]
-struct Sender {
-    /// Key file of the account that pays
-    #[arg(long, value_name = "FILE")]
-    key: Option<PathBuf>,
-    /// Its keystore, as `ande keys` and wallets write it
-    #[arg(long, value_name = "FILE", conflicts_with = "key")]
-    keystore: Option<PathBuf>,
-    #[command(flatten)]
-    password: Password,
-    /// Print what would be sent, as a `cast` command, and send nothing
-    #[arg(long)]
-    dry_run: bool,
-    /// Go on until it has arrived on the other chain; the exit code is 3 when some of it has not
-    #[arg(long, conflicts_with = "dry_run")]
-    wait: bool,
-    #[command(flatten)]
-    endpoints: Endpoints,
-}
 
 #[derive(Debug, Args)]
 pub(super) struct TransferArgs {
@@ -67,157 +37,6 @@ pub(super) struct TransferArgs {
     force: bool,
     #[command(flatten)]
     sender: Sender,
-}
-
-#[derive(Debug, Args)]
-pub(super) struct ClaimArgs {
-    /// Number of the withdrawal or message
-    number: u64,
-    #[command(flatten)]
-    sender: Sender,
-}
-
-/// What was sent, and how far the message is.
-#[derive(Debug, Default, Serialize)]
-struct Done {
-    steps: Vec<Step>,
-    number: Option<u64>,
-    state: String,
-    /// It was waited for, and did not arrive whole.
-    #[serde(skip)]
-    is_short: bool,
-}
-
-impl Done {
-    fn show(&self, what: &str, output: Output) -> Result<()> {
-        let state = self.number.map(|number| format!("{what} {number}: {}\n", self.state));
-        output.show(self, |_| describe(&self.steps) + &state.unwrap_or_default())?;
-        if self.is_short { Err(BadNews.into()) } else { Ok(()) }
-    }
-}
-
-/// Looks again at a message after a pause. A long wait outlives a short outage, and a node that is a block behind.
-async fn look_again<T>(look: impl AsyncFn() -> Result<T>) -> Result<T> {
-    let mut failed = 0;
-    loop {
-        tokio::time::sleep(LOOK).await;
-        match look().await {
-            Err(_) if failed < FAILED_LOOKS => failed += 1,
-            found => return found,
-        }
-    }
-}
-
-impl Sender {
-    /// Both chains, and the key that pays.
-    async fn open(&self) -> Result<(Ends, Option<PrivateKeySigner>)> {
-        let key = match (&self.key, &self.keystore) {
-            (Some(file), _) => Some(ande_node::read_validator_key(file)?),
-            (None, Some(keystore)) => Some(self.password.open(keystore)?),
-            (None, None) if self.dry_run => None,
-            (None, None) => bail!("say who pays: --key or --keystore"),
-        };
-        Ok((self.endpoints.open().await?, key.as_ref().map(signer)))
-    }
-
-    /// Sends a message; its event says which number it got.
-    async fn message<E: SolEvent>(
-        &self,
-        call: RawCallBuilder<&DynProvider>,
-        key: Option<&PrivateKeySigner>,
-        cast: String,
-        number: fn(E) -> u64,
-    ) -> Result<Done> {
-        let Some(key) = key.filter(|_| !self.dry_run) else {
-            return Ok(Done { steps: vec![Step::planned(cast)], ..Done::default() });
-        };
-        let receipt = send_for_receipt(call, key).await?;
-        let number = receipt.decoded_log::<E>().map(|event| number(event.data));
-        Ok(Done { steps: vec![Step::done(&cast, &receipt)], number, ..Done::default() })
-    }
-
-    /// Takes a withdrawal one step further; with `--wait` to its end.
-    async fn claim(
-        &self,
-        (ends, key): (&Ends, Option<&PrivateKeySigner>),
-        (number, mut found): (u64, Withdrawal),
-        done: &mut Done,
-    ) -> Result<()> {
-        let mut said = None;
-        while self.wait && found.state < State::Ready {
-            if said.replace(found.state) != Some(found.state) {
-                note(&format!("withdrawal {number} {}", found.words()));
-                if found.state == State::Posted {
-                    note(&format!(
-                        "validators record it; to pay for that yourself: ande bridge claim {number}, without --wait"
-                    ));
-                }
-            }
-            let has_moved = ends.bridge.hasMoved().call().await.is_ok_and(|moved| moved);
-            ensure!(
-                !has_moved,
-                "the bridge has handed over to its successor and pays nothing; see ande bridge status"
-            );
-            found = look_again(async || ends.withdrawal(number).await).await?;
-        }
-        if said.is_some() && found.state == State::Claimed && found.owed.is_zero() {
-            // Anybody may claim for its recipient.
-            (done.number, done.state) = (Some(number), found.words());
-            done.is_short = found.owed_tokens.is_some();
-            return Ok(());
-        }
-        let (bridge, input) = (*ends.bridge.address(), next_input(ends, number, &found).await?);
-        let cast = format!(
-            "cast send {bridge} {input} --rpc-url {}",
-            quoted(self.endpoints.l1_rpc.as_str())
-        );
-        let Some(key) = key.filter(|_| !self.dry_run) else {
-            done.steps.push(Step::planned(cast));
-            return Ok(());
-        };
-        let call = RawCallBuilder::new_raw(ends.bridge.provider(), input).to(bridge);
-        let receipt = send_for_receipt(call, key).await?;
-        done.steps.push(Step::done(&cast, &receipt));
-        done.number = Some(number);
-        let held_back = held_back(&receipt, bridge);
-        done.is_short = self.wait && held_back.is_some();
-        done.state = match found.state {
-            State::Posted => "its root is recorded; claim again after the delay".to_owned(),
-            _ => held_back.unwrap_or_else(|| claimed_ether(U256::ZERO)),
-        };
-        Ok(())
-    }
-}
-
-/// What a day limit did not pay in a claim, and how to get it. The contract of a token has a limit of its own.
-fn held_back(receipt: &TransactionReceipt, bridge: Address) -> Option<String> {
-    let payments =
-        receipt.logs().iter().filter_map(|log| log.log_decode::<AndeBridge::Paid>().ok());
-    let short = payments.map(|log| log.inner).find(|paid| !paid.owed.is_zero())?;
-    let (payer, AndeBridge::Paid { to, owed, .. }) = (short.address, short.data);
-    Some(match payer == bridge {
-        true => claimed_ether(owed),
-        false => OwedTokens { by: payer, to, amount: owed }.words(),
-    })
-}
-
-/// What the bridge needs next. The node's bytes are signed only when they call what they should.
-async fn next_input(ends: &Ends, number: u64, found: &Withdrawal) -> Result<Bytes> {
-    let given = |input: &Option<Bytes>, selector: [u8; 4]| {
-        input.clone().filter(|it| it.starts_with(&selector))
-    };
-    let input = match found.state {
-        State::Posted => given(&found.record, AndeBridge::recordCall::SELECTOR),
-        State::Ready => given(&found.claim, AndeBridge::claimCall::SELECTOR),
-        State::Claimed if found.owed.min(ends.bridge.leftToday().call().await?).is_zero() => {
-            bail!("withdrawal {number} is {}", found.words())
-        }
-        State::Claimed => Some(ends.bridge.collect(found.message.to).calldata().clone()),
-        State::Sent | State::Recorded => None,
-    };
-    input.wrap_err_with(|| {
-        format!("withdrawal {number} {}; come back then, or add --wait", found.words())
-    })
 }
 
 impl TransferArgs {
@@ -356,13 +175,4 @@ async fn posted(ends: &Ends, transaction: B256) -> Result<(u64, Withdrawal)> {
 
 fn words(to: Address, value: U256) -> [String; 3] {
     [to.to_string(), "--value".to_owned(), value.to_string()]
-}
-
-impl ClaimArgs {
-    pub(super) async fn run(self, output: Output) -> Result<()> {
-        let ((ends, key), mut done) = (self.sender.open().await?, Done::default());
-        let found = ends.withdrawal(self.number).await?;
-        self.sender.claim((&ends, key.as_ref()), (self.number, found), &mut done).await?;
-        done.show("withdrawal", output)
-    }
 }

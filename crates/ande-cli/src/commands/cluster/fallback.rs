@@ -19,7 +19,7 @@ use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use super::{ANSWER, local_provider, newcomer, provider_of, rpc};
+use super::members::{ANSWER, local_provider, newcomer, provider_of, rpc};
 use crate::{
     address::parse_address,
     config_file::ConfigFile,

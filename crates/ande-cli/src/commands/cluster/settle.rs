@@ -21,7 +21,7 @@ use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use super::{local_provider, voters};
+use super::members::{local_provider, voters};
 use crate::{
     address::parse_address,
     amount::parse_tokens,
