@@ -32,4 +32,4 @@ pub use ports::{
 };
 pub use signer::{ConsensusSigner, NoSigner, SignError};
 pub use transfer::{Successor, Transfer};
-pub use view::{EnginePhase, View};
+pub use view::{EnginePhase, SET_PATIENCE, View};

@@ -3,8 +3,8 @@
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
 use ande_consensus::{
-    AppError, Application, Candidate, EngineError, EnginePhase, OrderingEngine, StartHeight,
-    Verdict, View,
+    AppError, Application, Candidate, EngineError, EnginePhase, OrderingEngine, SET_PATIENCE,
+    StartHeight, Verdict, View,
 };
 use ande_primitives::Commit;
 use async_trait::async_trait;
@@ -14,8 +14,6 @@ use tracing::{info, warn};
 
 use crate::sources::{Newer, Sources};
 
-/// After this long without an answer the view says that the validator set is awaited.
-const SET_PATIENCE: Duration = Duration::from_millis(200);
 /// Pause between two questions to the sources meanwhile.
 const LISTEN: Duration = Duration::from_secs(2);
 /// How long a validator waits at its start for the next block of its sources, or the set for it.

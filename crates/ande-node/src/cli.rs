@@ -12,11 +12,10 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::{
     config::{self, NodeConfig, Overrides},
-    eras,
     error::{EXIT_CODES, NodeError},
     node::{self, Sockets},
     phases::present,
-    probe, resync, rewind,
+    probe, restart, resync, rewind,
 };
 
 /// Stack of a thread, of which only what is used takes memory. Futures are large where they are not
@@ -104,7 +103,7 @@ pub fn main() -> ExitCode {
         Err(error) => {
             if matches!(error, NodeError::NewEra(_)) {
                 // Where that fails a supervisor does it.
-                report(&NodeError::Runtime(eras::start_again(&sockets)));
+                report(&NodeError::Runtime(restart::start_again(&sockets)));
             }
             report(&error);
             ExitCode::from(error.exit_code())

@@ -16,9 +16,9 @@ use tracing::{info, warn};
 
 use crate::{
     config::{LaterContract, NodeConfig},
+    data_dir::identity,
     error::NodeError,
     execution::Genesis,
-    node::identity,
     phases::{is_bound, next_height, present},
 };
 

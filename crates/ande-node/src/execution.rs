@@ -17,13 +17,11 @@ use tracing::warn;
 
 use crate::{
     config::{ExecutorConfig, NodeConfig},
+    data_dir::STATE_DIR,
     error::{GenesisFault, NodeError},
     forks::Forks,
     text_file::read_text,
 };
-
-/// Directory of the EVM's state below the data directory.
-pub(crate) const STATE_DIR: &str = "state";
 
 /// Block 0 of the configured chain.
 pub(crate) enum Genesis {

@@ -12,19 +12,15 @@ use tracing::{info, warn};
 
 use crate::{
     config::{ClusterConfig, ClusterMember, Fallback, Mode, NodeConfig},
-    eras::ENGINE_DIR,
+    data_dir::{ENGINE_DIR, identity, remove_dir},
     error::NodeError,
     execution::Genesis,
-    node::identity,
-    phases::next_height,
+    phases::{ERA_ROOM, next_height},
     probe::genesis_hash,
-    resync::remove,
 };
 
 /// What else these keys sign begins otherwise.
 const TAG: &[u8] = b"ande fallback v1";
-/// Eras that the contract may still begin before the cluster does.
-const ROOM: u32 = 64;
 
 /// How much of the validators' weight agrees to a fallback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,7 +61,7 @@ pub async fn propose_fallback(
     };
     let cluster = ClusterConfig {
         first,
-        era: Era(header.era.0.saturating_add(ROOM)),
+        era: Era(header.era.0.saturating_add(ERA_ROOM)),
         mode,
         rotation_interval: None,
         members,
@@ -202,7 +198,7 @@ pub(crate) async fn begin(config: NodeConfig) -> Result<NodeConfig, NodeError> {
     }
     let genesis_hash = Genesis::read(&config)?.payload().hash();
     // The next height may have begun, with votes that count no more.
-    remove(&config.data_dir.join(ENGINE_DIR)).map_err(|source| NodeError::Rewind { source })?;
+    remove_dir(&config.data_dir.join(ENGINE_DIR)).map_err(|source| NodeError::Rewind { source })?;
     end_contract(&config.data_dir, &identity(&config, genesis_hash), first, era).await?;
     warn!(
         height = first.0,

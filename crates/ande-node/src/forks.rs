@@ -8,7 +8,7 @@ use ande_store::Store;
 use serde::{Deserialize, Serialize};
 use tracing::warn;
 
-use crate::{config::NodeConfig, error::NodeError, execution::STATE_DIR};
+use crate::{config::NodeConfig, data_dir::STATE_DIR, error::NodeError};
 
 /// Key of [`Stored`] in the store.
 const KEY: &str = "forks";
@@ -169,7 +169,7 @@ async fn fit_state(
         from = to.0 + 1,
         "the time of a past fork has changed: executing blocks again"
     );
-    crate::eras::take_state_back(dir, kept.clone(), to).await?.map_err(|error| {
+    crate::rewind::try_rewind_state(dir, kept.clone(), to).await?.map_err(|error| {
         warn!(error = with_causes(&error), "the state cannot go back so far");
         changed(fork)
     })

@@ -4,6 +4,7 @@ mod cli;
 mod cluster;
 pub mod config;
 mod contract_start;
+mod data_dir;
 mod data_layer;
 mod draft_dir;
 mod eras;
@@ -11,12 +12,14 @@ mod error;
 mod execution;
 mod fallback;
 mod file_error;
+mod findings;
 mod forks;
 mod keyfile;
 mod keystore;
 mod node;
 mod phases;
 mod probe;
+mod restart;
 mod restore;
 mod resync;
 mod rewind;
@@ -39,7 +42,7 @@ pub use keyfile::{
     read_secret, read_validator_key, write_node_key, write_secret, write_validator_key,
 };
 pub use keystore::{is_keystore, read_configured_key, read_keystore, write_keystore};
-pub use phases::present;
+pub use phases::{ERA_ROOM, present};
 pub use probe::{
     check_celestia, check_client, check_client_secret, check_settlement, genesis_hash, remarks,
 };

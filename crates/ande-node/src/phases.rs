@@ -18,6 +18,8 @@ use crate::{
     fallback,
 };
 
+/// Eras that the makers of the chain may still begin before the next ones do: each change of members or halt is one.
+pub const ERA_ROOM: u32 = 64;
 /// How long a node stands still, while others are beyond the next phase's first height, before it counts as left behind.
 const GRACE: Duration = Duration::from_secs(3);
 

@@ -13,11 +13,11 @@ use serde::Serialize;
 use crate::{
     config::NodeConfig,
     contract_start::begin_unguarded,
+    data_dir::identity,
     data_layer,
     draft_dir::{check_vacant, draft_of, publish},
     error::NodeError,
     execution::{self, Genesis},
-    node::identity,
     phases::present,
     settled_sets::store_sets,
 };

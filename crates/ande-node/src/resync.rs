@@ -1,17 +1,17 @@
 //! Makes the state again from the stored blocks.
 
-use std::{io, path::Path, sync::Arc};
+use std::sync::Arc;
 
 use ande_primitives::Height;
 use ande_sequencer::SenderCache;
-use ande_store::{Store, sync_parent};
+use ande_store::Store;
 use ande_telemetry::init_tracing;
 
 use crate::{
     config::NodeConfig,
+    data_dir::{STATE_DIR, identity, remove_whole, set_aside},
     error::NodeError,
-    execution::{self, Genesis, STATE_DIR},
-    node::identity,
+    execution::{self, Genesis},
 };
 
 /// Suffix of the old state while the new one is made.
@@ -53,47 +53,4 @@ pub(crate) async fn resync(config: &NodeConfig) -> Result<Height, NodeError> {
         source: Some(source),
     })?;
     Ok(height)
-}
-
-fn set_aside(state: &Path, replaced: &Path) -> io::Result<()> {
-    // An earlier attempt has not ended: the state is what it made.
-    if replaced.exists() {
-        return remove(state);
-    }
-    match std::fs::rename(state, replaced) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        renamed => renamed.and_then(|()| sync_parent(replaced)),
-    }
-}
-
-/// Removes a directory so that no half of it stays under its name.
-pub(crate) fn remove_whole(dir: &Path) -> io::Result<()> {
-    let removed = dir.with_extension("removed");
-    remove(&removed)?;
-    set_aside(dir, &removed)?;
-    remove(&removed)
-}
-
-/// Removes a directory that may not be there, durably.
-pub(crate) fn remove(dir: &Path) -> io::Result<()> {
-    match std::fs::remove_dir_all(dir) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        removed => removed.and_then(|()| sync_parent(dir)),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_second_attempt_keeps_the_state_from_before_the_first() {
-        let dir = tempfile::tempdir().unwrap();
-        let (state, replaced) = (dir.path().join(STATE_DIR), dir.path().join(REPLACED));
-        for content in ["whole", "begun"] {
-            std::fs::create_dir_all(state.join(content)).unwrap();
-            set_aside(&state, &replaced).unwrap();
-            assert!(replaced.join("whole").exists() && !state.exists());
-        }
-    }
 }

@@ -17,6 +17,11 @@ pub const MAX_BLOCK_TRANSACTIONS: usize = 1 << 16;
 pub const MAX_TRANSACTION_BYTES: usize = 128 << 10;
 /// Largest RLP of an execution header in bytes.
 pub const MAX_EXECUTION_HEADER_BYTES: usize = 2 << 10;
+/// How far a block's time may be ahead of a validator's clock, in milliseconds.
+pub const CLOCK_AHEAD_MS: u64 = 5_000;
+/// So many times as far if its parent leaves no earlier time: otherwise a proposer at the limit could have the next one
+/// passed over.
+pub const EARLIEST_AHEAD_FACTOR: u32 = 2;
 
 /// The consensus header. Its [`hash`](Header::hash) is what validators vote on.
 ///

@@ -28,8 +28,8 @@ pub use batch::{
     SkipRecordError, blob_commitment, decode_skip_records, encode_skip_records, genesis_batch_hash,
 };
 pub use block::{
-    Block, BlockError, Header, MAX_BLOCK_BYTES, MAX_BLOCK_TRANSACTIONS, MAX_EXECUTION_HEADER_BYTES,
-    MAX_TRANSACTION_BYTES,
+    Block, BlockError, CLOCK_AHEAD_MS, EARLIEST_AHEAD_FACTOR, Header, MAX_BLOCK_BYTES,
+    MAX_BLOCK_TRANSACTIONS, MAX_EXECUTION_HEADER_BYTES, MAX_TRANSACTION_BYTES,
 };
 pub use causes::{root_cause, with_causes};
 pub use certificate::{Certificate, CertificateError, CommitSignature};

@@ -6,7 +6,7 @@ use crate::{ClockTolerance, Ordering};
 use alloy_primitives::Address;
 use ande_execution::COURIER;
 use ande_pool::SigningChain;
-use ande_primitives::{MAX_BLOCK_BYTES, MAX_BLOCK_TRANSACTIONS};
+use ande_primitives::{CLOCK_AHEAD_MS, MAX_BLOCK_BYTES, MAX_BLOCK_TRANSACTIONS};
 
 /// How this node builds and judges blocks.
 #[derive(Clone, Debug)]
@@ -58,7 +58,7 @@ impl SequencerConfig {
             max_unposted_bytes: 64 << 20,
             ordering: Ordering::Arrival,
             clock_tolerance: ClockTolerance {
-                ahead: Duration::from_secs(5),
+                ahead: Duration::from_millis(CLOCK_AHEAD_MS),
                 behind: Duration::from_secs(15),
             },
             forced_settling: Duration::from_secs(4),

@@ -1,5 +1,7 @@
 //! Clocks of nodes that differ, or that are behind the chain.
 
+use ande_primitives::{CLOCK_AHEAD_MS, EARLIEST_AHEAD_FACTOR};
+
 use super::words::time;
 use crate::{
     nodes::{Asked, NodeStatus},
@@ -7,9 +9,9 @@ use crate::{
 };
 
 /// Clocks of healthy nodes that were asked at one time differ less.
-pub(crate) const CLOCK_SKEW_MS: u64 = 5_000;
+pub(crate) const CLOCK_SKEW_MS: u64 = CLOCK_AHEAD_MS;
 /// How far the latest block may be ahead for the next one to get votes.
-pub(super) const PARENT_AHEAD_MS: u64 = 2 * CLOCK_SKEW_MS;
+pub(super) const PARENT_AHEAD_MS: u64 = EARLIEST_AHEAD_FACTOR as u64 * CLOCK_AHEAD_MS;
 
 /// Clock in the middle of all.
 fn middle(answers: &[&NodeStatus]) -> Option<u64> {

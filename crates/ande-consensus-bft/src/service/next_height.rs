@@ -14,7 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_consensus::{AppError, EngineError, EnginePhase, StartHeight};
+use ande_consensus::{AppError, EngineError, EnginePhase, SET_PATIENCE, StartHeight};
 use ande_primitives::{Height, QuorumFraction, Round};
 use malachitebft_core_types::HeightParams;
 use malachitebft_engine::sync::SyncMsg;
@@ -28,8 +28,6 @@ use super::{
 };
 use crate::context::{self, Ctx};
 
-/// After this long without an answer the view says that the set is awaited.
-const SET_PATIENCE: Duration = Duration::from_millis(200);
 /// Pause before the application is asked again after a passing fault.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 

@@ -11,7 +11,7 @@ use super::{
     Node, alarm::Alarm, bridge_watch::BridgeWatch, chain::ChainServices, forced_watch::ForcedWatch,
     fork_contract, services::Services,
 };
-use crate::{data_layer, eras, error::NodeError, settlement::Settlement};
+use crate::{data_layer, eras, error::NodeError, findings, settlement::Settlement};
 
 /// Starts what reads the settlement chain and posts there. Gives what signs the batches of others.
 ///
@@ -50,7 +50,7 @@ pub(super) async fn start(
         },
     );
     // It will never vote again, so it must not tell the contracts that it is there.
-    let is_held = super::is_held(&config.data_dir);
+    let is_held = findings::is_held(&config.data_dir);
     if !is_held {
         fork_contract::start(node, chain, transactions.clone(), services)?;
     }

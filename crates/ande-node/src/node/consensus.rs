@@ -2,16 +2,17 @@
 
 use std::{sync::Arc, time::Duration};
 
-use ande_consensus::OrderingEngine;
+use ande_consensus::{Application as _, EngineError, OrderingEngine};
 use ande_consensus_bft::{BftConfig, BftEngine};
 use ande_follow::{FollowEngine, Sources};
 use ande_primitives::NodeId;
 use bytes::Bytes;
 use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
 use url::Url;
 
-use super::{Node, chain::ChainServices, share_links::PeerLinks};
-use crate::{cluster::LeftBehind, eras, error::NodeError};
+use super::{Node, chain::ChainServices, services::Services, share_links::PeerLinks, sign_guard};
+use crate::{cluster::LeftBehind, data_dir::ENGINE_DIR, error::NodeError};
 
 /// Longest wait of a node at its start for what the others say. A process that a member starts in its place waits for
 /// all: one that answered late may be the reason.
@@ -33,8 +34,64 @@ pub(super) fn engine(
     Ok(Box::new(engine.with_shares(Arc::new(PeerLinks::of(node)), handed)))
 }
 
+/// Runs the engine when the node has [caught up](catching_up), and its sign guard has closed what it must.
+/// `has_forgotten` says that the engine's log is missing.
+///
+/// # Errors
+/// The HTTP client cannot be set up.
+pub(super) fn start(
+    node: &Node,
+    chain: &ChainServices,
+    engine: Box<dyn OrderingEngine>,
+    is_successor: bool,
+    has_forgotten: bool,
+    services: &mut Services,
+) -> Result<(), NodeError> {
+    let stop = node.stop.clone();
+    let application = chain.chain.clone();
+    let catching_up = catching_up(node, chain, is_successor)?;
+    let caught_up = CancellationToken::new();
+    if let Some(left_behind) = left_behind(node) {
+        let caught_up = caught_up.clone();
+        let watch = async move {
+            caught_up.cancelled().await;
+            left_behind.watch().await
+        };
+        let watch = stop.clone().run_until_cancelled_owned(watch);
+        services.spawn("other members", async { watch.await.map_or(Ok(()), Err) });
+    }
+    let forgetful = node.signer.clone().filter(|_| has_forgotten);
+    let (store, freeze) = (node.store.clone(), node.freeze.clone());
+    let (posting, l1) = (node.signer.clone().filter(|_| node.config.settles()), node.l1.clone());
+    services.spawn("consensus engine", async move {
+        freeze.run_until_cancelled(catching_up).await.unwrap_or(Ok(()))?;
+        caught_up.cancel();
+        if let Some(signer) = posting {
+            let closed = sign_guard::close_posted_heights(&signer, &store, l1);
+            freeze.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
+        }
+        if let Some(signer) = forgetful {
+            let next = async {
+                let start = application.start_height().await.map_err(EngineError::from)?;
+                Ok(Some(start.set))
+            };
+            let closed = sign_guard::close_forgotten_height(&signer, &store, next);
+            stop.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
+        }
+        // The engine would make a new log, and the next start would not know that one was lost.
+        if !freeze.is_cancelled() {
+            engine.run(application, freeze.clone()).await?;
+        }
+        if freeze.is_cancelled() {
+            stop.cancelled().await;
+        }
+        Ok::<_, NodeError>(())
+    });
+    Ok(())
+}
+
 /// None for who has no vote in a `[[cluster]]`.
-pub(super) fn left_behind(node: &Node) -> Option<LeftBehind> {
+fn left_behind(node: &Node) -> Option<LeftBehind> {
     (node.members.is_some() && node.signer.is_some())
         .then(|| LeftBehind { others: node.directory.book(), store: node.store.clone() })
 }
@@ -45,7 +102,7 @@ pub(super) fn left_behind(node: &Node) -> Option<LeftBehind> {
 ///
 /// # Errors
 /// The HTTP client cannot be set up. In the end: a block fails, or the node is still left behind.
-pub(super) fn catching_up(
+fn catching_up(
     node: &Node,
     chain: &ChainServices,
     is_successor: bool,
@@ -113,7 +170,7 @@ fn bft_config(node: &Node) -> BftConfig {
         vote_delta: config.timeouts.vote / 2,
         transfer: node.transfer.clone(),
         ..BftConfig::new(
-            config.data_dir.join(eras::ENGINE_DIR),
+            config.data_dir.join(ENGINE_DIR),
             config.p2p.listen,
             keys.node.clone(),
             config.name.clone(),

@@ -17,24 +17,22 @@ mod peer_service;
 mod services;
 mod share_links;
 mod shutdown;
+mod sign_guard;
 mod storage;
 mod surface;
 
 use std::{sync::Arc, time::Duration};
 
-pub(crate) use alarm::{has_findings, hold, is_held};
-use alloy_primitives::B256;
-use ande_consensus::{
-    Application as _, ConsensusSigner, EngineError, EnginePhase, NoSigner, Transfer,
-};
+use ande_consensus::{ConsensusSigner, EngineError, EnginePhase, NoSigner, Transfer, View};
 use ande_execution::Payload;
 use ande_l1::L1View;
 use ande_peer::{PeerClient, PeerTimeouts};
 use ande_primitives::{Era, NodeId};
 use ande_sequencer::PeerDirectory;
-use ande_store::{ChainIdentity, GuardedSigner, Store};
+use ande_store::{GuardedSigner, Store};
 use ande_telemetry::{Metrics, init_tracing};
 use bytes::Bytes;
+use chain::ChainServices;
 use fork_watch::ForkWatch;
 pub(crate) use keys::Keys;
 use listeners::Listeners;
@@ -53,7 +51,9 @@ use crate::{
     contract_start,
     error::NodeError,
     execution::Genesis,
-    fallback, phases,
+    fallback,
+    findings::is_held,
+    phases,
     settlement::Settlement,
 };
 
@@ -120,21 +120,8 @@ async fn assemble(
     let block_zero = genesis.payload();
     let mut storage = Storage::open(&config, &keys, block_zero.hash()).await?;
     let has_forgotten = storage.has_forgotten;
-    let validators = if config.settles() {
-        let settlement = Settlement::connect(&config, &storage.store, &genesis, &stop).await?;
-        Validators::OfContract(settlement)
-    } else {
-        let members = Arc::new(Members::open(&config, storage.store.clone()).await?);
-        let own = keys.signer().map(|signer| (signer, keys.node.id()));
-        if own.is_some_and(|(signer, node_id)| !members.has_place(signer, node_id)) {
-            warn!(
-                "no member of the cluster has the keys of this node: it follows until `ande cluster add` names it"
-            );
-            storage.signer = None;
-        }
-        services.spawn("members", members.clone().run(own, stop.clone()));
-        Validators::Configured(members)
-    };
+    let validators =
+        Validators::open(&config, &keys, &genesis, &mut storage, &mut services, &stop).await?;
     let (shares, handed) = mpsc::channel(WAITING_SHARES);
     let node = Node::new(config, keys, block_zero, storage, &validators, shares, stop.clone())?;
     let chain = chain::open(&node, genesis).await?;
@@ -146,26 +133,7 @@ async fn assemble(
         }
         Validators::Configured(_) => None,
     };
-    let observed = Observed::of(&node, &chain, view.clone());
-    services.spawn_steady("observer", observe(observed, stop.clone()));
-    services.spawn_steady("forks", ForkWatch::of(&node, &chain).run(stop.clone()));
-    if let (Some(evm), ExecutorConfig::Evm { blocks, .. }) =
-        (chain.execution.reader(), &node.config.chain.executor)
-    {
-        let keeping = history::keep(node.store.clone(), evm, *blocks, stop.clone());
-        services.spawn_steady("history", keeping);
-    }
-    let directory = node.directory.clone();
-    if node.signer.is_none() {
-        // Who names its sources speaks to nobody else.
-        let greets = node.config.follow_sources.is_empty();
-        services
-            .spawn_steady("peer directory", directory.list(node.l1.clone(), greets, stop.clone()));
-    } else {
-        services.spawn_steady("peer directory", directory.run(node.l1.clone(), stop.clone()));
-        let gossip = chain.ingress.clone().regossip(node.config.chain.block_time, stop.clone());
-        services.spawn_steady("gossip", gossip);
-    }
+    start_steady(&node, &chain, view.clone(), &mut services);
     let is_successor = listeners.are_given;
     let close_ops = surface::start(
         &node,
@@ -183,45 +151,7 @@ async fn assemble(
             services.spawn("others", phases::watch_others(others, store, until, stop.clone()));
         }
     }
-    let application = chain.chain.clone();
-    let catching_up = consensus::catching_up(&node, &chain, is_successor)?;
-    let caught_up = CancellationToken::new();
-    if let Some(left_behind) = consensus::left_behind(&node) {
-        let caught_up = caught_up.clone();
-        let watch = async move {
-            caught_up.cancelled().await;
-            left_behind.watch().await
-        };
-        let watch = stop.clone().run_until_cancelled_owned(watch);
-        services.spawn("other members", async { watch.await.map_or(Ok(()), Err) });
-    }
-    let forgetful = node.signer.clone().filter(|_| has_forgotten);
-    let (store, freeze) = (node.store.clone(), node.freeze.clone());
-    let (posting, l1) = (node.signer.clone().filter(|_| node.config.settles()), node.l1.clone());
-    services.spawn("consensus engine", async move {
-        freeze.run_until_cancelled(catching_up).await.unwrap_or(Ok(()))?;
-        caught_up.cancel();
-        if let Some(signer) = posting {
-            let closed = storage::close_posted_heights(&signer, &store, l1);
-            freeze.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
-        }
-        if let Some(signer) = forgetful {
-            let next = async {
-                let start = application.start_height().await.map_err(EngineError::from)?;
-                Ok(Some(start.set))
-            };
-            let closed = storage::close_forgotten_height(&signer, &store, next);
-            stop.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
-        }
-        // The engine would make a new log, and the next start would not know that one was lost.
-        if !freeze.is_cancelled() {
-            engine.run(application, freeze.clone()).await?;
-        }
-        if freeze.is_cancelled() {
-            stop.cancelled().await;
-        }
-        Ok::<_, NodeError>(())
-    });
+    consensus::start(&node, &chain, engine, is_successor, has_forgotten, &mut services)?;
 
     let outcome = services.supervise().await;
     if let (Err(NodeError::Engine(EngineError::Stopped(_))), Some(signer)) =
@@ -229,7 +159,7 @@ async fn assemble(
     {
         // Its log may be cut where it was damaged.
         let nobody = std::future::ready(Ok(None));
-        storage::close_forgotten_height(signer, &node.store, nobody).await?;
+        sign_guard::close_forgotten_height(signer, &node.store, nobody).await?;
     }
     // What was committed is on disk before the process ends; what is not would be replayed.
     chain.execution.close().await;
@@ -242,10 +172,68 @@ async fn assemble(
     outcome
 }
 
+/// Starts the services that only watch, prune or talk to other nodes.
+fn start_steady(
+    node: &Node,
+    chain: &ChainServices,
+    view: watch::Receiver<View>,
+    services: &mut Services,
+) {
+    let stop = &node.stop;
+    let observed = Observed::of(node, chain, view);
+    services.spawn_steady("observer", observe(observed, stop.clone()));
+    services.spawn_steady("forks", ForkWatch::of(node, chain).run(stop.clone()));
+    if let (Some(evm), ExecutorConfig::Evm { blocks, .. }) =
+        (chain.execution.reader(), &node.config.chain.executor)
+    {
+        let keeping = history::keep(node.store.clone(), evm, *blocks, stop.clone());
+        services.spawn_steady("history", keeping);
+    }
+    let directory = node.directory.clone();
+    if node.signer.is_none() {
+        // Who names its sources speaks to nobody else.
+        let greets = node.config.follow_sources.is_empty();
+        services
+            .spawn_steady("peer directory", directory.list(node.l1.clone(), greets, stop.clone()));
+    } else {
+        services.spawn_steady("peer directory", directory.run(node.l1.clone(), stop.clone()));
+        let gossip = chain.ingress.clone().regossip(node.config.chain.block_time, stop.clone());
+        services.spawn_steady("gossip", gossip);
+    }
+}
+
 /// Who says who the validators are.
 enum Validators {
     OfContract(Settlement),
     Configured(Arc<Members>),
+}
+
+impl Validators {
+    /// Takes the signer out of the `storage` of a node that is no member of its cluster.
+    async fn open(
+        config: &NodeConfig,
+        keys: &Keys,
+        genesis: &Genesis,
+        storage: &mut Storage,
+        services: &mut Services,
+        stop: &CancellationToken,
+    ) -> Result<Self, NodeError> {
+        Ok(if config.settles() {
+            let settlement = Settlement::connect(config, &storage.store, genesis, stop).await?;
+            Self::OfContract(settlement)
+        } else {
+            let members = Arc::new(Members::open(config, storage.store.clone()).await?);
+            let own = keys.signer().map(|signer| (signer, keys.node.id()));
+            if own.is_some_and(|(signer, node_id)| !members.has_place(signer, node_id)) {
+                warn!(
+                    "no member of the cluster has the keys of this node: it follows until `ande cluster add` names it"
+                );
+                storage.signer = None;
+            }
+            services.spawn("members", members.clone().run(own, stop.clone()));
+            Self::Configured(members)
+        })
+    }
 }
 
 /// What most services of a node need.
@@ -318,16 +306,5 @@ impl Node {
             Some(signer) => signer.clone(),
             None => Arc::new(NoSigner(self.config.domain())),
         }
-    }
-}
-
-/// Identity of the chain, which the database remembers.
-pub(crate) const fn identity(config: &NodeConfig, genesis_hash: B256) -> ChainIdentity {
-    ChainIdentity {
-        l1_chain_id: config.l1.chain_id,
-        consensus: config.l1.consensus,
-        coordinator: config.l1.coordinator,
-        l2_chain_id: config.chain.l2_chain_id,
-        genesis_hash,
     }
 }

@@ -9,9 +9,9 @@ use serde::Serialize;
 
 use crate::{
     config::NodeConfig,
+    data_dir::identity,
     execution::Genesis,
     file_error::FileError,
-    node::identity,
     phases::present,
     snapshot::{
         SnapshotError,

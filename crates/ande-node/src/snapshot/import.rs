@@ -18,12 +18,11 @@ use serde::Serialize;
 use crate::{
     cluster::{self, Members},
     config::NodeConfig,
+    data_dir::{identity, remove_dir},
     draft_dir::{check_vacant, draft_of, publish},
     error::NodeError,
     execution::{self, Genesis},
     file_error::FileError,
-    node::identity,
-    resync::remove,
     settled_sets::store_sets,
     snapshot::{
         Refusal, SnapshotError, format::SnapshotReader, links::Links, parts::PartReader,
@@ -85,7 +84,7 @@ pub async fn import_snapshot(
         Ok(imported)
     });
     if made.is_err()
-        && let Err(error) = remove(&draft)
+        && let Err(error) = remove_dir(&draft)
     {
         tracing::warn!(%error, dir = %draft.display(), "what was taken of the snapshot cannot be removed");
     }
@@ -103,7 +102,7 @@ pub(super) async fn discard(draft: &Path, identity: ChainIdentity) -> Result<(),
         // As far as it was written when it was interrupted.
         Err(_) => {}
     }
-    Ok(remove(draft).map_err(FileError::when("remove", draft))?)
+    Ok(remove_dir(draft).map_err(FileError::when("remove", draft))?)
 }
 
 /// Makes the data directory that `config` names out of all blocks.

@@ -5,6 +5,8 @@
 mod copy;
 mod error;
 mod export;
+mod export_state;
+mod fetch;
 mod format;
 mod import;
 mod links;
@@ -18,6 +20,7 @@ mod state_file;
 
 pub use error::{Refusal, SnapshotError};
 pub use export::{Exported, export_snapshot};
+pub use export_state::export_state;
+pub use fetch::fetch_snapshot;
 pub use import::{Imported, import_snapshot};
 pub use parts::FormatError;
-pub use state::{export_state, fetch_snapshot};

@@ -13,134 +13,23 @@ use ande_execution::{
 use ande_l1::{L1Reader, read_beginning};
 use ande_primitives::{Certificate, Commit, CommitError, Domain, Height};
 use ande_sequencer::SenderCache;
-use ande_store::{BatchRow, ChainIdentity, ChainReader, ForcedStart, Store};
-use url::Url;
+use ande_store::{BatchRow, ChainIdentity, ForcedStart, Store};
 
 use crate::{
     config::NodeConfig,
-    draft_dir::{check_vacant, draft_of, publish},
+    data_dir::{self, STATE_DIR},
     error::NodeError,
-    execution::{self, Genesis, STATE_DIR},
-    file_error::FileError,
-    node::identity,
+    execution::{self, Genesis},
     restore::history_source,
     snapshot::{
-        Exported, Imported, Refusal, SnapshotError,
+        Imported, Refusal, SnapshotError,
         copy::{Beginning, FinalBatch, Pieces, Tables, copy},
-        import::{discard, learn_sets, members},
+        import::{learn_sets, members},
         links::Links,
-        new_file::NewFile,
         parts::PartReader,
-        remote::{Extent, Remote},
-        state_file::{StateReader, StateWriter},
+        state_file::StateReader,
     },
 };
-
-/// Suffix of a data directory that is not complete. An interrupted copy goes on there.
-const DRAFT: &str = "fetching";
-/// In that directory: which state it is of.
-const OFFER: &str = "offer.json";
-
-/// Makes the data directory of a configuration out of the newest state of another node, which nobody
-/// need trust: a quorum of the validators must have signed its block, and every piece must have the hash
-/// that the block names. Costs what the state costs, and not what the history does. `told` hears how many
-/// pieces are there. After an interruption the next call goes on.
-///
-/// # Errors
-/// The directory is not empty, the node does not answer, or what it has is not this chain.
-pub async fn fetch_snapshot(
-    config: &NodeConfig,
-    source: &Url,
-    told: impl FnMut(u64),
-) -> Result<Imported, SnapshotError> {
-    let genesis = with_state(config, Genesis::read(config)?)?;
-    check_vacant(&config.data_dir)?;
-    let draft = draft_of(&config.data_dir, DRAFT);
-    let is_proved = has_blocks(&draft).await;
-    let before = std::fs::read(draft.join(OFFER)).ok().filter(|_| is_proved);
-    let before: Option<Extent> = before.and_then(|text| serde_json::from_slice(&text).ok());
-    let chain = identity(config, genesis.0.hash());
-    let mut remote = Remote::connect(source, &chain, before.map(|extent| extent.offer)).await?;
-    let config = &config.clone().at(Height(remote.offer.height));
-    let identity = identity(config, genesis.0.hash());
-    let resumed = before.filter(|extent| extent.offer == remote.offer);
-    let resumes = resumed.is_some();
-    let extent = match resumed {
-        Some(extent) => extent,
-        None => remote.extent(config.settles()).await?,
-    };
-    let beginning = remote.beginning(extent).await?;
-    if !resumes {
-        begin_anew(&draft, identity).await?;
-        std::fs::create_dir_all(&draft).map_err(FileError::when("make", &draft))?;
-        let note = serde_json::to_vec(&extent).unwrap_or_default();
-        std::fs::write(draft.join(OFFER), note).map_err(FileError::when("write", &draft))?;
-    }
-    let drafted = NodeConfig { data_dir: draft.clone(), ..config.clone() };
-    let made = make(&drafted, &genesis, identity, beginning, &mut remote, resumes, told).await;
-    if let Err(
-        SnapshotError::Copied(_)
-        | SnapshotError::TooFewBlocks
-        | SnapshotError::Refused { .. }
-        | SnapshotError::NoSet(_),
-    ) = &made
-    {
-        begin_anew(&draft, identity).await?;
-    }
-    let imported = made?;
-    publish(&draft, &config.data_dir)?;
-    let offer = config.data_dir.join(OFFER);
-    std::fs::remove_file(&offer).map_err(FileError::when("remove", &offer))?;
-    Ok(imported)
-}
-
-/// Until it has, a draft has only what the source said of its blocks.
-async fn has_blocks(draft: &Path) -> bool {
-    let Ok(Some(chain)) = ChainReader::find(draft).await else { return false };
-    let tip = chain.tip().await;
-    chain.close().await;
-    tip.is_ok_and(|tip| tip.is_some())
-}
-
-/// Removes what was copied. First what says that it can go on.
-async fn begin_anew(draft: &Path, identity: ChainIdentity) -> Result<(), SnapshotError> {
-    let offer = draft.join(OFFER);
-    if offer.exists() {
-        std::fs::remove_file(&offer).map_err(FileError::when("remove", &offer))?;
-    }
-    discard(draft, identity).await
-}
-
-/// Writes the newest state of a running node into a new file.
-///
-/// # Errors
-/// The node does not answer, or the file cannot be written. Then there is no file.
-pub async fn export_state(
-    config: &NodeConfig,
-    source: &Url,
-    file: &Path,
-    told: impl FnMut(u64),
-) -> Result<Exported, SnapshotError> {
-    let new = NewFile::begin(file)?;
-    let genesis_hash = Genesis::read(config)?.payload().hash();
-    let mut remote = Remote::connect(source, &identity(config, genesis_hash), None).await?;
-    let config = &config.clone().at(Height(remote.offer.height));
-    let identity = identity(config, genesis_hash);
-    let beginning = remote.beginning(remote.extent(config.settles()).await?).await?;
-    let last = last_block(&beginning)?;
-    let failed = || FileError::when("write", new.part());
-    let writer = StateWriter::begin(new.create()?, identity, &beginning);
-    let mut writer = writer.map_err(failed())?;
-    let root = header_of(last)?.state_root;
-    copy(root, beginning.accounts, &mut remote, &mut writer, told).await?;
-    let out = writer.finish().map_err(failed())?;
-    Ok(Exported {
-        height: last.block.height().0,
-        transactions: beginning.transactions(),
-        block_hash: last.certificate.block_hash,
-        bytes: new.finish(out)?,
-    })
-}
 
 /// Makes the data directory that `config` names out of a file.
 pub(super) async fn import_state(
@@ -153,7 +42,7 @@ pub(super) async fn import_state(
     let wrong = |source| SnapshotError::Header { path: file.into(), source };
     let mut reader = StateReader::read(parts).map_err(wrong)?;
     let config = &config.clone().at(reader.header.last);
-    let identity = crate::node::identity(config, identity.genesis_hash);
+    let identity = data_dir::identity(config, identity.genesis_hash);
     if reader.header.identity != identity {
         let (found, expected) = (Box::new(reader.header.identity), Box::new(identity));
         return Err(SnapshotError::WrongChain { found, expected });
@@ -166,7 +55,7 @@ pub(super) async fn import_state(
 }
 
 /// The genesis of a node that can begin with a state.
-fn with_state(
+pub(super) fn with_state(
     config: &NodeConfig,
     genesis: Genesis,
 ) -> Result<(EvmGenesis, StateOptions), SnapshotError> {
@@ -177,11 +66,11 @@ fn with_state(
     }
 }
 
-fn last_block(beginning: &Beginning) -> Result<&Commit, SnapshotError> {
+pub(super) fn last_block(beginning: &Beginning) -> Result<&Commit, SnapshotError> {
     beginning.blocks.last().ok_or(SnapshotError::Empty)
 }
 
-fn header_of(commit: &Commit) -> Result<Header, SnapshotError> {
+pub(super) fn header_of(commit: &Commit) -> Result<Header, SnapshotError> {
     let header = Payload::of_block(&commit.block).decode_header();
     header.map_err(|error| refused(commit, Refusal::Execution(error.to_string())))
 }
@@ -190,7 +79,8 @@ fn refused(commit: &Commit, source: Refusal) -> SnapshotError {
     SnapshotError::Refused { height: commit.block.height(), source }
 }
 
-async fn make(
+/// Fills the data directory with the blocks of `beginning`, which are proved first, and the state after the last.
+pub(super) async fn make(
     config: &NodeConfig,
     (genesis, options): &(EvmGenesis, StateOptions),
     identity: ChainIdentity,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ande_consensus::{BuiltIn, Candidate, StartHeight, Verdict};
-use ande_primitives::{ForcedPosition, MAX_FORCED_PER_BATCH};
+use ande_primitives::{EARLIEST_AHEAD_FACTOR, ForcedPosition, MAX_FORCED_PER_BATCH};
 
 /// Checks what a candidate's header and parts say on `start`, except which forced transactions it
 /// consumes; `Err` is the verdict to give.
@@ -47,7 +47,7 @@ pub struct ClockTolerance {
 }
 
 /// Compares a candidate's timestamp with the local clock; `Err` is the verdict to give. The `earliest` time that its
-/// parent leaves may be twice as far ahead: otherwise a proposer at the limit could have the next one passed over.
+/// parent leaves may be [further](EARLIEST_AHEAD_FACTOR) ahead.
 pub(crate) fn check_time(
     candidate: &Candidate,
     now_ms: u64,
@@ -56,7 +56,7 @@ pub(crate) fn check_time(
 ) -> Result<(), Verdict> {
     let timestamp = candidate.block.header.timestamp_ms;
     if earliest == timestamp {
-        tolerance.ahead = tolerance.ahead.saturating_mul(2);
+        tolerance.ahead = tolerance.ahead.saturating_mul(EARLIEST_AHEAD_FACTOR);
     }
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let off = timestamp.abs_diff(now_ms);

@@ -31,9 +31,6 @@ use crate::{
     send::refused,
 };
 
-/// Eras that the cluster may still begin before the contracts do: each change of members is one.
-const ROOM: u32 = 64;
-
 #[derive(Debug, Args)]
 #[command(
     after_help = "Run it on the machine of each member, on the first one with --owner-key. Then restart the nodes, \
@@ -209,7 +206,7 @@ impl Settle {
             min_validators: u16::try_from(last.members.len())?,
             mode: last.mode,
             first_height: self.first_height(config, latest)?,
-            first_era: last.era.0 + ROOM,
+            first_era: last.era.0 + ande_node::ERA_ROOM,
         };
         if !has_configured(owner).await? {
             self.check_epochs(config).await?;
