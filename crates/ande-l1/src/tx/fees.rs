@@ -45,7 +45,7 @@ pub struct Fees {
 pub struct Prices {
     /// Base fee and a usual tip.
     pub gas: u128,
-    /// Blob base fee.
+    /// Blob base fee; the highest number where the policy forbids it, so that everything else is cheaper.
     pub blob_gas: u128,
     /// Whether gas is counted by the rules of Amsterdam.
     pub is_amsterdam: bool,
@@ -59,9 +59,10 @@ impl Prices {
     pub(super) async fn now(client: &L1Client, policy: &FeePolicy) -> Result<Self, L1Error> {
         let latest = client.latest_block().await?;
         let tip = usual_tip(client, policy).await?;
+        let blob_gas = client.blob_base_fee().await?;
         Ok(Self {
             gas: base_fee(&latest).saturating_add(tip),
-            blob_gas: client.blob_base_fee().await?,
+            blob_gas: if blob_gas > policy.max_blob_fee { u128::MAX } else { blob_gas },
             is_amsterdam: latest.is_amsterdam,
         })
     }
@@ -84,8 +85,14 @@ async fn usual_tip(client: &L1Client, policy: &FeePolicy) -> Result<u128, L1Erro
     Ok(usual.max(policy.min_tip).min(policy.max_fee))
 }
 
+/// A fee cap with room for the base fee to double, as far as the limit allows that.
+fn cap_for(base: u128, tip: u128, limit: u128) -> u128 {
+    let price = base.saturating_add(tip);
+    price.saturating_add(base).min(limit).max(price)
+}
+
 impl Fees {
-    /// What a transaction needs now: a usual tip, and room for both base fees to double.
+    /// What a transaction needs now: a usual tip, and [room](cap_for) for both base fees.
     ///
     /// # Errors
     /// When the chain cannot be asked.
@@ -97,10 +104,12 @@ impl Fees {
         let base = base_fee(&client.latest_block().await?);
         let tip = usual_tip(client, policy).await?;
         let blob_cap = match with_blobs {
-            true => Some(client.blob_base_fee().await?.saturating_mul(2).max(MIN_BLOB_FEE)),
+            true => Some(
+                cap_for(client.blob_base_fee().await?, 0, policy.max_blob_fee).max(MIN_BLOB_FEE),
+            ),
             false => None,
         };
-        Ok(Self { tip, cap: base.saturating_mul(2).saturating_add(tip), blob_cap })
+        Ok(Self { tip, cap: cap_for(base, tip, policy.max_fee), blob_cap })
     }
 
     /// Fees that replace a transaction with fees `old`: pools ask for at least a tenth more of
@@ -164,6 +173,12 @@ mod tests {
         assert_eq!(dear.replacing(old), dear);
         let zero = Fees { tip: 0, cap: 0, blob_cap: None };
         assert!(zero.replacing(zero).cap >= 1);
+    }
+
+    #[test]
+    fn a_price_up_to_the_limit_is_offered() {
+        let caps = [10, 49, 50, 99, 100].map(|base| cap_for(base, 1, 100));
+        assert_eq!(caps, [21, 99, 100, 100, 101]);
     }
 
     #[test]

@@ -438,6 +438,19 @@ async fn a_blob_fee_above_the_limit_is_not_paid() {
     let refused = manager.send("dear", &request).await;
     assert!(matches!(refused, Err(TxError::BlobFeeLimit { limit: 10, .. })), "{refused:?}");
     assert_eq!(setup.used_nonces().await, 0);
+    let fees = FeePolicy { max_blob_fee: 0, ..fees };
+    let prices = setup.manager(TxConfig { fees, ..quick() }).prices().await.unwrap();
+    assert_eq!(prices.blob_gas, u128::MAX, "nobody may choose blobs");
+}
+
+#[tokio::test]
+async fn a_base_fee_above_half_of_the_limit_is_paid() {
+    let setup = Setup::new().await;
+    let price = setup.manager(quick()).prices().await.unwrap().gas;
+    let base = setup.manager(quick()).client().latest_block().await.unwrap().base_fee.unwrap();
+    let fees = FeePolicy { max_fee: price + u128::from(base) / 2, ..FeePolicy::default() };
+    setup.manager(TxConfig { fees, ..quick() }).send("dear", &setup.approve(3)).await.unwrap();
+    assert_eq!(setup.allowance().await, 3);
 }
 
 /// A request whose sender gave up, and one of the other pool after it.

@@ -37,7 +37,7 @@ pub struct RawL1 {
     /// in the last blocks, and at least this.
     pub min_tip_wei: u64,
     /// Most that transactions to the settlement chain offer, wei per gas. They offer twice the base fee and the tip, and more when they
-    /// are late. Above this the node waits, and posts nothing.
+    /// are late. While base fee and tip are above this the node posts nothing.
     pub max_fee_wei: u64,
     /// The same as `max_fee_wei` for blob gas. The offer starts at a gwei or more, and doubles with each
     /// replacement, even when only the fee for gas was too low.
