@@ -6,6 +6,7 @@
 use std::{collections::BTreeMap, fmt::Write as _, sync::Arc};
 
 use alloy_primitives::{Address, B256, Bytes};
+use ande_batch::compact::beginning;
 use ande_consensus::ConsensusSigner;
 use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, PeerClient, PeerError, PeerRefusal, PeerTarget};
@@ -140,7 +141,17 @@ impl Collector<'_> {
         request: &CheckpointRequest,
         digest: B256,
     ) -> Result<Signature, NoAnswer> {
-        let signature = self.peers.request_checkpoint(&self.target(&member)?, request).await?;
+        let target = self.target(&member)?;
+        // It has the rest already, unless it took the batch without data or compresses otherwise.
+        let short = beginning(&request.data, self.set)
+            .map(|data| CheckpointRequest { data, ..request.clone() });
+        let signature =
+            match self.peers.request_checkpoint(&target, short.as_ref().unwrap_or(request)).await {
+                Err(PeerError::Refused(PeerRefusal::Invalid(_))) if short.is_some() => {
+                    self.peers.request_checkpoint(&target, request).await?
+                }
+                answer => answer?,
+            };
         // The peer proved its node key; the certificate needs the validator's.
         match signature.recover(digest) {
             Ok(signer) if signer == member.signer => Ok(signature),

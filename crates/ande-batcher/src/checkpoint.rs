@@ -3,7 +3,10 @@
 use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::Bytes;
-use ande_batch::{Claim, compact::OutlinedBatch};
+use ande_batch::{
+    Claim,
+    compact::{OutlinedBatch, complete},
+};
 use ande_consensus::{ConsensusSigner, DataLayer, DataLayerError, SignError};
 use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, PeerRefusal};
@@ -84,13 +87,17 @@ impl CheckpointService {
         from: NodeId,
         request: CheckpointRequest,
     ) -> Result<Signature, PeerRefusal> {
-        let batch = request.header.batch_index;
+        let (batch, is_whole) = (request.header.batch_index, request.is_whole());
         let answer = match self.check_asker(from, &request).await {
             Ok(()) => self.sign(request).await,
             Err(refusal) => Err(refusal),
         };
         match &answer {
             Ok(_) => debug!(batch, %from, "checkpoint signed"),
+            // The poster asks again with all data.
+            Err(reason @ PeerRefusal::Invalid(_)) if !is_whole => {
+                debug!(batch, %from, %reason, "checkpoint not signed yet")
+            }
             Err(refusal) => log_refusal(batch, from, refusal),
         }
         answer
@@ -132,15 +139,26 @@ impl CheckpointService {
     ///
     /// # Errors
     /// See [`checkpoint`](Self::checkpoint).
-    pub async fn sign(&self, request: CheckpointRequest) -> Result<Signature, PeerRefusal> {
+    pub async fn sign(&self, mut request: CheckpointRequest) -> Result<Signature, PeerRefusal> {
         request.check_hashes().map_err(|reason| PeerRefusal::Invalid(reason.to_owned()))?;
         let set = self.set_to_sign_in(&request.header).await?;
+        if !request.is_whole() {
+            request.data = self.whole_data(&request).await?;
+        }
         let checkpoint = request.checkpoint;
         self.check_data(request, &set).await?;
         self.signer.sign_checkpoint(&checkpoint).await.map_err(|error| match error {
             SignError::Refused { .. } => PeerRefusal::Conflict(error.to_string()),
             SignError::Guard(_) | SignError::Key(_) => PeerRefusal::Unavailable(error.to_string()),
         })
+    }
+
+    /// The data of a request that has only its beginning. Whether the pointer names it is still open.
+    async fn whole_data(&self, request: &CheckpointRequest) -> Result<Bytes, PeerRefusal> {
+        let own = self.ledger.store().batch(request.header.batch_index).await;
+        let own = own.map_err(|error| PeerRefusal::Unavailable(error.to_string()))?;
+        own.and_then(|own| complete(&request.data, request.da.size as usize, &own.data))
+            .ok_or_else(|| PeerRefusal::Invalid("the rest of the data is not here".to_owned()))
     }
 
     /// Whether this is the own batch of its number, and this node can sign it.

@@ -148,7 +148,7 @@ pub struct CheckpointRequest {
     pub da: DaPointer,
     /// Encoded skip records; their hash is in the header.
     pub skips: Bytes,
-    /// The batch data that the pointer commits to.
+    /// The batch data that the pointer commits to, or its beginning: the rest is that of the validator's own batch.
     pub data: Bytes,
     /// Commitment and proof of each of its blobs, 96 bytes each; empty when it is not in blobs.
     pub proofs: Bytes,
@@ -160,6 +160,12 @@ impl Canonical for CheckpointRequest {
 }
 
 impl CheckpointRequest {
+    /// Whether it has more than the beginning of the data.
+    #[must_use]
+    pub fn is_whole(&self) -> bool {
+        self.data.len() >= self.da.size as usize
+    }
+
     /// Whether the parts hash to what the checkpoint and the header name. The content itself is
     /// for the caller to check against its own chain.
     ///
@@ -184,8 +190,8 @@ impl CheckpointRequest {
         if da.kind != DaKind::Blobs && !proofs.is_empty() {
             return Err("there are proofs of blobs and no blobs");
         }
-        if da.size as usize != data.len() {
-            return Err("the data has not the size in the pointer");
+        if data.len() > da.size as usize {
+            return Err("the data is larger than the pointer says");
         }
         Ok(())
     }

@@ -32,6 +32,26 @@ const SIGNATURE_BYTES: usize = 65;
 /// Most bytes of the blocks of one batch, however well they compress.
 pub const MAX_BLOCKS_BYTES: usize = MAX_BODY_BYTES / 2;
 
+/// Most bytes before the columns.
+fn certificate_bytes(set: &EpochSet) -> usize {
+    PREFIX_BYTES + set.committee.size() * SIGNATURE_BYTES
+}
+
+/// The beginning of data, from which a node with the same blocks can [`complete`] it. None for another format, and
+/// where it saves little.
+#[must_use]
+pub fn beginning(data: &Bytes, set: &EpochSet) -> Option<Bytes> {
+    let bytes = certificate_bytes(set);
+    (data.first() == Some(&FORMAT) && data.len() > 2 * bytes).then(|| data.slice(..bytes))
+}
+
+/// Data of this size with the end of the `own`. Whether it is what was meant, only its hash says.
+#[must_use]
+pub fn complete(beginning: &[u8], size: usize, own: &[u8]) -> Option<Bytes> {
+    let from = own.len().checked_sub(size.checked_sub(beginning.len())?)?;
+    Some([beginning, &own[from..]].concat().into())
+}
+
 /// Blocks in columns, compressed.
 pub(crate) struct Packed(Vec<u8>);
 
@@ -45,7 +65,7 @@ impl Packed {
     }
 
     pub(crate) fn size(&self, set: &EpochSet) -> usize {
-        PREFIX_BYTES + set.committee.size() * SIGNATURE_BYTES + self.0.len()
+        certificate_bytes(set) + self.0.len()
     }
 
     pub(crate) fn into_data(

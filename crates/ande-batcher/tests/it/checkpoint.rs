@@ -1,5 +1,7 @@
 //! What validators refuse to sign.
 
+use std::time::Duration;
+
 use alloy_primitives::{Address, B256, Bytes};
 use ande_batcher::BatcherConfig;
 use ande_l1::test_support::eventually;
@@ -33,6 +35,37 @@ async fn a_batch_that_was_cut_with_another_key_is_posted() {
 }
 
 #[tokio::test]
+async fn a_validator_is_sent_only_the_data_that_it_lacks() {
+    log();
+    let mut cluster = Cluster::start(4, BatcherConfig { enabled: false, ..config() }).await;
+    cluster.chain.is_prague = true;
+    cluster.blocks(5).await;
+    let mut rows = Vec::new();
+    for node in &cluster.nodes {
+        rows.push(eventually("the batch is cut", async || node.row(1).await).await);
+    }
+    // One that has other bytes is needed for the quorum.
+    let mut other = rows[2].data.to_vec();
+    *other.last_mut().unwrap() ^= 1;
+    rows[2].data = other.into();
+    rows[2].da = DaPointer::calldata(&rows[2].data);
+    cluster.nodes[2].store().update_batch(&rows[2]).await.unwrap();
+    cluster.nodes[3].crash().await;
+    for index in [1, 2] {
+        cluster.nodes[index].that_knows_all().await;
+    }
+    cluster.nodes[0].crash().await;
+    cluster.nodes[0].config = BatcherConfig { takeover: Duration::from_millis(300), ..config() };
+    cluster.restart(0).await;
+    let is_certified = async || cluster.nodes[0].row(1).await?.qc;
+    eventually("the batch is certified", is_certified).await;
+    let sent = |index: usize| cluster.nodes[index].sent.borrow().clone();
+    let (short, whole) = (8 + 4 * 65, rows[0].data.len());
+    assert!(sent(1).iter().all(|bytes| *bytes == short), "{:?}", sent(1));
+    assert!(sent(2).ends_with(&[short, whole]), "{:?}", sent(2));
+}
+
+#[tokio::test]
 async fn only_the_chains_own_batches_are_signed() {
     only_own_batches_are_signed_in(1).await;
     only_own_batches_are_signed_in(2).await;
@@ -57,7 +90,7 @@ async fn only_own_batches_are_signed_in(format: u8) {
     assert_eq!(ask(good.clone()).await.unwrap(), signature, "the same bytes again");
 
     type Change = fn(&mut CheckpointRequest);
-    let wrong: [(&str, Change); 10] = [
+    let wrong: [(&str, Change); 12] = [
         ("state root", |r| r.header.state_root = B256::repeat_byte(1)),
         ("last block", |r| r.header.last_block_hash = B256::repeat_byte(1)),
         ("end", |r| r.header.end_height = r.header.end_height.next()),
@@ -78,6 +111,8 @@ async fn only_own_batches_are_signed_in(format: u8) {
             r.data = data.into();
             r.da = DaPointer::calldata(&r.data);
         }),
+        ("another beginning", |r| r.data = [&r.data[..9], &[!r.data[9]]].concat().into()),
+        ("more than there is", |r| r.da.size *= 3),
         ("pointer", |r| r.da.commitment = B256::repeat_byte(1)),
     ];
     for (what, change) in wrong {

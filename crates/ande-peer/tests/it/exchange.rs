@@ -55,7 +55,7 @@ async fn checkpoint_parts_must_hash_to_what_is_signed() {
         |r| r.da.commitment = B256::ZERO,
         |r| r.checkpoint.batch_index = 9,
         |r| r.skips = Bytes::from_static(b"x"),
-        |r| r.data = Bytes::from_static(b"shorter"),
+        |r| r.data = [&r.data[..], b"longer"].concat().into(),
         |r| r.checkpoint.parent_batch_hash = B256::from(U256::from(5)),
     ];
     for (index, mutate) in mutations.into_iter().enumerate() {

@@ -174,6 +174,7 @@ struct Handler {
     service: CheckpointService,
     node_id: NodeId,
     signer: Address,
+    sent: watch::Sender<Vec<usize>>,
 }
 
 #[async_trait]
@@ -210,6 +211,7 @@ impl PeerHandler for Handler {
         from: NodeId,
         request: CheckpointRequest,
     ) -> Result<Signature, PeerRefusal> {
+        self.sent.send_modify(|sent| sent.push(request.data.len()));
         self.service.checkpoint(from, request).await
     }
 }
@@ -238,6 +240,8 @@ pub struct Node {
     pub layer: Option<Arc<dyn DataLayer>>,
     /// What it asks in place of the settlement chain itself.
     pub endpoint: Option<Liar>,
+    /// Bytes of data in each request for its signature.
+    pub sent: watch::Sender<Vec<usize>>,
     dir: tempfile::TempDir,
     pub running: Option<Running>,
 }
@@ -287,6 +291,7 @@ impl Node {
             service: service.clone(),
             node_id: self.validator.node.id(),
             signer: self.validator.key.address(),
+            sent: self.sent.clone(),
         };
         let auth = PeerAuth::new(self.validator.node.clone(), L2_CHAIN_ID, allowed);
         let app = router(auth, Arc::new(handler));
@@ -464,6 +469,7 @@ impl Cluster {
                 resubmit_after: Duration::from_secs(20),
                 layer: None,
                 endpoint: None,
+                sent: watch::Sender::default(),
                 dir: tempfile::tempdir().unwrap(),
                 running: None,
             };
