@@ -23,6 +23,8 @@ const IN_FLIGHT: usize = 4;
 /// Time between two requests that are not full: a request costs as much as dozens of transactions, so a
 /// busy node sends few. One that is not busy sends at once.
 const GATHER: Duration = Duration::from_millis(50);
+/// With many peers so much for each: otherwise every request would have one transaction.
+const GATHER_PER_PEER: Duration = Duration::from_millis(2);
 /// Transactions waiting for a peer from which on the next ones of their senders overtake.
 const BUSY: usize = 64;
 /// Pause after a failed request.
@@ -42,7 +44,12 @@ pub struct Gossip {
 #[derive(Clone)]
 struct Link {
     client: Arc<PeerClient>,
+    peers: watch::Receiver<Vec<PeerTarget>>,
     dropped: Counter,
+}
+
+fn gather_time(peers: usize) -> Duration {
+    GATHER.max(GATHER_PER_PEER.saturating_mul(peers.try_into().unwrap_or(u32::MAX)))
 }
 
 #[derive(Debug)]
@@ -62,8 +69,7 @@ impl Gossip {
     ) -> Self {
         let ((queue, incoming), dropped) = (mpsc::channel(QUEUE), metrics.gossip_dropped.clone());
         tokio::spawn(dispatch(
-            Link { client, dropped: dropped.clone() },
-            peers.clone(),
+            Link { client, peers: peers.clone(), dropped: dropped.clone() },
             incoming,
             shutdown,
         ));
@@ -104,12 +110,8 @@ impl Worker {
     }
 }
 
-async fn dispatch(
-    link: Link,
-    mut peers: watch::Receiver<Vec<PeerTarget>>,
-    mut incoming: mpsc::Receiver<Pushed>,
-    shutdown: CancellationToken,
-) {
+async fn dispatch(link: Link, mut incoming: mpsc::Receiver<Pushed>, shutdown: CancellationToken) {
+    let mut peers = link.peers.clone();
     let mut workers: HashMap<NodeId, Worker> = HashMap::new();
     loop {
         let targets = peers.borrow_and_update().clone();
@@ -178,7 +180,7 @@ async fn send_all(
         if batch.is_empty() {
             return;
         }
-        due = Instant::now() + GATHER;
+        due = Instant::now() + gather_time(link.peers.borrow().len());
         let (link, target, stop) = (link.clone(), target.clone(), stop.clone());
         tokio::spawn(async move {
             tokio::select! {
@@ -215,6 +217,12 @@ mod tests {
     const CHAIN: u64 = 6174;
     const DEADLINE: Duration = Duration::from_secs(30);
     const NEXT: Bytes = Bytes::from_static(b"next");
+
+    #[test]
+    fn a_busy_node_sends_at_most_500_requests_a_second_that_are_not_full() {
+        let requests = |peers: usize| peers as u128 * 1_000 / gather_time(peers).as_millis();
+        assert_eq!([3, 25, 99, 255].map(requests), [60, 500, 500, 500]);
+    }
 
     /// A validator that never gets done with a list, unless it is only the next one of a sender.
     #[derive(Default)]
