@@ -14,7 +14,6 @@ use ande_clock::now_ms;
 use revm::{
     context::TxEnv,
     context_interface::result::{EVMError, ExecutionResult},
-    database::CacheDB,
     primitives::BLOCK_HASH_HISTORY,
 };
 
@@ -22,13 +21,11 @@ use super::{
     CallError, CallRequest, EvmReader, ReadError,
     block::next_header,
     chain::{Chain, Tip},
-    database::{DatabaseError, StateDatabase},
+    database::DatabaseError,
+    overlay::{Overlay, prepare_block},
     words,
 };
-use crate::{Attributes, state::StateView};
-
-/// A state with the changes of a run on top.
-pub(crate) type Overlay = CacheDB<StateDatabase<StateView>>;
+use crate::Attributes;
 
 /// A message that is ready to run.
 pub(crate) struct Message {
@@ -81,6 +78,9 @@ impl Message {
         let time = request.block_overrides.as_ref().and_then(|overrides| overrides.time);
         let mut env = chain.spec(time.unwrap_or(header.timestamp)).env(&header);
         let mut database = Overlay::new(database);
+        if request.pending {
+            prepare_block(chain, &header, &mut database)?;
+        }
         if let Some(overrides) = request.block_overrides {
             // Blocks between the state's and the overridden number do not exist: as in geth their hashes are zero.
             let missing = header.number + u64::from(!request.pending);

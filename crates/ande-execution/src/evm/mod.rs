@@ -21,6 +21,7 @@ mod gate;
 mod genesis;
 mod genesis_file;
 mod import;
+mod overlay;
 mod processor;
 mod reader;
 mod receipts;

@@ -15,7 +15,7 @@ use alloy_rpc_types_eth::{
 };
 use ande_primitives::Transactions;
 use revm::{
-    Database as _, DatabaseCommit as _,
+    Database as _,
     context::TxEnv,
     context_interface::result::{EVMError, ExecutionResult, InvalidTransaction},
 };
@@ -23,7 +23,8 @@ use revm::{
 use super::{
     CallError, EvmReader, ReadError, SimulationError,
     block::next_header,
-    call::{Overlay, check_overrides, offer_max_fee},
+    call::{check_overrides, offer_max_fee},
+    overlay::{Overlay, commit, prepare_block},
     receipts::root_and_bloom,
     spec::Spec,
     system_contracts,
@@ -121,7 +122,7 @@ impl EvmReader {
             let block = simulation.run(spec, header, block, |header, database| {
                 // Nobody pays for the calls before a block, so they run no code of the client.
                 match system_code(database)? == system {
-                    true => self.prepare_block(header, database),
+                    true => prepare_block(&self.chain, header, database),
                     false => Ok(()),
                 }
             })?;
@@ -289,7 +290,7 @@ impl Simulation {
         let done = evm.transact(tx.clone());
         let logs = evm.into_inner().inspector.into_logs();
         let done = done.map_err(|error| invalid(error, &tx, env))?;
-        self.database.commit(done.state);
+        commit(&mut self.database, done.state);
 
         let gas_used = done.result.tx_gas_used();
         self.gas_left = self.gas_left.saturating_sub(gas_used);

@@ -1,17 +1,16 @@
 //! What transactions and messages do, step by step, with geth's tracers.
 
 use alloy_consensus::Header;
-use alloy_evm::{
-    Evm as _, EvmFactory as _, IntoTxEnv as _, block::SystemCaller, eth::EthEvmFactory,
-};
+use alloy_evm::{Evm as _, EvmFactory as _, IntoTxEnv as _, eth::EthEvmFactory};
 use alloy_primitives::Bytes;
 use alloy_rpc_types_trace::geth::{GethDebugTracingOptions, GethTrace, TraceResult};
-use revm::{DatabaseCommit as _, context::TxEnv};
+use revm::context::TxEnv;
 use revm_inspectors::tracing::{DebugInspector, TraceLimits, TransactionContext};
 
 use super::{
-    CallError, CallRequest, EvmReader, ReadError,
-    call::{Message, Overlay},
+    CallError, CallRequest, EvmReader,
+    call::Message,
+    overlay::{Overlay, commit, prepare_block},
     senders::{Candidate, NoSenders, candidates},
     trace_budget::{Budget, MAX_TRACE_BYTES},
     words,
@@ -61,7 +60,7 @@ impl EvmReader {
         let block_hash = header.hash_slow();
         let env = self.chain.spec(header.timestamp).env(header);
         let mut database = Overlay::new(self.chain.database(self.chain.state(before)?));
-        self.prepare_block(header, &mut database)?;
+        prepare_block(&self.chain, header, &mut database)?;
         let mut tracer = Tracer::new(options)?;
         let mut traces = Vec::new();
         for (index, candidate) in all.into_iter().enumerate() {
@@ -72,7 +71,7 @@ impl EvmReader {
                 let mut evm = EthEvmFactory::default().create_evm(&mut database, env.clone());
                 let done = evm.transact(tx);
                 let done = done.map_err(|error| words::not_repeatable(&hash, &error))?;
-                evm.db_mut().commit(done.state);
+                commit(evm.db_mut(), done.state);
                 continue;
             }
             let context = TransactionContext {
@@ -84,19 +83,6 @@ impl EvmReader {
             traces.push(TraceResult::Success { result, tx_hash: Some(hash) });
         }
         Ok(traces)
-    }
-
-    /// What happens before the first transaction: the calls of EIP-2935 and EIP-4788.
-    pub(super) fn prepare_block(
-        &self,
-        header: &Header,
-        database: &mut Overlay,
-    ) -> Result<(), CallError> {
-        let spec = self.chain.spec(header.timestamp);
-        let mut evm = EthEvmFactory::default().create_evm(database, spec.env(header));
-        SystemCaller::new(spec)
-            .apply_pre_execution_changes(header, &mut evm)
-            .map_err(|error| CallError::Read(ReadError::State(error.to_string())))
     }
 }
 
@@ -118,7 +104,7 @@ impl Tracer {
         env: alloy_evm::EvmEnv,
         tx: TxEnv,
         context: Option<TransactionContext>,
-        commit: bool,
+        keeps: bool,
     ) -> Result<GethTrace, CallError> {
         let block = env.block_env.clone();
         let inspector =
@@ -132,8 +118,8 @@ impl Tracer {
         let trace = inspector
             .get_result(context, &tx, &block, &done, database)
             .map_err(|error| CallError::Invalid(error.to_string()))?;
-        if commit {
-            database.commit(done.state);
+        if keeps {
+            commit(database, done.state);
         }
         Ok(trace)
     }

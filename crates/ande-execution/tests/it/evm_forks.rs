@@ -75,6 +75,32 @@ async fn each_rule_begins_with_its_block() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_pending_call_finds_the_head_in_the_history_contract() {
+    let node = Node::with(forked(&[("prague", 0)]));
+    node.grow(Vec::new()).await;
+    let asked = question(1, alloy_eips::eip2935::HISTORY_STORAGE_ADDRESS, B256::with_last_byte(1));
+    let hash = node.reader().call(CallRequest { pending: true, ..asked }).unwrap();
+    assert_eq!(hash[..], node.reader().head().hash[..]);
+}
+
+/// An authorization is cheaper for an account that exists.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_account_that_got_nothing_does_not_exist_in_a_trace() {
+    let (node, fresh) = (Node::with(forked(&[("prague", 0)])), wallet(50));
+    let delegate =
+        set_code(1, Address::repeat_byte(7), vec![fresh.authorize(CHAIN_ID, 0, COUNTER)]);
+    let block =
+        node.grow(vec![wallet(1).transfer(0, fresh.address, 0), wallet(1).raw(delegate)]).await;
+    let header = block.decode_header().unwrap();
+    for only in [None, Some(1)] {
+        let traces =
+            node.reader().trace_block(&header, &block.transactions, only, Default::default());
+        let last = serde_json::to_value(traces.unwrap().pop()).unwrap();
+        assert_eq!(last["result"]["gas"], header.gas_used - 21_000);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn delegations_and_requests_are_there_after_a_restart() {
     let genesis = forked(&[("prague", 0)]);
     let (node, account) = (Node::with(genesis.clone()), wallet(50));
