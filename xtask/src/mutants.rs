@@ -303,6 +303,9 @@ mod tests {
         assert!(mutants.len() >= 12, "{} mutants", mutants.len());
         for mutant in mutants {
             let text = fs::read_to_string(&mutant.patch).unwrap();
+            let mut git = Command::new("git");
+            let checked = git.args(["apply", "--check"]).arg(&mutant.patch).current_dir(root());
+            assert!(checked.status().unwrap().success(), "{}: does not apply", mutant.name);
             assert!(!mutant.fault.starts_with("---"), "{}: no first line", mutant.name);
             assert!(text.contains("\n--- a/contracts/src/"), "{}: no source", mutant.name);
             assert!(root().join("contracts/test").join(&mutant.tests).is_file(), "{}", mutant.name);

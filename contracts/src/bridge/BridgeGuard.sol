@@ -17,6 +17,8 @@ abstract contract BridgeGuard {
     uint64 internal constant NOTICE = 60 days;
     /// @dev After a pause the way out stays open at least so many times as long as it was closed.
     uint64 internal constant REST = 3;
+    /// @dev Otherwise a pause around each claim, within its block, would close the bridge for ever.
+    uint64 internal constant MIN_REST = 10 minutes;
 
     IAndeConsensus internal immutable CONSENSUS;
 
@@ -42,7 +44,8 @@ abstract contract BridgeGuard {
             pausedUntil = _pausedAt + LONG_PAUSE;
         } else {
             require(msg.sender == CONSENSUS.guardian(), Unauthorized(msg.sender));
-            uint64 next = pausedUntil + REST * (pausedUntil - _pausedAt);
+            uint64 rest = REST * (pausedUntil - _pausedAt);
+            uint64 next = pausedUntil + (rest < MIN_REST ? MIN_REST : rest);
             require(block.timestamp >= next, TooEarly(next));
             _pausedAt = uint48(block.timestamp);
             pausedUntil = _pausedAt + PAUSE;

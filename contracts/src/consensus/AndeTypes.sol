@@ -79,7 +79,7 @@ struct Validator {
     address signer;
     uint16 activeIndexPlus1;
     ValidatorStatus status;
-    /// Epoch from which the validator may leave jail.
+    /// Epoch from which the validator may leave jail, once the set of the epoch after the next is frozen.
     uint32 jailedUntil;
     /// When it became a candidate, said that it is there, or left.
     uint40 seenAt;
@@ -342,7 +342,7 @@ struct BatchTip {
 struct QueueState {
     uint64 forcedHead;
     uint64 forcedTail;
-    /// Time of the last escape batch, of the deployment before the first.
+    /// Time of the last escape batch that needed an announcement, of the deployment before the first.
     uint64 lastEscapeAt;
     /// Zero unless a term was opened after the last batch.
     uint64 openedTerm;

@@ -32,7 +32,7 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     /// @dev Time to catch up, in times of the standstill. The queue cannot know what was made when, so this holds for
     ///      whoever pauses on purpose as well: what ends it for each entry is the escape delay.
     uint256 internal constant CATCH_UP_FACTOR = 2;
-    /// @dev Seconds between the deadlines of entries that came together: however many somebody queues before others, those
+    /// @dev Most seconds between the deadlines of entries that came together: however many somebody queues before others, those
     ///      wait only as long as it takes to get all of them in.
     uint64 internal constant ENTRY_PACE = 5;
     /// @dev A full batch may leave out entries that are overdue for less than this: others follow it.
@@ -89,8 +89,7 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
         bytes32 acc = keccak256(
             abi.encode(_accBefore(index), msg.sender, index, block.number, block.timestamp, keccak256(rawTx))
         );
-        uint64 dueAt = uint64(block.timestamp) + FORCED_DELAY;
-        if (index != 0 && _queued[index - 1].dueAt + ENTRY_PACE > dueAt) dueAt = _queued[index - 1].dueAt + ENTRY_PACE;
+        uint64 dueAt = uint64(_nextDeadline(queue));
         _queued[index] = QueuedTransaction({
             acc: acc,
             enqueuedAt: uint48(block.timestamp),
@@ -279,12 +278,13 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
             return queue.forcedHead;
         }
         require(noticedAt <= block.timestamp, NotEscapable(noticedAt));
+        // One that goes on keeps the time of the first: otherwise ever new entries could keep it going, without notice.
+        if (noticedAt != queue.lastEscapeAt) _queue.lastEscapeAt = uint64(block.timestamp);
         return _overdueUpTo(queue, block.timestamp);
     }
 
     /// @dev Terms that were opened about void blocks are void too.
-    function _recordEscape(uint64 openedTerm) internal {
-        _queue.lastEscapeAt = uint64(block.timestamp);
+    function _voidOpenedTerm(uint64 openedTerm) internal {
         if (openedTerm != 0) _clearTerm(openedTerm);
     }
 
@@ -348,6 +348,19 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     function _feeOf(QueueState memory queue) private pure returns (uint256) {
         uint256 waiting = queue.forcedTail - queue.forcedHead;
         return FORCED_BASE_FEE + FORCED_BASE_FEE * waiting / FEE_STEP;
+    }
+
+    /// @dev Deadlines of waiting entries never fall, and only entries that still wait push one back: otherwise a quorum
+    ///      could put all deadlines off for ever, with cheap entries that it takes in at once.
+    function _nextDeadline(QueueState memory queue) private view returns (uint256 deadline) {
+        unchecked {
+            deadline = block.timestamp + FORCED_DELAY;
+            uint256 waiting = queue.forcedTail - queue.forcedHead;
+            if (waiting == 0) return deadline;
+            uint256 paced = _queued[queue.forcedTail - 1].dueAt;
+            if (paced < deadline + ENTRY_PACE * waiting) paced += ENTRY_PACE;
+            if (paced > deadline) deadline = paced;
+        }
     }
 
     /// @dev Nobody could post in a pause: what waited then is due a whole delay after it.

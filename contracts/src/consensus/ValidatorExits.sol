@@ -122,7 +122,12 @@ abstract contract ValidatorExits is CandidateList, IAndeExits {
         ValidatorStatus status = validator.status;
         require(status == ValidatorStatus.Jailed, WrongStatus(id, uint8(status)));
         uint64 until = validator.jailedUntil;
-        require(!_isLaunched() || _currentEpoch() >= until, StillJailed(until));
+        // Large sets are frozen a moment after the epoch opens: who came back before that would never miss a turn. A launch
+        // freezes one set less than a batch does.
+        unchecked {
+            uint256 needed = uint256(until) + (_live.epochsOpened == 0 ? FREEZE_LOOKAHEAD - 1 : FREEZE_LOOKAHEAD);
+            require(!_isLaunched() || _live.lastFrozenEpoch >= needed, StillJailed(until));
+        }
         validator.status = ValidatorStatus.Active;
         uint256 index = validator.activeIndexPlus1;
         if (index == 0) {

@@ -70,7 +70,11 @@ contract QueueHandler is ConsensusFixture {
         bytes32 previous = index == 0 ? bytes32(0) : ghosts[index - 1].acc;
         bytes32 acc = keccak256(abi.encode(previous, sender, index, block.number, block.timestamp, keccak256(rawTx)));
         uint64 dueAt = uint64(clock) + DELAY;
-        if (index != 0 && ghosts[index - 1].dueAt + 5 > dueAt) dueAt = ghosts[index - 1].dueAt + 5;
+        if (index != ghostHead) {
+            uint64 before = ghosts[index - 1].dueAt;
+            if (before >= dueAt + 5 * (index - ghostHead)) dueAt = before;
+            else if (before + 5 > dueAt) dueAt = before + 5;
+        }
         ghosts.push(Ghost(acc, uint64(clock), dueAt, fee + extra));
     }
 
@@ -133,8 +137,8 @@ contract QueueHandler is ConsensusFixture {
                 announcedAt = uint64(clock);
                 return;
             }
+            if (!_goesOn()) lastEscapeAt = uint64(clock);
             _recordConsumed(upTo);
-            lastEscapeAt = uint64(clock);
             ++escapes;
             uint64 index = coordinator.tip().batchIndex;
             acceptedHash[index] = coordinator.batchHash(index);
@@ -144,10 +148,14 @@ contract QueueHandler is ConsensusFixture {
         }
     }
 
+    function _goesOn() private view returns (bool) {
+        return ghosts[ghostHead].dueAt <= lastEscapeAt && lastCertifiedAt <= lastEscapeAt;
+    }
+
     function _canEscape() private view returns (bool announces, bool escapes_) {
         if (ghosts.length == ghostHead) return (false, false);
         uint64 due = ghosts[ghostHead].dueAt;
-        if (due <= lastEscapeAt && lastCertifiedAt <= lastEscapeAt) return (false, true);
+        if (_goesOn()) return (false, true);
         uint64 since = due > lastCertifiedAt ? due : lastCertifiedAt;
         if (lastEscapeAt > since) since = lastEscapeAt;
         if (clock < since + ESCAPE) return (false, false);

@@ -247,6 +247,23 @@ contract DowntimeTest is DutiesFixture {
     }
 
     /// R84.
+    function test_unjail_ofLargeSet_waitsForTheFreeze() external {
+        _deployWith(17, 51);
+        _epochWithout(_bit(3), 3);
+        consensus.freezeEpoch(2);
+        consensus.freezeEpoch(3);
+        consensus.settleDowntime(0);
+        _epochWithout(0, 0);
+        VM.prank(account(3));
+        VM.expectRevert(abi.encodeWithSelector(StillJailed.selector, 2));
+        consensus.unjail(3);
+        consensus.freezeEpoch(4);
+        assertTrue(consensus.jailedMembers(4) != 0, "an epoch without turns");
+        VM.prank(account(3));
+        consensus.unjail(3);
+    }
+
+    /// R84.
     /// @notice A relaunch needs everyone it can get: no jail time while halted.
     function test_unjail_whileHalted_atOnce() external {
         _strike(3);

@@ -138,6 +138,21 @@ contract EscapesTest is ForcedFixture {
     }
 
     /// R59.
+    /// @notice What falls due while an escape goes on needs its own day and notice.
+    function test_escape_newEntriesDoNotKeepItGoing() external {
+        enqueueMany(33);
+        escapeAt(START + DELAY + ESCAPE);
+        uint64 escaped = START + DELAY + ESCAPE + 1 hours;
+        enqueueMany(40);
+        VM.warp(escaped + 2 * DELAY);
+        coordinator.escapeBatch();
+        (uint64 head,, uint64 due,) = coordinator.forcedState();
+        assertTrue(head == 64 && due < escaped + 2 * DELAY, "overdue ones are left");
+        VM.expectRevert(abi.encodeWithSelector(NotEscapable.selector, due + ESCAPE));
+        coordinator.escapeBatch();
+    }
+
+    /// R59.
     /// @notice Each escape takes at most a batch full, and what was due with it goes on at once.
     function test_escape_longQueue() external {
         enqueueMany(70);

@@ -181,6 +181,14 @@ contract WithdrawalsTest is BridgeFixture {
     }
 
     /// R119.
+    function test_pause_withinABlock_earnsARest() external {
+        pause();
+        bridge.unpause();
+        VM.expectRevert(abi.encodeWithSelector(TooEarly.selector, clock + 10 minutes));
+        pause();
+    }
+
+    /// R119.
     function test_pause_ends_andCannotBeChained() external {
         withdraw(OUTSIDE, 1 ether);
         uint64 index = settle();

@@ -179,6 +179,7 @@ impl core::fmt::Display for ContractError {
                 f.write_str("the forced queue of the settlement chain is another one")
             }
             Self::UnknownValidator(e) => write!(f, "there is no validator {}", e.id),
+            Self::StillJailed(e) => write!(f, "in jail until a batch has opened epoch {}, and the set of the one after the next is frozen", e.until),
             Self::ForcedSize(e) => write!(f, "a forced transaction cannot have {} bytes", e.size),
             Self::FeeTooLow(e) => write!(f, "the fee is {} wei now", e.need),
             Self::NotEscapable(e) if e.at == 0 => {
