@@ -89,11 +89,14 @@ pub(crate) struct Turns {
     advised: Option<(Era, u64, advice::Advice)>,
     /// Epoch whose downtime is looked at next; none before the first look.
     unsettled: Option<Epoch>,
-    /// Era of the halt after which this validator said that it is there.
+    /// Era of the halt after which this validator said that it is there, and in which its operator heard of a new key.
     present: Option<Era>,
+    rotated: Option<Era>,
     /// When it was last asked who may leave jail or lose its place.
     jail: Option<Instant>,
     absent: Waiting,
+    /// Those in jail who have lost their place already.
+    unseated: Vec<u32>,
 }
 
 impl Keeper {
@@ -134,10 +137,11 @@ impl Keeper {
     }
 
     /// Freezes the set of the epoch after the next, where the contract leaves that to its users: with
-    /// more than 16 candidates, whatever the size of the running set is. It does not wait until the epoch's first batch is
-    /// final: the set would need finality twice.
+    /// more than 16 candidates, whatever the size of the running set is. It does not wait until the epoch's first batch or the
+    /// set before is final: the set would need finality twice.
     async fn freeze_next(&mut self, view: &L1View) -> Result<bool, BatcherError> {
-        let (Some(tip), Some(last), Some(config)) = (view.tip, view.last_frozen_epoch, view.config)
+        let (Some(tip), Some(last), Some(config)) =
+            (view.tip, view.latest_frozen_epoch, view.config)
         else {
             return Ok(false);
         };
@@ -148,18 +152,12 @@ impl Keeper {
         let set = self.set(open).await?;
         let Some(rank) = keeper_rank(&set.committee, last.0, self.own) else { return Ok(false) };
         let next = last.0 + 1;
-        // The view shows it only when it is final. Should it get lost, the next member's turn comes.
+        // The view shows it a moment later. Should it get lost, the next member's turn comes.
         if self.turns.frozen == Some((view.era, next)) {
             return Ok(false);
         }
         let wait = step(self.takeover, view);
         if !self.turns.freezing.is_over(next, rank.saturating_add(1), wait) {
-            return Ok(false);
-        }
-        // Mostly the contract has done it by itself. To send takes the turn of the batches.
-        let (call, at) = (AndeConsensus::lastFrozenEpochCall {}, BlockId::latest());
-        if self.transactions.client().call(self.consensus, &call, at).await? >= next {
-            self.turns.freezing.again();
             return Ok(false);
         }
         let input = AndeConsensus::freezeEpochCall { epoch: next }.abi_encode();

@@ -10,8 +10,8 @@ use alloy::{
     primitives::{Address, B256, Keccak256},
     rpc::types::Filter,
 };
-use ande_contracts::AndeSequencerCoordinator as Coordinator;
-use ande_primitives::{Era, Height};
+use ande_contracts::{AndeConsensus, AndeSequencerCoordinator as Coordinator};
+use ande_primitives::{Epoch, Era, Height};
 use ande_store::{Store, StoreError};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -57,6 +57,8 @@ pub(crate) struct Poller {
     final_due: bool,
     /// So many blocks at once no endpoint told the events of.
     refused_span: Option<u64>,
+    /// Whether the last question for events failed.
+    events_failed: bool,
     /// When the latest state was read as a whole.
     read_at: Option<Instant>,
     /// Times between the last blocks.
@@ -90,6 +92,7 @@ impl Poller {
             final_read: None,
             final_due: false,
             refused_span: None,
+            events_failed: false,
             read_at: None,
             block_times: VecDeque::new(),
             stored: L1View::default(),
@@ -174,7 +177,7 @@ impl Poller {
         if !fresh {
             self.refused_span = None;
         }
-        let events = self.events(&final_block, &latest).await?;
+        let events = self.events(&final_block, &latest).await;
         let seen = events.as_ref().map(|events| events.latest);
         if !fresh || seen.is_none() || seen != self.events {
             self.read_latest(&mut next, &latest).await?;
@@ -260,19 +263,15 @@ impl Poller {
     }
 
     /// What the contracts said since the final state was read. Their state changes with events
-    /// only, so without one nothing else is asked. None when no endpoint tells of so many blocks at
-    /// once: some plans of providers allow five. Then everything is read, which costs less than to ask
+    /// only, so without one nothing else is asked. None when no endpoint tells of so many blocks
+    /// in time: some plans of providers allow five. Then everything is read, which costs less than to ask
     /// piece by piece.
-    async fn events(
-        &mut self,
-        final_block: &L1Block,
-        latest: &L1Block,
-    ) -> Result<Option<Events>, L1Error> {
+    async fn events(&mut self, final_block: &L1Block, latest: &L1Block) -> Option<Events> {
         let config = &self.config;
         let from = self.final_read.unwrap_or(final_block.number).min(final_block.number);
         let span = latest.number.saturating_sub(from);
         if self.refused_span.is_some_and(|refused| span >= refused) {
-            return Ok(None);
+            return None;
         }
         let mut contracts = self.coordinators.all();
         contracts.extend(self.bridge.into_iter().chain([config.consensus]));
@@ -280,14 +279,18 @@ impl Poller {
             .address(contracts)
             .from_block((from + 1).min(latest.number))
             .to_block(latest.number);
-        let logs = match self.client.logs(&filter).await {
+        let logs = self.client.logs(&filter).await;
+        let failed_before = std::mem::replace(&mut self.events_failed, logs.is_err());
+        let logs = match logs {
             Ok(logs) => logs,
-            Err(L1Error::Rpc { message, .. }) => {
-                debug!(span, message, "no endpoint tells the events of so many blocks");
-                self.refused_span = Some(span);
-                return Ok(None);
+            // Many deposits make an answer that comes too late. Of an outage the next question tells.
+            Err(error) => {
+                debug!(span, %error, "no endpoint tells the events of so many blocks");
+                if failed_before || matches!(error, L1Error::Rpc { .. }) {
+                    self.refused_span = Some(span);
+                }
+                return None;
             }
-            Err(error) => return Err(error),
         };
         let mut hasher = Keccak256::new();
         let mut any_final = false;
@@ -298,7 +301,7 @@ impl Poller {
             hasher.update(log.block_hash.unwrap_or_default());
             hasher.update(log.log_index.unwrap_or_default().to_be_bytes());
         }
-        Ok(Some(Events { latest: hasher.finalize(), any_final }))
+        Some(Events { latest: hasher.finalize(), any_final })
     }
 
     async fn read_latest(&mut self, next: &mut L1View, latest: &L1Block) -> Result<(), L1Error> {
@@ -318,6 +321,12 @@ impl Poller {
         let queue = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?;
         next.queued = queue.tail;
         next.forced_due_at = (queue.head < queue.tail).then_some(queue.firstDueAt);
+        let frozen = client.call(self.config.consensus, &AndeConsensus::lastFrozenEpochCall {}, at);
+        next.latest_frozen_epoch = match frozen.await {
+            // Before the launch, and while the chain is halted.
+            Err(L1Error::Reverted(_)) => None,
+            frozen => Some(Epoch(frozen?)),
+        };
         next.validators = read_validators(client, self.config.consensus, at).await?;
         // After the launch parameters change only with an epoch.
         if !next.launched || !is_same_epoch {

@@ -78,6 +78,8 @@ pub struct L1View {
     pub launched: bool,
     /// Highest frozen epoch at the final block.
     pub last_frozen_epoch: Option<Epoch>,
+    /// The same at the latest block. Nobody obeys its set yet.
+    pub latest_frozen_epoch: Option<Epoch>,
     /// The coordinators up to the latest block.
     pub coordinators: Coordinators,
     /// The bridge at the latest block, where the chain has one.

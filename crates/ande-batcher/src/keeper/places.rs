@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use alloy::{eips::BlockId, sol_types::SolCall as _};
 use ande_contracts::{AndeConsensus, ContractError};
-use ande_l1::{ContractRelease, L1View, ValidatorInfo, ValidatorStatus};
+use ande_l1::{ContractRelease, L1Error, L1View, ValidatorInfo, ValidatorStatus};
 use ande_primitives::Era;
 use tracing::{info, warn};
 
@@ -18,7 +18,7 @@ impl Keeper {
     /// After a halt: says that this validator is there, without which the relaunch does not seat it.
     pub(super) async fn confirm_presence(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         let halted = !view.launched && view.era > Era(0) && keeps_votes(view);
-        if !halted || self.turns.present == Some(view.era) {
+        if !halted || self.turns.rotated == Some(view.era) {
             return Ok(false);
         }
         let has_place = |own: &&ValidatorInfo| {
@@ -34,18 +34,22 @@ impl Keeper {
                     "the chain is halted, and a relaunch seats this validator with its new key: restart \
                      the node with that key now, or the validator loses its place"
                 );
-                self.turns.present = Some(view.era);
+                self.turns.rotated = Some(view.era);
             }
             return Ok(false);
         };
+        if self.turns.present == Some(view.era) {
+            return Ok(false);
+        }
         let input = AndeConsensus::confirmPresenceCall { id: own.id }.abi_encode();
         let mut sent = self.send(&format!("present:{}", view.era.0), input.into()).await?;
-        // It stayed in jail until it lost its place.
-        if let Sent::Refused(reverted) = &sent
-            && matches!(reverted.error.as_deref(), Some(ContractError::WrongStatus(_)))
-        {
+        // In jail it has lost its place, or anybody may soon take it.
+        if own.status == ValidatorStatus::Jailed {
             let input = AndeConsensus::unjailCall { id: own.id }.abi_encode();
-            sent = self.send(&format!("returned:{}", view.era.0), input.into()).await?;
+            let left = self.send(&format!("returned:{}", view.era.0), input.into()).await?;
+            if !matches!(sent, Sent::Done) {
+                sent = left;
+            }
         }
         match sent {
             Sent::Done => {
@@ -73,6 +77,7 @@ impl Keeper {
             .iter()
             .filter(|v| v.status == ValidatorStatus::Jailed && !(is_behind && v.signer == self.own))
             .collect();
+        self.turns.unseated.retain(|id| jailed.iter().any(|it| it.id == *id));
         if looked || jailed.is_empty() || !view.launched || !keeps_votes(view) {
             return Ok(false);
         }
@@ -95,7 +100,13 @@ impl Keeper {
                 continue;
             }
             let call = AndeConsensus::removeAbsentCall { id };
-            if client.call(self.consensus, &call, BlockId::latest()).await.is_err() {
+            if self.turns.unseated.contains(&id) {
+                continue;
+            }
+            if let Err(error) = client.call(self.consensus, &call, BlockId::latest()).await {
+                if is_unseated(&error) {
+                    self.turns.unseated.push(id);
+                }
                 continue;
             }
             let Some(open) = view.final_tip.zip(view.config) else { return Ok(false) };
@@ -112,6 +123,12 @@ impl Keeper {
         }
         Ok(false)
     }
+}
+
+/// Whether the contract refuses because a validator is in jail and no candidate. An endpoint that is behind names another status.
+fn is_unseated(error: &L1Error) -> bool {
+    let L1Error::Reverted(reverted) = error else { return false };
+    matches!(reverted.error.as_deref(), Some(ContractError::WrongStatus(wrong)) if ValidatorStatus::from(wrong.status) == ValidatorStatus::Jailed)
 }
 
 /// Whether the contracts leave validators in jail their votes, and ask after a halt who is there.

@@ -258,6 +258,7 @@ async fn a_proposer_that_misses_its_windows_is_jailed() {
     cluster.l1.mine(5).await;
     cluster.restart(2).await;
     cluster.until_all_are_there().await;
+    cluster.until_status(absent, ValidatorStatus::Active).await;
 }
 
 #[tokio::test]
@@ -392,7 +393,7 @@ async fn the_set_of_many_newcomers_is_frozen_once_though_the_first_keeper_is_dow
         (last == 2).then_some(())
     })
     .await;
-    // Until the freeze is final it looks undone to its own keeper, who has other duties meanwhile.
+    // Its keeper goes on with other duties, and does not freeze again.
     let evidence = cluster.contradiction(1);
     for node in cluster.nodes.iter().filter(|node| node.running.is_some()) {
         assert!(node.store().put_evidence(&evidence).await.unwrap());

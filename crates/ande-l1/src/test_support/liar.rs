@@ -43,6 +43,8 @@ pub enum Lie {
     BlobFee(u64),
     /// Logs of so many blocks at once, as in the plans of providers.
     FewLogs(u64),
+    /// Its gateway gives up on the logs of all events.
+    SlowLogs,
     /// No logs of blocks below this one, as nodes whose history has expired.
     LogsFrom(u64),
     /// No state of blocks that are so far behind, and no transaction by its hash, as nodes that are no archive.
@@ -161,6 +163,10 @@ async fn answer(State(shared): State<Arc<Shared>>, Json(mut request): Json<Value
                 Json(json!({"jsonrpc": "2.0", "id": request["id"], "error": error})).into_response()
             }
         };
+    }
+    let has_no_topic = request["params"][0]["topics"].get(0).is_none_or(Value::is_null);
+    if lie == Lie::SlowLogs && request["method"] == "eth_getLogs" && has_no_topic {
+        return StatusCode::GATEWAY_TIMEOUT.into_response();
     }
     if lie == Lie::Gateway {
         return (StatusCode::TOO_MANY_REQUESTS, [("retry-after", "1")], "/v2/key").into_response();

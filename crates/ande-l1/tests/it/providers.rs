@@ -36,6 +36,11 @@ async fn a_plan_with_few_logs_is_enough_even_after_a_long_outage() {
     }
     provider.tell(Lie::FewLogs(400));
     reader.until("read again", |view| view.is_up() && view.forced.tail == 2).await;
+
+    provider.tell(Lie::SlowLogs);
+    l1.force(b"three").await;
+    l1.mine(DEPTH).await;
+    reader.until("read without events", |view| view.is_up() && view.forced.tail == 3).await;
     reader.stop().await;
 }
 
