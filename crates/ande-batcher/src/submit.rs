@@ -20,7 +20,7 @@ use crate::{
     steps::{Role, Step},
 };
 
-/// How long the own receipt is waited for after the batch is seen to be accepted.
+/// How long the own receipt is waited for after the batch is seen to be accepted, beyond the next look for it.
 const OWN_RECEIPT: Duration = Duration::from_secs(1);
 /// Longest time that the reader is given to see a posting.
 const MAX_UNSEEN: Duration = Duration::from_secs(20);
@@ -186,7 +186,7 @@ impl Submitter {
         let accepted = async {
             let _ = view.wait_for(|view| view.tip.is_some_and(|tip| tip.index >= index)).await;
             // Mostly it is the own one, whose receipt comes at any moment.
-            tokio::time::sleep(OWN_RECEIPT).await;
+            tokio::time::sleep(self.transactions.poll_interval() + OWN_RECEIPT).await;
         };
         let outcome = tokio::select! {
             outcome = turn.send(purpose, request) => match outcome {

@@ -124,7 +124,8 @@ impl Pause {
     ) -> Result<bool, BatcherError> {
         match step {
             Ok(done) => {
-                if done {
+                // Others may have done what failed here.
+                if done || self.until.is_some_and(|until| until.elapsed() > MAX_PAUSE) {
                     *self = Self::default();
                 }
                 Ok(done)

@@ -90,6 +90,12 @@ impl TxManager {
         &self.inner.client
     }
 
+    /// Pause between two looks for a receipt.
+    #[must_use]
+    pub fn poll_interval(&self) -> Duration {
+        self.inner.config.poll_interval
+    }
+
     /// What the settlement chain charges now.
     ///
     /// # Errors
