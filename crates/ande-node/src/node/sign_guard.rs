@@ -1,6 +1,6 @@
 //! What a validator may no longer sign when its sign guard, the engine's log and its chain do not go together.
 
-use std::{path::Path, sync::Arc};
+use std::{path::Path, sync::Arc, time::Duration};
 
 use ande_l1::L1View;
 use ande_primitives::{Domain, EpochSet, Height, ValidatorKey};
@@ -9,6 +9,9 @@ use tokio::sync::watch;
 use tracing::{info, warn};
 
 use crate::{data_dir::remove_dir, error::NodeError};
+
+/// A settlement chain that cannot be read after so long is not waited for. One failed request says little.
+const OUTAGE: Duration = Duration::from_secs(10);
 
 /// Removes a log of the engine that does not go with what was signed last.
 pub(super) async fn fit_log(
@@ -60,8 +63,9 @@ pub(super) async fn close_forgotten_height(
 
 /// A guard without votes may stand for one that was lost, and a node that catches up has its old turns again. So it
 /// waits for the settlement chain, and signs no vote for a height that is in an accepted batch.
+/// In an outage a node with blocks goes on after a while, and closes them when it can.
 pub(super) async fn close_posted_heights(
-    signer: &GuardedSigner,
+    signer: &Arc<GuardedSigner>,
     store: &Store,
     mut l1: watch::Receiver<L1View>,
 ) -> Result<(), NodeError> {
@@ -69,16 +73,39 @@ pub(super) async fn close_posted_heights(
         return Ok(());
     }
     info!("the sign guard has no votes yet; the first one waits for the settlement chain");
+    let mut closing = Box::pin(close_when_known(signer.clone(), store.clone(), l1.clone()));
     // Beside a chain the guard has closed the open height, and an outage must not keep the node from following.
     let has_chain = store.latest() > Height(0);
-    let is_over = |view: &L1View| view.tip.is_some() || has_chain && view.error.is_some();
-    let tip = l1.wait_for(is_over).await.map(|view| view.tip);
-    // The reader has ended, and with it the node does.
-    let Ok(tip) = tip else { return std::future::pending().await };
-    let Some(tip) = tip.filter(|tip| tip.index > 0) else { return Ok(()) };
-    signer.close_votes(store.era(), tip.end_height).await.map_err(NodeError::Sign)?;
-    info!(height = tip.end_height.0, "no more votes for heights in accepted batches");
+    let outage = async {
+        tokio::time::sleep(OUTAGE).await;
+        l1.wait_for(|view| view.error.is_some()).await.is_ok()
+    };
+    tokio::select! {
+        Some(closed) = &mut closing => return closed,
+        true = outage, if has_chain => {}
+        // The reader has ended, and with it the node does.
+        else => std::future::pending().await,
+    }
+    tokio::spawn(async move {
+        if let Some(Err(error)) = closing.await {
+            warn!(%error, "the heights in accepted batches are not closed");
+        }
+    });
     Ok(())
+}
+
+/// None when the reader ends first.
+async fn close_when_known(
+    signer: Arc<GuardedSigner>,
+    store: Store,
+    mut l1: watch::Receiver<L1View>,
+) -> Option<Result<(), NodeError>> {
+    let tip = l1.wait_for(|view| view.tip.is_some()).await.ok()?.tip?;
+    if tip.index == 0 {
+        return Some(Ok(()));
+    }
+    info!(height = tip.end_height.0, "no more votes for heights in accepted batches");
+    Some(signer.close_votes(store.era(), tip.end_height).await.map_err(NodeError::Sign))
 }
 
 /// A new guard beside an existing chain means that what the key signed last is unknown. The height
@@ -133,11 +160,11 @@ mod tests {
     }
 
     /// An empty store, and a new guard beside it.
-    async fn new_node(dir: &Path) -> (Store, GuardedSigner) {
+    async fn new_node(dir: &Path) -> (Store, Arc<GuardedSigner>) {
         let store = Store::open(&dir.join("data"), identity()).await.unwrap();
         let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
         let signer = open_guard(&key, domain(), &dir.join("guard"), &store).unwrap();
-        (store, signer)
+        (store, Arc::new(signer))
     }
 
     #[tokio::test]
@@ -159,13 +186,24 @@ mod tests {
     async fn in_an_outage_only_a_node_without_blocks_waits_with_its_first_vote() {
         let dir = tempfile::tempdir().unwrap();
         let (store, signer) = new_node(dir.path()).await;
-        let (_reader, l1) =
+        let (reader, l1) =
             watch::channel(L1View { error: Some("down".into()), ..L1View::default() });
-        let goes_on =
-            || futures::FutureExt::now_or_never(close_posted_heights(&signer, &store, l1.clone()));
-        assert!(goes_on().is_none());
+        let goes_on = async |within| {
+            tokio::time::pause();
+            let closed = close_posted_heights(&signer, &store, l1.clone());
+            let is_over = tokio::time::timeout(within, closed).await.is_ok();
+            tokio::time::resume();
+            is_over
+        };
+        assert!(!goes_on(2 * OUTAGE).await);
         store.commit(&chain(1)[0]).await.unwrap();
-        goes_on().unwrap().unwrap();
+        assert!(!goes_on(OUTAGE / 2).await && goes_on(2 * OUTAGE).await);
+        // The outage ends.
+        let tip = BatchTip { index: 2, end_height: Height(7), ..Default::default() };
+        reader.send_modify(|view| view.tip = Some(tip));
+        drop(l1);
+        tokio::time::timeout(6 * OUTAGE, reader.closed()).await.unwrap();
+        signer.sign_vote(&vote(7, 0)).await.unwrap_err();
     }
 
     #[tokio::test]
