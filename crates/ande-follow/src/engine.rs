@@ -2,6 +2,7 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
+use ande_clock::now_ms;
 use ande_consensus::{
     AppError, Application, Candidate, EngineError, EnginePhase, OrderingEngine, SET_PATIENCE,
     StartHeight, Verdict, View,
@@ -42,6 +43,8 @@ impl FollowEngine {
     /// As of the engine.
     pub async fn catch_up(&mut self, app: &dyn Application) -> Result<(), EngineError> {
         let mut until = Instant::now() + CATCH_UP;
+        // On a busy chain some source always has a newer block.
+        let late_ms = now_ms() + 1_000 * CATCH_UP.as_secs();
         loop {
             // Without a set there is nothing to verify blocks with; the own engine waits for it, or fails.
             let limit = until.max(Instant::now() + SET_PATIENCE);
@@ -50,7 +53,11 @@ impl FollowEngine {
             };
             match self.sources.newer(&start).await {
                 Newer::Block(commit) => {
+                    let is_late = commit.block.header.timestamp_ms > late_ms;
                     take(app, self.adopted(app, &start, *commit).await?).await?;
+                    if is_late {
+                        return Ok(());
+                    }
                     until = Instant::now() + CATCH_UP;
                 }
                 Newer::Nothing => return Ok(()),

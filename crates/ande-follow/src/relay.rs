@@ -1,11 +1,12 @@
 //! Transactions of clients, handed to validators.
 
 use std::{
+    collections::HashMap,
     sync::{
         Arc,
         atomic::{AtomicUsize, Ordering},
     },
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use alloy_primitives::{Address, B256, keccak256};
@@ -14,6 +15,7 @@ use ande_peer::{PeerError, PeerTarget};
 use ande_primitives::NodeId;
 use async_trait::async_trait;
 use bytes::Bytes;
+use parking_lot::Mutex;
 use reqwest::header::CONNECTION;
 use serde::Deserialize;
 use serde_json::json;
@@ -31,6 +33,8 @@ const MAX_ANSWER_BYTES: usize = 64 << 10;
 const AGAIN: Duration = Duration::from_secs(1);
 /// How long a transaction that could be in a block waits before another validator gets it.
 const RESEND: Duration = Duration::from_secs(10);
+/// How long a validator that asks its clients to leave is asked last.
+const LEFT_ALONE: Duration = Duration::from_secs(60);
 /// Codes of JSON-RPC with which a transaction is refused for good. With others another node may take it.
 const REFUSED: [i64; 2] = [-32_000, -32_602];
 
@@ -40,6 +44,8 @@ pub struct Relay {
     validators: watch::Receiver<Vec<PeerTarget>>,
     /// Place of the one that took the last transaction, so that nobody waits for a silent one again.
     first: AtomicUsize,
+    /// When validators last asked their clients to leave.
+    draining: Mutex<HashMap<Url, Instant>>,
     /// Keeps what is on its way, for those who ask for it here.
     pool: Arc<dyn TransactionIngress>,
     me: NodeId,
@@ -55,9 +61,6 @@ impl core::fmt::Debug for Relay {
 struct Answer {
     result: Option<B256>,
     error: Option<AnswerError>,
-    /// Whether the validator asks its clients to leave.
-    #[serde(skip)]
-    is_draining: bool,
 }
 
 #[derive(Deserialize)]
@@ -87,7 +90,14 @@ impl Relay {
         me: NodeId,
     ) -> Result<Self, PeerError> {
         let http = ande_peer::http_client(CONNECT)?;
-        Ok(Self { http, validators, first: AtomicUsize::new(0), pool, me })
+        Ok(Self {
+            http,
+            validators,
+            first: AtomicUsize::new(0),
+            draining: Mutex::default(),
+            pool,
+            me,
+        })
     }
 
     /// Hands on what the pool had before, of which a node that was a validator may have the only copy. Then, for ever,
@@ -123,13 +133,24 @@ impl Relay {
     }
 
     async fn ask(&self, validator: Url, request: &serde_json::Value) -> Result<Answer, String> {
-        let sent = self.http.post(validator).json(request).timeout(ANSWER).send().await;
+        let sent = self.http.post(validator.clone()).json(request).timeout(ANSWER).send().await;
         let response = sent.map_err(|error| error.to_string())?;
-        let is_draining = response.headers().get(CONNECTION).is_some_and(|it| it == "close");
+        if response.headers().get(CONNECTION).is_some_and(|it| it == "close") {
+            self.draining.lock().insert(validator, Instant::now());
+        }
         let body = ande_peer::body(response, MAX_ANSWER_BYTES).await;
         let body = body.map_err(|error| error.to_string())?.ok_or("the answer does not end")?;
-        let answer = serde_json::from_slice(&body).map_err(|error| error.to_string())?;
-        Ok(Answer { is_draining, ..answer })
+        serde_json::from_slice(&body).map_err(|error| error.to_string())
+    }
+
+    /// The places of all validators from one on, those that drain last.
+    fn order(&self, validators: &[PeerTarget], first: usize) -> Vec<usize> {
+        let mut draining = self.draining.lock();
+        draining.retain(|_, since| since.elapsed() < LEFT_ALONE);
+        let mut places: Vec<_> =
+            (0..validators.len()).map(|step| (first + step) % validators.len()).collect();
+        places.sort_by_key(|place| draining.contains_key(&validators[*place].url));
+        places
     }
 
     /// Asks the validators from a place on. One that refuses may be behind, or lie: the next one that decides has the last word.
@@ -139,12 +160,11 @@ impl Relay {
         let request = json!({ "jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction", "params": params });
         let validators = self.validators.borrow().clone();
         let mut outcome = NotTaken::Silence;
-        for place in (0..validators.len()).map(|step| (first + step) % validators.len()) {
+        for place in self.order(&validators, first) {
             let validator = &validators[place].url;
             match self.ask(validator.clone(), &request).await {
-                Ok(Answer { result: Some(taken), is_draining, .. }) if taken == hash => {
-                    let next = (place + usize::from(is_draining)) % validators.len();
-                    self.first.store(next, Ordering::Relaxed);
+                Ok(Answer { result: Some(taken), .. }) if taken == hash => {
+                    self.first.store(place, Ordering::Relaxed);
                     return Ok(hash);
                 }
                 Ok(Answer { error: Some(error), .. }) if REFUSED.contains(&error.code) => {
@@ -219,7 +239,6 @@ impl TransactionIngress for Relay {
 #[cfg(test)]
 mod tests {
     use axum::{Json, Router, routing::post};
-    use parking_lot::Mutex;
     use serde_json::Value;
     use tokio::sync::mpsc;
 
@@ -305,6 +324,16 @@ mod tests {
         for place in [0, 1, 1] {
             relay.submit(RAW).await.unwrap();
             assert_eq!(asked.recv().await.unwrap().0, place);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_validator_that_drains_is_not_asked_for_a_second_opinion() {
+        let no = |draining| json!({ "error": { "code": -32_000, "message": "no" }, "draining": draining });
+        let (relay, mut asked) = relay(&[&no(false), &no(true), &no(false)]).await;
+        for places in [[0, 1], [0, 2]] {
+            relay.submit(RAW).await.unwrap_err();
+            assert_eq!([(); 2].map(|()| asked.try_recv().unwrap().0), places);
         }
     }
 

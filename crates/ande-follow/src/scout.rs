@@ -14,6 +14,8 @@ use crate::request::certified_block;
 const INTERVAL: Duration = Duration::from_secs(10);
 /// So many blocks further is another source before it takes the place of one that works.
 const LEAD: u64 = 8;
+/// Time to bring those blocks, for a source that says it has more. It may say so for ever.
+const GRACE: Duration = Duration::from_secs(3);
 
 /// Asks one source after the other, beside the work.
 #[derive(Debug)]
@@ -38,9 +40,11 @@ impl Scout {
         &mut self,
         others: &[Url],
         latest: Height,
+        is_more_promised: bool,
         set: &Arc<EpochSet>,
     ) -> Option<Url> {
-        if let Some(look) = self.look.take_if(|look| look.is_finished()) {
+        let counts = !is_more_promised || self.looked.elapsed() >= GRACE;
+        if let Some(look) = self.look.take_if(|look| counts && look.is_finished()) {
             let (source, height) = look.now_or_never()?.ok()??;
             return (height > latest).then_some(source);
         }

@@ -118,13 +118,14 @@ impl Sources {
     pub(crate) async fn block(&mut self, start: &StartHeight) -> Option<Commit> {
         let source = self.source().await?;
         let commit = self.ask(&source, start, MAX_WAIT).await.ok()??;
-        if commit.block.height() < self.latest {
+        if !self.ahead.is_empty() || !self.proved.is_empty() {
             return Some(commit);
         }
-        let mut others = self.urls();
+        let (mut others, height) = (self.urls(), commit.block.height());
         others.retain(|other| *other != source);
-        if let Some(further) = self.scout.further(&others, self.latest, &start.set) {
-            self.leave(&source, &SourceError::Behind(self.latest));
+        if let Some(further) = self.scout.further(&others, height, height < self.latest, &start.set)
+        {
+            self.leave(&source, &SourceError::Behind(height));
             self.place = self.urls().iter().position(|url| *url == further).unwrap_or(self.place);
         }
         Some(commit)
@@ -287,6 +288,7 @@ impl Sources {
             let blocks = (height.0..=last).map(|height| get(&self.http, source, Height(height), 0));
             let blocks: Vec<_> =
                 futures::stream::iter(blocks).buffered(AHEAD as usize).try_collect().await?;
+            self.latest = blocks.iter().map(|(latest, _)| *latest).fold(self.latest, Ord::max);
             self.ahead = blocks.into_iter().map_while(|(_, block)| block).collect();
             debug!(
                 source = shown(source),

@@ -148,6 +148,27 @@ async fn blocks_without_votes_are_taken_when_a_later_one_has_some() {
 }
 
 #[tokio::test]
+async fn catching_up_ends_although_blocks_come_while_other_sources_are_asked() {
+    let chain = Arc::new(chain_of(1));
+    let known = heads(&chain);
+    let mut sources = Vec::new();
+    for _ in 0..2 {
+        sources.push(serve(router(chain.clone(), known.subscribe(), None)).await);
+        let (chain, known) = (chain.clone(), known.clone());
+        let busy = async move || {
+            tokio::time::sleep(Duration::from_millis(200)).await;
+            grow(&chain, 1, 1).await;
+            known.send_modify(|heads| heads.latest = chain.tip());
+            StatusCode::SERVICE_UNAVAILABLE
+        };
+        sources.push(serve(Router::new().route("/blocks/{height}", get(busy))).await);
+    }
+    let copy = Arc::new(chain_of(1));
+    tokio::time::timeout(LIMIT, follower(sources).catch_up(&*copy)).await.unwrap().unwrap();
+    assert!(copy.tip() > Height(0));
+}
+
+#[tokio::test]
 async fn a_follower_takes_what_the_validators_certified_and_nothing_else() {
     let chain = Arc::new(chain_of(1));
     grow(&chain, 1, 40).await;
@@ -251,7 +272,14 @@ async fn a_source_that_brings_every_block_late_is_left() {
     let chain = Arc::new(chain_of(1));
     grow(&chain, 1, 90).await;
     let known = watch::Sender::new(Heads::default());
-    let late = serve(router(chain.clone(), known.subscribe(), None)).await;
+    // It always says that it has the next one too.
+    let boast = from_fn(async |request: Request, next: Next| {
+        let mut answer = next.run(request).await;
+        let latest: u64 = answer.headers()["x-ande-height"].to_str().unwrap().parse().unwrap();
+        answer.headers_mut().insert("x-ande-height", (latest + 1).into());
+        answer
+    });
+    let late = serve(router(chain.clone(), known.subscribe(), None).layer(boast)).await;
     let good = serve(router(chain.clone(), heads(&chain).subscribe(), None)).await;
     // Too slow for this test, and never so slow that the wait for a block ends.
     tokio::spawn(async move {
