@@ -118,9 +118,9 @@ pub(crate) async fn search(context: &Context, filter: &LogFilter) -> Result<Vec<
     match found.stopped_before {
         None => Ok(found.logs),
         Some(stop) if range == (stop..=stop) => Err(too_large(stop)),
-        // By the first words graph-node knows that a narrower range helps.
+        // By the first words graph-node and Subsquid know that a narrower range helps.
         Some(stop) => Err(RpcError::TooLarge(format!(
-            "block range too large: query exceeds max results {}, retry with the range {}-{}",
+            "block range too large, query returned more than an answer holds: query exceeds max results {}, retry with the range {}-{}",
             context.services.limits.logs,
             range.start(),
             stop.saturating_sub(1).max(*range.start())
@@ -128,10 +128,11 @@ pub(crate) async fn search(context: &Context, filter: &LogFilter) -> Result<Vec<
     }
 }
 
-/// No narrower range helps with this block.
+/// No narrower range helps with this block. By the words in brackets Subsquid knows to ask for receipts.
 pub(crate) fn too_large(block: u64) -> RpcError {
     RpcError::TooLarge(format!(
-        "the logs of block {block:#x} are larger than an answer may be: ask for fewer addresses or topics"
+        "the logs of block {block:#x} are larger than an answer may be: ask for fewer addresses or topics, or a node \
+         with more rpc.answer_bytes (response is too big)"
     ))
 }
 

@@ -25,20 +25,24 @@ pub(crate) async fn get_transaction_count(
 ) -> Result<U64, RpcError> {
     let address: Address = args.required(0)?;
     let at = context.state_at(args.block(1)?).await?;
-    let mut nonce = context.read(move |evm| Ok(evm.account(at.number, address)?.nonce)).await?;
-    if !at.pending {
-        return Ok(U64::from(nonce));
-    }
-    loop {
-        let next = context.services.ingress.next_nonce(address, nonce);
-        // A block may have taken transactions out of the pool since the state was read.
-        let now =
-            context.read(move |evm| Ok(evm.account(evm.head().number, address)?.nonce)).await?;
-        if now <= nonce {
-            return Ok(U64::from(next));
+    let ingress = context.services.ingress.clone();
+    // In one read: the nonce of a busy sender would rise during each wait for another.
+    let nonce = context.read(move |evm| {
+        let mut nonce = evm.account(at.number, address)?.nonce;
+        if !at.pending {
+            return Ok(nonce);
         }
-        nonce = now;
-    }
+        loop {
+            let next = ingress.next_nonce(address, nonce);
+            // A block may have taken transactions out of the pool since the state was read.
+            let now = evm.account(evm.head().number, address)?.nonce;
+            if now <= nonce {
+                return Ok(next);
+            }
+            nonce = now;
+        }
+    });
+    Ok(U64::from(nonce.await?))
 }
 
 pub(crate) async fn get_code(context: Arc<Context>, args: Args) -> Result<Bytes, RpcError> {

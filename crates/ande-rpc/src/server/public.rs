@@ -1,6 +1,6 @@
 //! The listeners for clients, load balancers and other nodes.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use ande_telemetry::PeerLabels;
 use axum::{
@@ -20,6 +20,9 @@ use super::{
     HEADER_NODE, HEADER_PROPOSER, front::Front, health, json_rpc::json_rpc, rest, serve, timeout,
 };
 use crate::{RpcServices, context::Context};
+
+/// How long a browser need not ask again whether it may call, as in geth.
+const PREFLIGHT_AGE: Duration = Duration::from_secs(600);
 
 /// Serves clients and peers on all `listeners` until `shutdown`, then lets open requests finish,
 /// closes WebSocket sessions and returns. `peer` are the routes for other nodes.
@@ -41,7 +44,8 @@ pub fn serve_public(
         .allow_origin(Any)
         .allow_methods(Any)
         .allow_headers(Any)
-        .expose_headers([HEADER_NODE, HEADER_PROPOSER].map(HeaderName::from_static));
+        .max_age(PREFLIGHT_AGE)
+        .expose_headers([HEADER_NODE, HEADER_PROPOSER, "retry-after"].map(HeaderName::from_static));
     let routes = health::routes()
         .route("/tx/{hash}", get(rest::tx))
         .route("/batch/{hash}", get(rest::batch))

@@ -287,7 +287,10 @@ async fn log_searches_are_bounded() {
     assert_eq!(logs("0x1", "0x1").await.unwrap().as_array().unwrap().len(), 2);
     for (last, text) in [
         ("0x4", "query exceeds max block range 2, retry with the range 1-3"),
-        ("0x3", "block range too large: query exceeds max results 2, retry with the range 1-1"),
+        (
+            "0x3",
+            "block range too large, query returned more than an answer holds: query exceeds max results 2, retry with the range 1-1",
+        ),
     ] {
         let error = logs("0x1", last).await.unwrap_err();
         assert_eq!((&error["code"], &error["message"]), (&json!(-32005), &json!(text)));

@@ -109,8 +109,12 @@ async fn browsers_may_ask() {
         .unwrap();
     assert_eq!(preflight.status(), 200);
     assert_eq!(preflight.headers()["access-control-allow-origin"], "*");
+    assert_eq!(preflight.headers()["access-control-max-age"], "600");
     let answer = node.get("/healthz").await;
-    assert_eq!(answer.headers()["access-control-expose-headers"], "x-ande-node,x-ande-proposer");
+    assert_eq!(
+        answer.headers()["access-control-expose-headers"],
+        "x-ande-node,x-ande-proposer,retry-after"
+    );
     assert!(node.ops("/healthz").await.headers().get("access-control-allow-origin").is_none());
 }
 
