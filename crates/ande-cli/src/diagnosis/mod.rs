@@ -25,6 +25,9 @@ use self::{
 };
 use crate::nodes::{Asked, NodeStatus, Phase};
 
+/// So much later than the first node the last one may be asked, in milliseconds.
+const ASKING_MS: u64 = 1_000;
+
 /// The answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Diagnosis {
@@ -59,8 +62,8 @@ pub(crate) fn diagnose(nodes: &[Asked], patience_ms: u64) -> Diagnosis {
     let stalled = age > due.saturating_add(patience_ms)
         || ahead.is_some()
         || best.consensus.phase == Phase::WaitingForSet;
-    // The fastest node of a healthy chain is a block ahead now and then.
-    let near = if stalled { 0 } else { 1 };
+    // The fastest node of a healthy chain is a block ahead now and then, and some are asked a moment later.
+    let near = if stalled { 0 } else { 1 + ASKING_MS / best.chain.block_time_ms.max(1) };
     let missing = missing(nodes, &answers, best, near);
     let facts = Facts { nodes, answers: &answers, best, missing, ahead };
     let (cause, reason) = if let Some(reason) = why_paused(&facts, latest, age) {

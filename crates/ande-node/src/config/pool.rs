@@ -35,7 +35,7 @@ pub struct RawPool {
     /// Filling of the pool from which no transaction is taken that waits for an earlier nonce,
     /// percent.
     pub gapped_until_percent: u8,
-    /// Longest stay of a transaction that no block can take, milliseconds.
+    /// Longest stay of a transaction that no block can take, milliseconds. It begins anew when the node starts.
     pub lifetime_ms: u64,
 }
 

@@ -146,7 +146,7 @@ pub enum SnapshotError {
     Copied(String),
     /// Another node no longer has a state.
     #[error(
-        "{0} no longer holds this state, so the next copy begins anew. A node holds one for ten minutes without a question, an hour in all, and less under heavy load"
+        "{0} no longer holds this state, so the next copy begins anew. A node holds one for ten minutes without a question, six hours in all, and until it has written 1 GiB more"
     )]
     Gone(url::Url),
     /// Another node does not give its state.

@@ -1,5 +1,7 @@
 //! `ande bridge claim`.
 
+use std::time::Instant;
+
 use alloy::{
     contract::RawCallBuilder,
     primitives::{Address, Bytes, U256},
@@ -45,7 +47,7 @@ impl Sender {
         (number, mut found): (u64, Withdrawal),
         done: &mut Done,
     ) -> Result<()> {
-        let mut said = None;
+        let (mut said, since) = (None, Instant::now());
         while self.wait && found.state < State::Ready {
             if said.replace(found.state) != Some(found.state) {
                 note(&format!("withdrawal {number} {}", found.words()));
@@ -60,7 +62,7 @@ impl Sender {
                 !has_moved,
                 "the bridge has handed over to its successor and pays nothing; see ande bridge status"
             );
-            found = look_again(async || ends.withdrawal(number).await).await?;
+            found = look_again(since, async || ends.withdrawal(number).await).await?;
         }
         if said.is_some() && found.state == State::Claimed && found.owed.is_zero() {
             // Anybody may claim for its recipient.

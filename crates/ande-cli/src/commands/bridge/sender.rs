@@ -1,6 +1,9 @@
 //! What `deposit`, `withdraw` and `claim` share: who pays, what was sent, and waiting for a message.
 
-use std::{path::PathBuf, time::Duration};
+use std::{
+    path::PathBuf,
+    time::{Duration, Instant},
+};
 
 use alloy::{
     contract::RawCallBuilder, providers::DynProvider, signers::local::PrivateKeySigner,
@@ -18,8 +21,10 @@ use crate::{
     send::{Step, describe, send_for_receipt},
 };
 
-/// Time between two looks at a message that is waited for.
-const LOOK: Duration = Duration::from_secs(1);
+/// Time between two looks at a message that is waited for: a part of the time waited so far, within bounds.
+const LOOK_PART: u32 = 30;
+const SHORTEST_LOOK: Duration = Duration::from_secs(1);
+const LONGEST_LOOK: Duration = Duration::from_secs(60);
 /// Looks in a row that may fail.
 const FAILED_LOOKS: usize = 30;
 
@@ -93,10 +98,10 @@ impl Done {
 }
 
 /// Looks again at a message after a pause. A long wait outlives a short outage, and a node that is a block behind.
-pub(super) async fn look_again<T>(look: impl AsyncFn() -> Result<T>) -> Result<T> {
+pub(super) async fn look_again<T>(since: Instant, look: impl AsyncFn() -> Result<T>) -> Result<T> {
     let mut failed = 0;
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep((since.elapsed() / LOOK_PART).clamp(SHORTEST_LOOK, LONGEST_LOOK)).await;
         match look().await {
             Err(_) if failed < FAILED_LOOKS => failed += 1,
             found => return found,

@@ -1,5 +1,7 @@
 //! `ande bridge deposit` and `withdraw`.
 
+use std::time::Instant;
+
 use alloy::{
     eips::BlockId,
     primitives::{Address, B256, Bytes, U256},
@@ -95,12 +97,12 @@ impl TransferArgs {
             .message(call, key.as_ref(), cast, |sent: AndeBridge::Sent| sent.number)
             .await?;
         if let Some(number) = done.number {
-            let mut found = Deposit::default();
+            let (mut found, since) = (Deposit::default(), Instant::now());
             if self.sender.wait {
                 note(&format!("deposit {number} {}", found.words()));
             }
             while self.sender.wait && found.block_number.is_none() {
-                found = look_again(async || ends.deposit(number).await)
+                found = look_again(since, async || ends.deposit(number).await)
                     .await
                     .wrap_err_with(|| format!("deposit {number} is sent: do not send it again"))?;
             }
@@ -165,8 +167,9 @@ async fn posted(ends: &Ends, transaction: B256) -> Result<(u64, Withdrawal)> {
         let number = ends.number_of(transaction).await?;
         Ok((number, ends.withdrawal(number).await?))
     };
+    let since = Instant::now();
     loop {
-        let (number, found) = look_again(&look).await?;
+        let (number, found) = look_again(since, &look).await?;
         if found.state > State::Sent {
             return Ok((number, found));
         }
