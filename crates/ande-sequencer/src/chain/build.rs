@@ -130,7 +130,7 @@ impl Chain {
     }
 
     /// Bytes of transactions that a block built now may have.
-    pub(super) fn room(&self) -> usize {
+    fn room(&self, pace: Pace) -> usize {
         let config = &self.parts.config;
         let accepted = self.parts.store.heads().borrow().safe;
         let unposted = self.unposted.lock().bytes(accepted);
@@ -138,7 +138,7 @@ impl Chain {
         if room < config.max_block_bytes {
             debug!(unposted, room, "block gets smaller: batches wait for the settlement chain");
         }
-        room
+        room.min(pace.bytes)
     }
 
     /// Fewer bytes than `wanted`, when batches wait for the settlement chain and one would end with unused room.
@@ -170,7 +170,7 @@ impl Chain {
             let (room, mut has_gas) = (forced.rest_of(pool.room_within(room)), pace.gas_meter());
             pool.best_for(room, |it| !passed.contains(&it.hash()) && has_gas(it))
         };
-        let mut chosen = best(self.room());
+        let mut chosen = best(self.room(pace));
         let wanted = forced.bytes + chosen.iter().map(|it| it.raw().length()).sum::<usize>();
         if let Some(room) = self.room_to_fill_batch(wanted) {
             chosen = best(room);
@@ -232,7 +232,7 @@ impl Chain {
         let mut ordered = self.next_transactions(forced, ordered_at, pace, &passed);
         // What begins with forced transactions no client knows how to build.
         let material = match forced.inputs.as_slice() {
-            [] => self.ask_client(&attributes, ordered.clone()).await,
+            [] => self.ask_client(&attributes, ordered.clone(), self.room(pace)).await,
             _ => Material::Transactions(ordered.clone()),
         };
         let mut chosen = match material {
@@ -250,7 +250,7 @@ impl Chain {
             if is_final
                 || payload.transactions.len() - first >= ordered.len()
                 || header.gas_used > header.gas_limit / 2
-                || payload.transactions.length() > self.room() / 2
+                || payload.transactions.length() > self.room(pace) / 2
                 || Instant::now() >= until
             {
                 return Ok(payload);

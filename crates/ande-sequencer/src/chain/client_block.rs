@@ -35,11 +35,18 @@ impl Chain {
     /// order, or that puts into the header what this chain does not have there, has chosen all the
     /// same, and the block is built again out of its transactions. Only without such a choice does
     /// `chosen` go into the block.
-    pub(crate) async fn ask_client(&self, attributes: &Attributes, chosen: Vec<Bytes>) -> Material {
+    pub(crate) async fn ask_client(
+        &self,
+        attributes: &Attributes,
+        chosen: Vec<Bytes>,
+        room: usize,
+    ) -> Material {
         let metrics = &self.parts.metrics;
         let judged = match self.parts.executor.client_block(attributes, &chosen).await {
             Ok(None) => return Material::Transactions(chosen),
-            Ok(Some(payload)) => self.judge_client(attributes, payload, !chosen.is_empty()).await,
+            Ok(Some(payload)) => {
+                self.judge_client(attributes, payload, !chosen.is_empty(), room).await
+            }
             Err(error) => Err(with_causes(&error)),
         };
         let height = attributes.number;
@@ -68,11 +75,12 @@ impl Chain {
         attributes: &Attributes,
         payload: Payload,
         some_wait: bool,
+        limit: usize,
     ) -> Result<Judged, String> {
         if payload.transactions.is_empty() && some_wait {
             return Err("its block is empty and transactions wait".into());
         }
-        let (bytes, limit) = (payload.transactions.length(), self.room());
+        let bytes = payload.transactions.length();
         if bytes > limit {
             return Err(format!("{bytes} bytes of transactions exceed the limit of {limit}"));
         }

@@ -1,11 +1,11 @@
 //! A chain that orders without executing.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use alloy_primitives::{Bytes, keccak256};
+use alloy_primitives::{Address, Bytes, keccak256};
 use alloy_rlp::Encodable as _;
-use ande_consensus::{AppError, Application as _, BatchRoom, Verdict};
-use ande_primitives::{Epoch, Height, Round};
+use ande_consensus::{AppError, Application as _, BatchRoom, Turn, Verdict};
+use ande_primitives::{Committee, Epoch, EpochSet, Height, Member, Round};
 
 use crate::fixture::{Admit as _, DEADLINE, L2_CHAIN, Node, candidate, certify, set, wallet};
 
@@ -191,6 +191,29 @@ async fn one_block_of_a_batch_ends_where_the_batch_is_full() {
     node.batch_room.send_replace(Some(BatchRoom { after: Height(3), bytes: BYTES }));
     assert_eq!(block_of(3, 6, 56_000).await.transactions.len(), 5);
     assert_eq!(node.decide().await.block.transactions.len(), 1);
+}
+
+#[tokio::test]
+async fn a_block_that_goes_whole_to_many_validators_is_small() {
+    for (members, is_first_round, taken) in [(20u8, false, 5), (200, true, 5), (200, false, 2)] {
+        let dir = tempfile::tempdir().unwrap();
+        let node = Node::with_sets(dir.path()).await;
+        for nonce in 0..5 {
+            let raw = wallet(1).raw(|tx| {
+                (tx.nonce, tx.chain_id, tx.gas_limit) = (nonce, L2_CHAIN, 2_000_000);
+                tx.input = vec![0; 56_000].into();
+            });
+            node.pool.admit(raw).await.unwrap();
+        }
+        let member =
+            |id: u8| Member { signer: Address::with_last_byte(id), weight: 1, id: id.into() };
+        let committee = Committee::new((1..=members).map(member).collect()).unwrap();
+        let mut start = node.chain.start_height().await.unwrap();
+        start.set = EpochSet { committee, ..set(0) }.into();
+        let turn = Turn { start, round: Round(u32::from(!is_first_round)) };
+        let block = node.chain.build(&turn, Instant::now() + DEADLINE).await.unwrap();
+        assert_eq!(block.transactions.len(), taken, "{members}");
+    }
 }
 
 #[tokio::test]
