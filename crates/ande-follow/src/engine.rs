@@ -43,8 +43,7 @@ impl FollowEngine {
     /// As of the engine.
     pub async fn catch_up(&mut self, app: &dyn Application) -> Result<(), EngineError> {
         let mut until = Instant::now() + CATCH_UP;
-        // On a busy chain some source always has a newer block.
-        let late_ms = now_ms() + 1_000 * CATCH_UP.as_secs();
+        let began = Instant::now();
         loop {
             // Without a set there is nothing to verify blocks with; the own engine waits for it, or fails.
             let limit = until.max(Instant::now() + SET_PATIENCE);
@@ -53,9 +52,10 @@ impl FollowEngine {
             };
             match self.sources.newer(&start).await {
                 Newer::Block(commit) => {
-                    let is_late = commit.block.header.timestamp_ms > late_ms;
+                    let age = now_ms().saturating_sub(commit.block.header.timestamp_ms);
                     take(app, self.adopted(app, &start, *commit).await?).await?;
-                    if is_late {
+                    // On a busy chain some source always has a newer block.
+                    if began.elapsed() > CATCH_UP && Duration::from_millis(age) < CATCH_UP {
                         return Ok(());
                     }
                     until = Instant::now() + CATCH_UP;

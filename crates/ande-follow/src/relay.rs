@@ -184,12 +184,11 @@ impl Relay {
                     debug!(%validator, %error, "this validator does not answer");
                     // The client may give up before one answers. The next one shall not wait here again.
                     let next = (place + 1) % validators.len();
-                    let _ = self.first.compare_exchange(
-                        place,
-                        next,
-                        Ordering::Relaxed,
-                        Ordering::Relaxed,
-                    );
+                    let is_first = |first| self.order(&validators, first).first() == Some(&place);
+                    let _ =
+                        self.first.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |first| {
+                            is_first(first).then_some(next)
+                        });
                 }
             }
         }

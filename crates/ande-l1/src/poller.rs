@@ -321,12 +321,15 @@ impl Poller {
         let queue = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?;
         next.queued = queue.tail;
         next.forced_due_at = (queue.head < queue.tail).then_some(queue.firstDueAt);
-        let frozen = client.call(self.config.consensus, &AndeConsensus::lastFrozenEpochCall {}, at);
-        next.latest_frozen_epoch = match frozen.await {
-            // Before the launch, and while the chain is halted.
-            Err(L1Error::Reverted(_)) => None,
-            frozen => Some(Epoch(frozen?)),
-        };
+        let consensus = self.config.consensus;
+        // Otherwise the question reverts, which endpoints do not all say alike.
+        next.latest_frozen_epoch =
+            match client.call(consensus, &AndeConsensus::launchedCall {}, at).await? {
+                true => Some(Epoch(
+                    client.call(consensus, &AndeConsensus::lastFrozenEpochCall {}, at).await?,
+                )),
+                false => None,
+            };
         next.validators = read_validators(client, self.config.consensus, at).await?;
         // After the launch parameters change only with an epoch.
         if !next.launched || !is_same_epoch {
