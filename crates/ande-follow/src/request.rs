@@ -73,6 +73,12 @@ pub async fn certified_block(
     get(http, source, height, 0).await.map(|(_, block)| block)
 }
 
+/// The latest height of a source, which has nothing to read or send for that.
+pub(crate) async fn latest(http: &reqwest::Client, source: &Url) -> Result<Height, SourceError> {
+    let answer = tokio::time::timeout(OVERDUE, get(http, source, Height(0), 0)).await;
+    Ok(answer.map_err(|_| SourceError::Silent)??.0)
+}
+
 /// The latest height of a source, and the block if it has it.
 pub(crate) async fn get(
     http: &reqwest::Client,
@@ -116,5 +122,7 @@ mod tests {
             (ande_peer::http_client(10 * TRANSFER).unwrap(), tokio::time::Instant::now());
         let error = get(&http, &source, Height(1), 10).await.unwrap_err();
         assert!(error.is_passing() && begun.elapsed() < TRANSFER, "{error}");
+        let begun = tokio::time::Instant::now();
+        assert!(latest(&http, &source).await.is_err() && begun.elapsed() < TRANSFER / 2);
     }
 }

@@ -17,7 +17,7 @@ use url::Url;
 
 use crate::{
     blocks::MAX_WAIT,
-    request::{SourceError, get},
+    request::{SourceError, get, latest},
     scout::Scout,
 };
 
@@ -151,8 +151,8 @@ impl Sources {
     /// Hears how far the next source is, while no block can be taken.
     pub(crate) async fn listen(&mut self) {
         let Some(source) = self.source().await else { return };
-        match get(&self.http, &source, Height(0), 0).await {
-            Ok((latest, _)) => {
+        match latest(&self.http, &source).await {
+            Ok(latest) => {
                 (self.answered, self.heard) = (Instant::now(), latest);
                 // So that a false height does not stay. An operator's list has an order.
                 if self.configured.is_empty() {

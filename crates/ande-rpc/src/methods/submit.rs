@@ -56,8 +56,9 @@ pub(crate) async fn send_raw_transaction_sync(
     };
     // Watched from before the submission on, so that no block is missed.
     let mut blocks = context.feed.subscribe();
-    let hash = take(&context, raw).await?;
+    // The submission counts: on a follower it may take seconds, and the call would end without the hash.
     let (deadline, mut is_late) = (Instant::now() + wait, false);
+    let hash = take(&context, raw).await?;
     loop {
         // Not bounded by the wait: what is in a block is never called unprocessed, however short the wait is and
         // however long the read takes.
