@@ -39,9 +39,9 @@ interface IAndeExits is IAndeConsensusEvents {
     /// @custom:reverts UnknownValidator, WrongStatus, NotUnlocked
     function claimExit(uint32 id) external returns (uint256 paid);
 
-    /// @notice Gives a validator its turns back once the jail time is over (at once while halted), and its place among the
-    ///         candidates when it lost that by absence; in a full set as a registration with its stake would. For owner and
-    ///         signer.
+    /// @notice Gives a validator its turns back once the jail time is over and the set of epoch `jailedUntil` + 2 is
+    ///         frozen (at once while halted), and its place among the candidates when it lost that by absence; in a full
+    ///         set as a registration with its stake would. For owner and signer.
     /// @custom:reverts UnknownValidator, Unauthorized, WrongStatus, StillJailed, InsufficientStake, SetFull
     function unjail(uint32 id) external;
 

@@ -33,7 +33,7 @@ interface IAndeForcedInclusion {
     function enqueueForced(bytes calldata rawTx) external payable returns (uint64 index);
 
     /// @notice Accepts a batch of overdue entries without a certificate: at most `maxForcedPerBatch`, oldest first.
-    ///         Possible when the oldest entry is overdue and there was no certified batch and no announced escape, all for
+    ///         Possible when the oldest entry is overdue and there was no certified batch, both for
     ///         `escapeDelay`. The first call announces it, and a second one an hour later does it, unless a batch came in
     ///         between. Half of the fees of the entries goes to the caller. When more entries were overdue, further calls
     ///         take them in at once.
