@@ -305,9 +305,9 @@ impl Poller {
     }
 
     async fn read_latest(&mut self, next: &mut L1View, latest: &L1Block) -> Result<(), L1Error> {
-        let client = &self.client;
+        let (client, consensus) = (&self.client, self.config.consensus);
         let at = BlockId::hash(latest.hash);
-        self.coordinators = self.coordinators.at(client, self.config.consensus, latest).await?;
+        self.coordinators = self.coordinators.at(client, consensus, latest).await?;
         next.coordinators = self.coordinators.clone();
         if let Some(bridge) = self.bridge {
             next.bridge = Some(BridgeView::read(client, bridge, at).await?);
@@ -321,7 +321,6 @@ impl Poller {
         let queue = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?;
         next.queued = queue.tail;
         next.forced_due_at = (queue.head < queue.tail).then_some(queue.firstDueAt);
-        let consensus = self.config.consensus;
         // Otherwise the question reverts, which endpoints do not all say alike.
         next.latest_frozen_epoch =
             match client.call(consensus, &AndeConsensus::launchedCall {}, at).await? {
@@ -330,10 +329,10 @@ impl Poller {
                 )),
                 false => None,
             };
-        next.validators = read_validators(client, self.config.consensus, at).await?;
+        next.validators = read_validators(client, consensus, at).await?;
         // After the launch parameters change only with an epoch.
         if !next.launched || !is_same_epoch {
-            next.config = Some(read_config(client, self.config.consensus).await?);
+            next.config = Some(read_config(client, consensus).await?);
         }
         Ok(())
     }

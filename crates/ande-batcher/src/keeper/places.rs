@@ -99,10 +99,10 @@ impl Keeper {
                 }
                 continue;
             }
-            let call = AndeConsensus::removeAbsentCall { id };
             if self.turns.unseated.contains(&id) {
                 continue;
             }
+            let call = AndeConsensus::removeAbsentCall { id };
             if let Err(error) = client.call(self.consensus, &call, BlockId::latest()).await {
                 if is_unseated(&error) {
                     self.turns.unseated.push(id);

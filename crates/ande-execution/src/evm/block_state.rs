@@ -51,6 +51,11 @@ impl<T: Copy> Value<T> {
     }
 }
 
+/// Whether an account that a transaction has touched no longer exists: destroyed, or empty (EIP-161).
+pub(super) fn is_gone(touched: &revm::state::Account) -> bool {
+    touched.is_selfdestructed() || (touched.is_empty() && !touched.is_created())
+}
+
 impl Held {
     fn read(account: Option<Account>) -> Self {
         let status = match account {
@@ -63,7 +68,7 @@ impl Held {
 
     /// Takes over an account that a transaction has touched.
     fn follow(&mut self, touched: &revm::state::Account) {
-        let is_gone = touched.is_selfdestructed() || (touched.is_empty() && !touched.is_created());
+        let is_gone = is_gone(touched);
         self.status = if touched.is_selfdestructed() {
             self.status.on_selfdestructed()
         } else if touched.is_created() {

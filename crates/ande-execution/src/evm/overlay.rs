@@ -4,7 +4,7 @@ use alloy_consensus::Header;
 use alloy_evm::{EvmFactory as _, block::SystemCaller, eth::EthEvmFactory};
 use revm::{DatabaseCommit as _, database::CacheDB, state::EvmState};
 
-use super::{CallError, ReadError, chain::Chain, database::StateDatabase};
+use super::{CallError, ReadError, block_state::is_gone, chain::Chain, database::StateDatabase};
 use crate::state::StateView;
 
 pub(crate) type Overlay = CacheDB<StateDatabase<StateView>>;
@@ -22,10 +22,10 @@ pub(super) fn prepare_block(
         .map_err(|error| CallError::Read(ReadError::State(error.to_string())))
 }
 
-/// Keeps what a transaction changed. Empty accounts that it touched go (EIP-161), which the cache does not know.
+/// Keeps what a transaction changed. Empty accounts that it touched go, which the cache does not know.
 pub(super) fn commit(database: &mut Overlay, mut state: EvmState) {
     for account in state.values_mut() {
-        if account.is_touched() && account.is_empty() && !account.is_created() {
+        if account.is_touched() && is_gone(account) {
             account.mark_selfdestruct();
         }
     }

@@ -104,8 +104,10 @@ async fn close_when_known(
     if tip.index == 0 {
         return Some(Ok(()));
     }
-    info!(height = tip.end_height.0, "no more votes for heights in accepted batches");
-    Some(signer.close_votes(store.era(), tip.end_height).await.map_err(NodeError::Sign))
+    let closed = signer.close_votes(store.era(), tip.end_height).await.map_err(NodeError::Sign);
+    Some(closed.inspect(|()| {
+        info!(height = tip.end_height.0, "no more votes for heights in accepted batches")
+    }))
 }
 
 /// A new guard beside an existing chain means that what the key signed last is unknown. The height
