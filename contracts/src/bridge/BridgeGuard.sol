@@ -53,9 +53,9 @@ abstract contract BridgeGuard {
         emit PausedUntil(pausedUntil);
     }
 
-    /// @notice Guardian or owner end a pause.
+    /// @notice Guardian or owner end a pause; only the owner one that it made longer.
     function unpause() external {
-        if (msg.sender != CONSENSUS.guardian()) _requireOwner();
+        if (msg.sender != CONSENSUS.guardian() || pausedUntil > _pausedAt + PAUSE) _requireOwner();
         if (block.timestamp < pausedUntil) pausedUntil = uint64(block.timestamp);
         emit PausedUntil(pausedUntil);
     }

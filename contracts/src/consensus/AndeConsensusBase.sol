@@ -11,7 +11,7 @@ import {IAndeConsensusExtension} from "../interfaces/IAndeConsensusExtension.sol
 import {IQuorumVerifier} from "../interfaces/IQuorumVerifier.sol";
 import {ConfigLib} from "../libraries/ConfigLib.sol";
 import {PartLib} from "../libraries/PartLib.sol";
-import {ParamOutOfBounds} from "./AndeErrors.sol";
+import {AlreadyLaunched, ParamOutOfBounds} from "./AndeErrors.sol";
 import {ConsensusConfig, RegistryState} from "./AndeTypes.sol";
 import {ConsensusExtension} from "./ConsensusExtension.sol";
 import {ValidatorRegistry} from "./ValidatorRegistry.sol";
@@ -63,6 +63,7 @@ abstract contract AndeConsensusBase is Ownable2Step, ValidatorRegistry {
     function launch() external onlyOwner {
         uint256 candidates = _active.length;
         require(candidates >= _hot.minValidators, ParamOutOfBounds("minValidators", _hot.minValidators, candidates));
+        require(!_wasLaunched(), AlreadyLaunched());
         _launch();
     }
 

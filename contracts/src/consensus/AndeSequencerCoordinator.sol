@@ -189,7 +189,6 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         _batchHashes[header.batchIndex] = hash;
         _storeTip(header, last.acceptedAt);
         _consume(queue, header);
-        _voidOpenedTerm(queue.openedTerm);
         _emitEscape(header, hash);
     }
 

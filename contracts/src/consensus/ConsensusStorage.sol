@@ -39,6 +39,7 @@ abstract contract ConsensusStorage is IAndeConsensusEvents, ReentrancyGuardTrans
     /// @dev What the guardian can pause.
     uint8 internal constant PAUSE_REGISTER = 1;
     uint8 internal constant PAUSE_SUBMIT = 2;
+    uint256 internal constant PAUSE_LENGTH = 3 days;
 
     /// @dev A set id is 1 + the first epoch that uses the set, with the number of relaunches above it.
     uint32 internal constant GENERATION_SHIFT = 24;

@@ -6,14 +6,7 @@ import {BatchLib} from "../libraries/BatchLib.sol";
 import {ScheduleLib} from "../libraries/ScheduleLib.sol";
 import {TypedDataLib} from "../libraries/TypedDataLib.sol";
 import {ValidatorSetLib} from "../libraries/ValidatorSetLib.sol";
-import {
-    AlreadyLaunched,
-    EpochAlreadyFrozen,
-    EpochNotOpen,
-    NotLaunched,
-    PausedFor,
-    Unauthorized
-} from "./AndeErrors.sol";
+import {EpochAlreadyFrozen, EpochNotOpen, NotLaunched, PausedFor, Unauthorized} from "./AndeErrors.sol";
 import {EpochSet, LiveState, QuorumContext} from "./AndeTypes.sol";
 import {ScheduleReader} from "./ScheduleReader.sol";
 import {SetFreezer} from "./SetFreezer.sol";
@@ -76,6 +69,12 @@ abstract contract EpochManager is ScheduleReader, SetFreezer, IAndeConsensusCore
     }
 
     /// @inheritdoc IAndeConsensusCore
+    function onRelaunch() external {
+        require(msg.sender == address(this), Unauthorized(msg.sender));
+        _launch();
+    }
+
+    /// @inheritdoc IAndeConsensusCore
     function quorumContext(uint64 epoch) external view whenLaunched returns (QuorumContext memory context) {
         EpochSet memory set = _epochSet(epoch);
         _fillContext(context, _live.era, set, ValidatorSetLib.loadRules(set.ptr, set.size));
@@ -101,7 +100,6 @@ abstract contract EpochManager is ScheduleReader, SetFreezer, IAndeConsensusCore
 
     /// @dev Freezes the first two epochs from the candidates.
     function _launch() internal {
-        require(!_wasLaunched(), AlreadyLaunched());
         _live.flags |= LAUNCHED;
         _launchedAt = uint64(block.timestamp);
         uint64 first = _firstEpoch;

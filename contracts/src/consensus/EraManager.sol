@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
+
+import {IAndeConsensusCore} from "../interfaces/IAndeConsensusCore.sol";
 import {IAndeSequencerCoordinator} from "../interfaces/IAndeSequencerCoordinator.sol";
 import {IAndeSlashing} from "../interfaces/IAndeSlashing.sol";
 import {ConfigLib} from "../libraries/ConfigLib.sol";
@@ -14,13 +17,13 @@ import {
     WrongStatus
 } from "./AndeErrors.sol";
 import {BatchTip, EpochRecord, EpochSet, LiveState, RegistryState, Validator, VoidedSet} from "./AndeTypes.sol";
-import {SetFreezer} from "./SetFreezer.sol";
+import {CandidateList} from "./CandidateList.sol";
 
 /// @title EraManager
 /// @notice What happens when the chain stops: a halt ends all duties, a relaunch starts with fresh sets.
 /// @dev The era is part of every signed message. Sets that a halt makes void are kept for evidence and unbonding; the
 ///      keys in them can never certify a batch again.
-abstract contract EraManager is SetFreezer, IAndeSlashing {
+abstract contract EraManager is CandidateList, IAndeSlashing {
     /// @dev Time after a halt in which the weight that a relaunch needs sinks from a quorum to nothing.
     uint256 internal constant RETURN_TIME = 14 days;
 
@@ -29,14 +32,11 @@ abstract contract EraManager is SetFreezer, IAndeSlashing {
         LiveState memory live = _loadLive();
         require(live.flags & LAUNCHED != 0, NotLaunched());
         BatchTip memory tip = _tipOf(live);
-        uint256 since = tip.acceptedAt > _launchedAt ? tip.acceptedAt : _launchedAt;
-        // Nobody could post in a pause.
-        if (_batchPauseEnd > since) since = _batchPauseEnd;
-        uint256 due = since + _configWord(ConfigLib.HALT_TIMEOUT_WORD);
-        require(block.timestamp >= due, TooEarly(due));
+        uint64 nextEpoch = _epochAfter(tip.endHeight);
+        uint256 due = _haltDue(tip);
+        require(block.timestamp >= due || _isDeserted(nextEpoch), TooEarly(due));
 
         uint32 newEra = live.era + 1;
-        uint64 nextEpoch = _epochAfter(tip.endHeight);
         _haltedAt = uint64(block.timestamp);
         // Without candidates the chain ended with the last frozen epoch.
         _haltedSet = _epochSet(nextEpoch > live.lastFrozenEpoch ? live.lastFrozenEpoch : nextEpoch);
@@ -64,15 +64,8 @@ abstract contract EraManager is SetFreezer, IAndeSlashing {
         require(live.lastFrozenEpoch != 0, NotLaunched());
         require(live.flags & LAUNCHED == 0, AlreadyLaunched());
         _requireReturned();
-        uint64 first = _epochAfter(_tipOf(live).endHeight);
-        RegistryState memory registry = _loadRegistry();
-        if (registry.configPending) {
-            registry.configPending = false;
-            _applyConfig(first);
-        }
         _dropAbsent();
-        uint256 candidates = _active.length;
-        require(candidates >= _hot.minValidators, ParamOutOfBounds("minValidators", _hot.minValidators, candidates));
+        RegistryState memory registry = _loadRegistry();
         registry.setDirty = true;
         // Only tells ids of sets apart; it must not run out.
         unchecked {
@@ -80,15 +73,32 @@ abstract contract EraManager is SetFreezer, IAndeSlashing {
         }
         _storeRegistry(registry);
 
-        _firstEpoch = uint32(first);
-        _launchedAt = uint64(block.timestamp);
-        _live.flags = live.flags | LAUNCHED;
+        _firstEpoch = uint32(_epochAfter(_tipOf(live).endHeight));
         // The epoch opens anew: the one after the next two waits for a batch, as after the launch. The one before was closed
         // by the halt, or is of the time before the contracts.
         _live.epochsOpened = 0;
-        uint32 setId = _freeze(first);
-        _freeze(first + 1);
-        emit Launched(live.era, first, setId);
+        uint256 candidates = _active.length;
+        if (candidates != 0) IAndeConsensusCore(address(this)).onRelaunch();
+        // Only now: the first set brings changed parameters into force.
+        require(candidates >= _hot.minValidators, ParamOutOfBounds("minValidators", _hot.minValidators, candidates));
+    }
+
+    /// @dev Nobody could post in a pause, so the time begins anew after one. All pauses together put a halt off no further
+    ///      than a single one can.
+    function _haltDue(BatchTip memory tip) private view returns (uint256) {
+        uint256 timeout = _configWord(ConfigLib.HALT_TIMEOUT_WORD);
+        uint256 since = Math.max(tip.acceptedAt, _launchedAt);
+        return Math.max(since, Math.min(_batchPauseEnd, since + timeout + PAUSE_LENGTH)) + timeout;
+    }
+
+    /// @dev Whether a set that may still certify has no quorum without members who have left and whose duty has run out. Their
+    ///      stake unbonds, so nothing may be built on their signatures any more.
+    function _isDeserted(uint64 nextEpoch) private view returns (bool) {
+        for (uint64 epoch = nextEpoch; epoch <= _live.lastFrozenEpoch; ++epoch) {
+            (uint256 onDuty, uint256 quorum, uint256 den) = _share(_epochSet(epoch), _isOnDuty);
+            if (onDuty * den <= quorum) return true;
+        }
+        return false;
     }
 
     /// @dev This code comes with the first coordinator, so there is one.
@@ -105,17 +115,26 @@ abstract contract EraManager is SetFreezer, IAndeSlashing {
     ///      strangers cannot take the chain at once, and those who are lost cannot keep it for ever.
     function _requireReturned() private view {
         EpochSet memory set = _haltedSet;
-        (uint256[] memory words, uint256 rules) = ValidatorSetLib.loadWithRules(set.ptr, set.size);
-        uint256 back = 0;
-        for (uint256 i = 0; i < words.length; ++i) {
-            Validator storage validator = _validators[ValidatorSetLib.idOf(words[i])];
-            if (_isBack(validator)) back += ValidatorSetLib.memberWeight(words, i);
-        }
-        (uint256 num, uint256 den) = ValidatorSetLib.quorumOf(rules);
+        (uint256 back, uint256 quorum, uint256 den) = _share(set, _isBack);
         uint256 passed = block.timestamp - _haltedAt;
         uint256 left = passed < RETURN_TIME ? RETURN_TIME - passed : 0;
-        bool enough = left == 0 || back * den * RETURN_TIME > uint256(set.totalWeight) * num * left;
+        bool enough = left == 0 || back * den * RETURN_TIME > quorum * left;
         require(enough, QuorumNotReached(back, set.totalWeight));
+    }
+
+    /// @return weight Of the members that count.
+    /// @return quorum What `weight * den` must exceed to be a quorum.
+    function _share(EpochSet memory set, function(Validator storage) view returns (bool) counts)
+        private
+        view
+        returns (uint256 weight, uint256 quorum, uint256 den)
+    {
+        (uint256[] memory words, uint256 rules) = ValidatorSetLib.loadWithRules(set.ptr, set.size);
+        for (uint256 i = 0; i < words.length; ++i) {
+            if (counts(_validators[ValidatorSetLib.idOf(words[i])])) weight += ValidatorSetLib.memberWeight(words, i);
+        }
+        (quorum, den) = ValidatorSetLib.quorumOf(rules);
+        quorum *= set.totalWeight;
     }
 
     /// @dev Who did not say that it is there loses its place, not its stake.
@@ -129,6 +148,10 @@ abstract contract EraManager is SetFreezer, IAndeSlashing {
 
     function _isBack(Validator storage validator) private view returns (bool) {
         return validator.activeIndexPlus1 != 0 && validator.seenAt >= _haltedAt;
+    }
+
+    function _isOnDuty(Validator storage validator) private view returns (bool) {
+        return validator.activeIndexPlus1 != 0 || block.timestamp < validator.seenAt + MAX_DUTY;
     }
 
     function _void(uint64 epoch, uint32 newEra) private {

@@ -185,8 +185,10 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     function _successor() internal view virtual returns (address);
 
     /// @dev The waiting entries of the coordinator before this one are due as if they came now. One that is broken may keep
-    ///      the fees, but not the entries.
+    ///      the fees, but not the entries. One that has served never serves again: its old entries would be in the way.
     function _inherit(IAndeSequencerCoordinator from) internal {
+        bool isNew = address(from) != address(this) && !_replaced && _queue.forcedTail == 0;
+        require(isNew, CoordinatorMismatch(address(this)));
         (uint64 head, uint64 tail,,) = from.forcedState();
         (_queue.forcedHead, _queue.forcedTail) = (head, tail);
         _queue.lastEscapeAt = uint64(block.timestamp);
@@ -254,17 +256,22 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
             emit CatchUpOpened(end);
         }
         _consume(queue, header);
-        if (queue.openedTerm != 0) _clearTerm(queue.openedTerm);
     }
 
-    /// @dev Takes the entries of the batch out of the queue; their fees go to its fee recipient.
+    /// @dev Takes the entries of the batch out of the queue; their fees go to its fee recipient. An opened term ends
+    ///      with the batch: after an escape it would be one about void blocks.
     function _consume(QueueState memory queue, BatchHeader memory header) internal {
         uint64 head = queue.forcedHead;
         uint64 upTo = header.forcedUpTo;
-        if (upTo == head) return;
-        _queue.forcedHead = upTo;
-        _fees[header.feeRecipient] += (_feesBefore(upTo) - _feesBefore(head)) / BURNT_PART;
-        emit ForcedConsumed(head, upTo, header.batchIndex);
+        if (upTo != head) {
+            _queue.forcedHead = upTo;
+            _fees[header.feeRecipient] += (_feesBefore(upTo) - _feesBefore(head)) / BURNT_PART;
+            emit ForcedConsumed(head, upTo, header.batchIndex);
+        }
+        if (queue.openedTerm != 0) {
+            _queue.openedTerm = 0;
+            emit IAndeSequencerCoordinator.TermCleared(queue.openedTerm);
+        }
     }
 
     /// @dev Announces an escape that is possible and was not announced.
@@ -283,19 +290,9 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
         return _overdueUpTo(queue, block.timestamp);
     }
 
-    /// @dev Terms that were opened about void blocks are void too.
-    function _voidOpenedTerm(uint64 openedTerm) internal {
-        if (openedTerm != 0) _clearTerm(openedTerm);
-    }
-
     function _openTerm(uint64 term, uint32 era) internal {
         _queue.openedTerm = term;
         _openedEra = era;
-    }
-
-    function _clearTerm(uint64 term) private {
-        _queue.openedTerm = 0;
-        emit IAndeSequencerCoordinator.TermCleared(term);
     }
 
     /// @dev When an escape can be announced, and since when the announced one can happen; 0 while none is.

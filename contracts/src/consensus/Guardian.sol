@@ -9,7 +9,6 @@ import {OwnerSlots} from "./OwnerSlots.sol";
 /// @title Guardian
 /// @notice The pause: one account may stop registrations and batches for a few days, and nothing else.
 abstract contract Guardian is OwnerSlots, ConsensusStorage, IAndeConsensusExtension {
-    uint256 internal constant PAUSE_LENGTH = 3 days;
     uint256 internal constant PAUSE_REST = 7 days;
 
     /// @inheritdoc IAndeConsensusExtension

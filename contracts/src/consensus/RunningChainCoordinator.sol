@@ -23,8 +23,7 @@ contract RunningChainCoordinator is AndeSequencerCoordinator, IRunningChainCoord
     /// @param firstEra_ An era above all that the chain has had: a vote of one must never count in another.
     /// @custom:reverts ParamOutOfBounds, with the nearest value that can be
     constructor(address consensus_, uint64 firstHeight_, uint32 firstEra_) AndeSequencerCoordinator(consensus_) {
-        // The height is at least 1 and has fewer than 128 bits. Checks would not fit: the code that deploys this
-        // contract, with its arguments, is close to the 49,152 bytes of EIP-3860.
+        // The height is at least 1 and has fewer than 128 bits.
         unchecked {
             uint256 height = _within(firstHeight_ / EPOCH_LENGTH, 1, MAX_FIRST) * EPOCH_LENGTH;
             _checkEqual("firstHeight", firstHeight_, height);

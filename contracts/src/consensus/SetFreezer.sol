@@ -63,7 +63,7 @@ abstract contract SetFreezer is CandidateList, ConfigStore {
 
     /// @dev Only while `RegistryState.configPending`; the flag is the caller's.
     /// @param epoch First epoch with the changed parameters.
-    function _applyConfig(uint64 epoch) internal {
+    function _applyConfig(uint64 epoch) private {
         address ptr = _pendingConfigPtr;
         _configPtr = ptr;
         _storeHot(_loadConfig(ptr));

@@ -82,6 +82,11 @@ interface IAndeConsensusCore is IAndeConsensusEvents {
     /// @custom:reverts Unauthorized, EpochNotFrozen
     function onEscape(uint64 epoch) external returns (uint32 newEra);
 
+    /// @notice Called by the contract itself at the end of `relaunch`, whose code has no room for it: freezes the first two
+    ///         epochs, as `launch` does.
+    /// @custom:reverts Unauthorized
+    function onRelaunch() external;
+
     // Certificates --------------------------------------------------------------------------------
 
     /// @notice What is needed to judge a certificate signed by the set of `epoch`.

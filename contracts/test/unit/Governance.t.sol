@@ -321,6 +321,23 @@ contract GovernanceTest is DutiesFixture {
         consensus.declareHalt();
     }
 
+    /// R100.
+    function test_pause_againAndAgain_putsAHaltOffOnce() external {
+        consensus.setParam("haltTimeout", 8 days);
+        finishEpochs(2);
+        uint256 due = clock + 2 * 8 days + 3 days;
+        for (uint256 i = 0; i < 2; ++i) {
+            pass(7 days);
+            _pause(2);
+            consensus.unpause(2);
+        }
+        setTime(due - 1);
+        VM.expectRevert(abi.encodeWithSelector(TooEarly.selector, due));
+        consensus.declareHalt();
+        pass(1);
+        consensus.declareHalt();
+    }
+
     /// R93.
     /// @notice Nobody could take the guardian's power back from then on.
     function test_renounceOwnership_dismissesTheGuardian() external {
@@ -446,6 +463,23 @@ contract GovernanceTest is DutiesFixture {
         setTime(readyAt);
         consensus.acceptCoordinator();
         assertEq(consensus.coordinator(), address(next), "replaced");
+    }
+
+    /// R91.
+    function test_coordinator_thatHasServed_cannotComeBack() external {
+        address first = address(coordinator);
+        _refuse(first);
+        consensus.proposeCoordinator(address(new AndeSequencerCoordinator(address(consensus))));
+        pass(40 days);
+        consensus.acceptCoordinator();
+        _refuse(first);
+    }
+
+    function _refuse(address next) private {
+        consensus.proposeCoordinator(next);
+        pass(40 days);
+        VM.expectRevert(abi.encodeWithSelector(CoordinatorMismatch.selector, next));
+        consensus.acceptCoordinator();
     }
 
     /// R91.

@@ -60,6 +60,41 @@ contract HaltsTest is DutiesFixture {
         _relaunchFails();
     }
 
+    /// R85.
+    /// @notice A quorum that leaves and lets its epoch never end.
+    function test_declareHalt_whenTheDutyOfAThirdHasRunOut() external {
+        submitTo(1);
+        requestExit(1);
+        pass(DAY);
+        requestExit(2);
+        _crawlFor(30 days - 1);
+        VM.expectRevert(abi.encodeWithSelector(TooEarly.selector, clock + DAY));
+        consensus.declareHalt(); // three of four are on duty, for one more second
+        pass(1);
+        assertEq(consensus.unlockTime(2), clock + 2 * DAY, "its stake is still there");
+        VM.prank(RELAY);
+        consensus.declareHalt();
+        assertTrue(!consensus.launched(), "no more batches");
+    }
+
+    /// R85.
+    /// @notice Their weight counts in each frozen set: one batch could open the next epoch.
+    function test_declareHalt_whenALaterSetIsDeserted() external {
+        fund(account(1), STAKE);
+        VM.prank(account(1));
+        consensus.topUp(1, STAKE);
+        submitTo(1); // freezes epoch 2, where it has two fifths
+        requestExit(1);
+        _crawlFor(30 days);
+        consensus.declareHalt();
+    }
+
+    /// @dev A batch of one block after all that time.
+    function _crawlFor(uint256 time) private {
+        pass(time);
+        submitTo(coordinator.tip().endHeight + 1);
+    }
+
     function _relaunchFails() private {
         confirmAll();
         VM.expectRevert(abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("minValidators"), 4, 3));
@@ -193,6 +228,21 @@ contract HaltsTest is DutiesFixture {
         relaunch();
         assertEq(consensus.getValidatorSet(0).length, 3, "three are enough now");
         assertEq(consensus.config().minValidators, 3, "effective");
+    }
+
+    /// R86.
+    function test_relaunch_withNobody_reverts() external {
+        _halt();
+        pass(14 days);
+        VM.expectRevert(abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("minValidators"), 4, 0));
+        consensus.relaunch();
+    }
+
+    /// R86.
+    function test_onRelaunch_isForTheContractItself() external {
+        _halt();
+        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, address(this)));
+        consensus.onRelaunch();
     }
 
     /// R86.

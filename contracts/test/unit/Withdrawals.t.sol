@@ -183,6 +183,7 @@ contract WithdrawalsTest is BridgeFixture {
     /// R119.
     function test_pause_withinABlock_earnsARest() external {
         pause();
+        VM.prank(GUARDIAN);
         bridge.unpause();
         VM.expectRevert(abi.encodeWithSelector(TooEarly.selector, clock + 10 minutes));
         pause();
@@ -202,6 +203,9 @@ contract WithdrawalsTest is BridgeFixture {
         VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, USER));
         bridge.unpause();
         bridge.pause();
+        VM.prank(GUARDIAN);
+        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, GUARDIAN));
+        bridge.unpause();
         pass(70 days - 1);
         bridge.pause();
         assertEq(refusal(claiming(0, index)), BridgePaused.selector, "claim");

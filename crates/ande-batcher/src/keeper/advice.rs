@@ -1,7 +1,7 @@
-//! What can be done when the contract stands still. An escape, a halt and a relaunch give up blocks or take new sets, so
+//! What can be done when the contract stands still, or should. An escape, a halt and a relaunch give up blocks or take new sets, so
 //! people decide on them and no node does.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use alloy::{eips::BlockId, primitives::Address};
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator as Coordinator};
@@ -15,6 +15,8 @@ use super::{Keeper, LOOK_EVERY};
 const STANDSTILL: u64 = 3_600;
 /// A relaunch may take so long to be final and have a batch.
 const UNTIL_FIRST_BATCH: u64 = 3_600;
+/// While batches come: how often it is asked whether a halt is possible all the same. Stake unbonds for days.
+const LOOK_WHILE_POSTING: Duration = Duration::from_secs(3_600);
 
 /// A call that somebody should make.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,13 +32,19 @@ impl Keeper {
     pub(super) async fn advise(&mut self, view: &L1View) {
         let Some(tip) = view.tip else { return };
         let still = view.latest_time.saturating_sub(tip.accepted_at) >= STANDSTILL;
-        let looked = self.turns.standstill.is_some_and(|at| at.elapsed() < LOOK_EVERY);
+        let every = if still { LOOK_EVERY } else { LOOK_WHILE_POSTING };
+        let looked = self.turns.standstill.is_some_and(|at| at.elapsed() < every);
         let never_launched = !view.launched && view.era == Era(0);
-        if !still || looked || never_launched {
+        if looked || never_launched {
             return;
         }
         self.turns.standstill = Some(Instant::now());
-        let Ok(advice) = self.way_out(view).await else { return };
+        let (advice, why) = if still {
+            (self.way_out(view).await, "no batch is accepted any more")
+        } else {
+            (self.halt().await, "validators whose stake unbonds still certify")
+        };
+        let Ok(advice) = advice else { return };
         let said = Some((view.era, tip.index, advice));
         if std::mem::replace(&mut self.turns.advised, said) != said {
             let Advice { contract, function, not_before } = advice;
@@ -47,7 +55,7 @@ impl Keeper {
                 command = format!(
                     "cast send {contract} '{function}' --rpc-url <settlement> --private-key <key>"
                 ),
-                "no batch is accepted any more; anyone may end that, and no node does"
+                "{why}; anyone may end that, and no node does"
             );
         }
     }
@@ -65,13 +73,17 @@ impl Keeper {
                 Some(client.call(coordinator, &Coordinator::escapableAtCall {}, at).await?);
             return Ok(Advice { contract: coordinator, function: "escapeBatch()", not_before });
         }
-        let function = if view.launched {
-            client.call(self.consensus, &AndeConsensus::declareHaltCall {}, at).await?;
-            "declareHalt()"
-        } else {
-            client.call(self.consensus, &AndeConsensus::relaunchCall {}, at).await?;
-            "relaunch()"
-        };
-        Ok(Advice { contract: self.consensus, function, not_before: None })
+        if view.launched {
+            return self.halt().await;
+        }
+        client.call(self.consensus, &AndeConsensus::relaunchCall {}, at).await?;
+        Ok(Advice { contract: self.consensus, function: "relaunch()", not_before: None })
+    }
+
+    /// An error unless the contract would take it.
+    async fn halt(&self) -> Result<Advice, L1Error> {
+        let call = AndeConsensus::declareHaltCall {};
+        self.transactions.client().call(self.consensus, &call, BlockId::latest()).await?;
+        Ok(Advice { contract: self.consensus, function: "declareHalt()", not_before: None })
     }
 }

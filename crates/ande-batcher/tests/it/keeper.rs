@@ -333,6 +333,34 @@ async fn nodes_learn_a_new_halt_timeout_and_after_a_halt_ask_for_the_key_that_wi
 }
 
 #[tokio::test]
+async fn while_those_who_left_a_month_ago_certify_the_advice_is_to_halt() {
+    let (said, _log) = log_to_file();
+    let mut cluster = Cluster::start(4, config()).await;
+    for index in [2, 3] {
+        // The node sends with that key too.
+        cluster.nodes[index].crash().await;
+        let key = &cluster.nodes[index].validator.key;
+        let consensus = AndeConsensus::new(cluster.l1.consensus, cluster.l1.provider(key));
+        let id = consensus.idOfSigner(key.address()).call().await.unwrap();
+        consensus.requestExit(id).send().await.unwrap().get_receipt().await.unwrap();
+        cluster.restart(index).await;
+    }
+    cluster.l1.rpc("evm_increaseTime", (30 * 86_400,)).await;
+    cluster.blocks(4).await;
+    cluster.until(1, BatchState::Included).await;
+    // A node that starts looks at once.
+    cluster.nodes[0].crash().await;
+    cluster.restart(0).await;
+    eventually("the node advises", async || {
+        cluster.l1.mine(1).await;
+        let said = std::fs::read_to_string(&said).unwrap();
+        let advises = |line: &str| line.contains("stake unbonds") && line.contains("declareHalt()");
+        said.lines().any(advises).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn while_entries_are_a_day_overdue_the_advice_is_to_escape() {
     let (said, _log) = log_to_file();
     let mut cluster = Cluster::start(4, config()).await;
