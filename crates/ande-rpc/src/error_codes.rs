@@ -55,7 +55,7 @@ pub const ERROR_CODES: &[ErrorCode] = &[
     code(
         FAILED,
         "geth's code for nearly everything: a refused transaction (`nonce too low`), an unknown \
-         block (`header not found`), a failed call. The message is geth's where geth has one",
+         block (`header not found`), a pruned state (`required historical state unavailable`), a failed call. The message is geth's where geth has one",
         "when what the message names has changed",
     ),
     code(
