@@ -1,6 +1,14 @@
 //! The tables on disk.
 
-use std::{fmt, ops::RangeInclusive, path::Path, sync::Arc};
+use std::{
+    fmt,
+    ops::RangeInclusive,
+    path::Path,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+};
 
 use ande_kv::{OpenError, Sizes};
 use fjall::{Database, Guard, Keyspace, OwnedWriteBatch, PersistMode, Readable as _, Snapshot};
@@ -36,9 +44,10 @@ pub(super) struct Disk {
     database: Database,
     /// In the order of [`Table::ALL`].
     tables: Vec<Keyspace>,
-    /// Held while a batch is written: the database may show a part of it to who looks meanwhile. Has the bytes of
-    /// all batches since the start.
-    written: RwLock<u64>,
+    /// Held while a batch is written: the database may show a part of it to who looks meanwhile.
+    writing: RwLock<()>,
+    /// Bytes of all batches since the start. Not behind the lock, which is held for long when the disk is slow.
+    written: AtomicU64,
 }
 
 impl std::fmt::Debug for Disk {
@@ -87,7 +96,12 @@ impl Disk {
             }
             OpenError::Database(source) => failed("open it")(source),
         })?;
-        let disk = Arc::new(Self { database, tables, written: RwLock::default() });
+        let disk = Arc::new(Self {
+            database,
+            tables,
+            writing: RwLock::default(),
+            written: AtomicU64::new(0),
+        });
         let view = disk.view();
         match view.format()? {
             Some(FORMAT | FORMAT_WITHOUT_PARTS) => Ok(disk),
@@ -105,8 +119,9 @@ impl Disk {
 
     /// What is stored now, whatever is written later.
     pub(super) fn view(self: &Arc<Self>) -> DiskView {
-        let written = self.written.read();
-        DiskView { disk: Arc::clone(self), snapshot: self.database.snapshot(), written: *written }
+        let _whole = self.writing.read();
+        let written = self.written.load(Ordering::Relaxed);
+        DiskView { disk: Arc::clone(self), snapshot: self.database.snapshot(), written }
     }
 
     /// Changes that are made together or not at all.
@@ -155,8 +170,8 @@ impl Batch<'_> {
     }
 
     pub(super) fn commit(self) -> Result<(), StateError> {
-        let mut written = self.disk.written.write();
-        *written += self.bytes as u64;
+        let _writing = self.disk.writing.write();
+        self.disk.written.fetch_add(self.bytes as u64, Ordering::Relaxed);
         self.batch.commit().map_err(failed("write a block"))
     }
 }
@@ -180,7 +195,7 @@ type Entry = (Vec<u8>, Vec<u8>);
 impl DiskView {
     /// Bytes that were written since. The database keeps them in memory until the view is dropped.
     pub(super) fn held_bytes(&self) -> u64 {
-        *self.disk.written.read() - self.written
+        self.disk.written.load(Ordering::Relaxed).saturating_sub(self.written)
     }
 
     /// Reads and decodes a value.

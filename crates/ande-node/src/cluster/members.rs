@@ -92,7 +92,11 @@ impl Members {
         while has_place() == had_place {
             tokio::select! {
                 () = stop.cancelled() => return Ok(()),
-                Ok(()) = heads.changed() => self.show(heads.borrow_and_update().latest.next()),
+                Ok(()) = heads.changed() => {
+                    // Not borrowed while the view is written: others borrow the two in the other order.
+                    let next = heads.borrow_and_update().latest.next();
+                    self.show(next);
+                }
                 // By what a block says.
                 Ok(()) = view.changed() => {}
             }

@@ -245,9 +245,9 @@ async fn forced(context: &Context) -> Value {
 /// The committee of the height being decided, with what is known of its nodes.
 fn members(context: &Context, set: &EpochSet, view: &View) -> Value {
     let info = &context.services.info;
+    let latest = context.heads().latest;
     let l1 = context.services.l1.borrow();
     let hellos = context.services.peers.borrow();
-    let latest = context.heads().latest;
     set.committee
         .members()
         .iter()
