@@ -18,6 +18,10 @@ scrape_configs:
   - job_name: sequencer
     file_sd_configs:
       - files: [targets/sequencer.yml]
+    metric_relabel_configs:
+      - source_labels: [__name__]
+        regex: malachitebft_sync_scores_.*
+        action: drop
   - job_name: haproxy
     file_sd_configs:
       - files: [targets/haproxy.yml]

@@ -160,7 +160,7 @@ groups:
           description: "As many validators are missing as the set survives."
           runbook: docs/runbooks/AndeQuorumAtRisk.md
       - alert: AndeChainStalled
-        expr: "changes(ande:chain_height:max[1m]) == 0 unless on () (ande:validators:too_few == 1) unless on () (sum(ande_consensus_paused) > ande:validators:tolerated) unless on () (max(ande_consensus_waiting_for_set) == 1)"
+        expr: "changes(ande:chain_height:max[1m]) == 0 unless on () (ande:validators:too_few == 1) unless on () (sum(ande_consensus_paused and ande_consensus_is_validator == 1) > ande:validators:tolerated) unless on () (ande:chain:waiting_for_set == 1)"
         for: 30s
         labels:
           severity: page
@@ -240,13 +240,22 @@ groups:
           summary: "{{ $labels.instance }} has no peer"
           description: "The node has no open consensus connection. It cannot vote and does not get blocks."
           runbook: docs/runbooks/AndeNodeIsolated.md
+      - alert: AndeBlocksRefused
+        expr: "increase(ande_consensus_refusals_total[10m]) > (increase(ande_chain_block_height[10m]) > 0) / 2 and increase(ande_consensus_refusals_total[10m]) > 10 and ande_consensus_is_validator == 1 unless ande:execution_client:down == 1"
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} votes for less than half of the blocks"
+          description: "The chain goes on and the node follows it, but it finds most proposed blocks invalid or cannot judge them in time. It looks healthy and counts as missing for the quorum."
+          runbook: docs/runbooks/AndeBlocksRefused.md
       - alert: AndeFewPeers
-        expr: "ande_p2p_peers_count < ande_consensus_active_validators - 1 and ande_consensus_is_validator == 1"
+        expr: "ande_p2p_peers_count < 0.9 * (ande_consensus_active_validators - 1) and ande_consensus_is_validator == 1"
         for: 5m
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} is not connected to every validator"
+          summary: "{{ $labels.instance }} is not connected to a tenth of the validators or more"
           description: "Votes still arrive over others, but later, and each further fault weighs more."
           runbook: docs/runbooks/AndeFewPeers.md
       - alert: AndeNoFaultTolerance
@@ -335,7 +344,7 @@ groups:
           description: "One of the node's endpoints is down, far behind, or serves another chain than the majority. The node does without it as long as more than half of them agree."
           runbook: docs/runbooks/AndeSettlementEndpoints.md
       - alert: AndeSettlementNotFinal
-        expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_final_block offset 15m and ande_l1_up == 1"
+        expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_final_block offset 15m and max_over_time(ande_l1_up[1m]) == 1"
         for: 5m
         labels:
           severity: page
@@ -344,7 +353,7 @@ groups:
           description: "The settlement chain answers but finalises nothing. Sets of later epochs cannot be read: at the end of the epoch the chain stops."
           runbook: docs/runbooks/AndeSettlementNotFinal.md
       - alert: AndeWaitingForSet
-        expr: "max(ande_consensus_waiting_for_set) == 1"
+        expr: "ande:chain:waiting_for_set == 1"
         for: 15s
         labels:
           severity: page
@@ -371,7 +380,7 @@ groups:
           description: "It is due an hour after it was queued, or later when many came together. Then the contract refuses batches that leave it out, unless posting catches up after an outage, and a day later anybody may force it, which makes all blocks after the last batch void."
           runbook: docs/runbooks/AndeForcedLate.md
       - alert: AndeBatchLag
-        expr: "max(ande_da_waiting_seconds) > 3 * max(ande_da_interval_seconds) unless on () (max_over_time(ande:validators:too_few[1m]) == 1) unless on () (max(min_over_time(ande_l1_up[1m])) == 0)"
+        expr: "max(ande_da_waiting_seconds and ande_l1_view_age_seconds < 60) > 3 * max(ande_da_interval_seconds) unless on () (max_over_time(ande:validators:too_few[1m]) == 1) unless on () (max(avg_over_time(ande_l1_up[1m])) < 0.8)"
         for: 15s
         labels:
           severity: page
@@ -379,6 +388,15 @@ groups:
           summary: "a batch waits for three times as long as one takes"
           description: "Batches are cut, the settlement chain can be read, and the contract takes none for three times `batcher.interval_ms` and `batcher.takeover_ms` together. `safe` and `finalized` stand still; after two epochs the chain stops for want of a validator set."
           runbook: docs/runbooks/AndeBatchLag.md
+      - alert: AndeBatchesNotCut
+        expr: "ande_da_cutting_failed == 1"
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} cannot cut batches"
+          description: "The node has blocks and fails to make the next batch of them, so it neither posts nor signs one. If a third of the validators fail so, nothing is posted, and after two epochs the chain stops."
+          runbook: docs/runbooks/AndeBatchesNotCut.md
       - alert: AndeBatchesPile
         expr: "min(l2_batches_pending) > 10"
         for: 5m
@@ -425,7 +443,7 @@ groups:
           description: "The key that pays for batches runs dry. Without funds this node posts nothing."
           runbook: docs/runbooks/AndeSignerBalanceLow.md
       - alert: AndeSafeHeadStuck
-        expr: "changes(ande_chain_head_height{head=\"safe\"}[15m]) == 0 and on (job, instance) changes(ande_chain_head_height{head=\"latest\"}[15m]) > 0 and on (job, instance) min_over_time(l2_batches_pending[15m]) > 0"
+        expr: "changes(ande_chain_head_height{head=\"safe\"}[15m]) == 0 and on (job, instance) changes(ande_chain_head_height{head=\"latest\"}[15m]) > 0 and on (job, instance) (min_over_time(l2_batches_pending[15m]) > 0 or changes(l2_batches_posted[15m]) > 1)"
         for: 1m
         labels:
           severity: ticket
@@ -528,7 +546,7 @@ groups:
           description: "The node does not answer 200 on `/lbz`. If AndeNodeDown does not fire for it, the node runs but is not ready, or the load balancer cannot reach it."
           runbook: docs/runbooks/AndeLbServerDown.md
       - alert: AndeLbErrors
-        expr: "ande:lb_errors:ratio2m > 0.01"
+        expr: "ande:lb_errors:ratio2m > 0.01 and sum(increase(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\", code=\"5xx\"}[2m])) > 5"
         for: 1m
         labels:
           severity: page

@@ -6,6 +6,8 @@ groups:
         expr: "max(ande_chain_block_height)"
       - record: ande:chain_height:behind
         expr: "scalar(max(ande_chain_block_height)) - ande_chain_block_height"
+      - record: ande:chain:waiting_for_set
+        expr: "max(ande_consensus_waiting_for_set and ande:chain_height:behind == 0)"
       - record: ande:blocks:rate1m
         expr: "max(rate(ande_chain_block_height[1m]))"
       - record: ande:transactions:rate1m

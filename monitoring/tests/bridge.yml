@@ -47,10 +47,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x5'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x5'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x5'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x5'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x5'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x5'}
@@ -95,6 +103,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x5'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x5'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x5'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x5'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x5'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x5'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x5'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x5'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x5'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x5'}
@@ -138,6 +150,7 @@ tests:
       - {eval_time: 1m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -145,6 +158,7 @@ tests:
       - {eval_time: 1m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -205,10 +219,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x21'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x21'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x21'}
@@ -253,6 +275,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x21'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x21'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x21'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x21'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x21'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x21'}
@@ -296,6 +322,7 @@ tests:
       - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -303,6 +330,7 @@ tests:
       - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}

@@ -47,10 +47,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x61'}
@@ -95,6 +103,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x61'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x61'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x61'}
@@ -146,6 +158,7 @@ tests:
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -153,6 +166,7 @@ tests:
       - {eval_time: 15m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
@@ -212,10 +226,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x61'}
@@ -260,6 +282,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x61'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x61'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x61'}
@@ -315,6 +341,7 @@ tests:
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -322,6 +349,7 @@ tests:
       - {eval_time: 15m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
@@ -381,10 +409,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -429,6 +465,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -480,6 +520,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -487,6 +528,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -546,10 +588,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x61'}
@@ -594,6 +644,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x61'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x61'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x61'}
@@ -642,6 +696,7 @@ tests:
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -649,6 +704,7 @@ tests:
       - {eval_time: 15m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
@@ -709,10 +765,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -757,6 +821,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -800,6 +868,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -807,6 +876,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -865,10 +935,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -913,6 +991,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -956,6 +1038,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -963,6 +1046,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -1022,10 +1106,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -1070,6 +1162,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -1121,6 +1217,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -1128,6 +1225,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -1190,10 +1288,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -1238,6 +1344,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -1281,6 +1391,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -1288,6 +1399,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -1344,10 +1456,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x61'}
@@ -1392,6 +1512,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x61'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x61'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x61'}
@@ -1436,6 +1560,7 @@ tests:
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -1443,6 +1568,7 @@ tests:
       - {eval_time: 15m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
@@ -1502,10 +1628,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -1550,6 +1684,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -1595,6 +1733,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -1602,6 +1741,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -1661,10 +1801,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x61'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x61'}
@@ -1709,6 +1857,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x61'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x61'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x61'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x61'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x61'}
@@ -1752,6 +1904,7 @@ tests:
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -1759,6 +1912,7 @@ tests:
       - {eval_time: 15m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}

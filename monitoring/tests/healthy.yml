@@ -75,6 +75,10 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_consensus_round{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_consensus_round{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_consensus_round{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -87,6 +91,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x261'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x261'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x261'}
@@ -231,6 +239,10 @@ tests:
       - {series: 'l2_batches_pending{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'l2_batches_pending{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'l2_batches_pending{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-1"}', values: '0+1x261'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-2"}', values: '0+1x261'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-3"}', values: '0+1x261'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-4"}', values: '0+1x261'}
       - {series: 'l2_post_failures_total{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'l2_post_failures_total{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'l2_post_failures_total{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -285,6 +297,7 @@ tests:
       - {eval_time: 5m, alertname: AndeRoundStuck, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeFewPeers, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNoFaultTolerance, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeCommitteeShrank, exp_alerts: []}
@@ -300,6 +313,7 @@ tests:
       - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchesPile, exp_alerts: []}
       - {eval_time: 5m, alertname: AndePostFailures, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchRefused, exp_alerts: []}
@@ -345,6 +359,7 @@ tests:
       - {eval_time: 30m, alertname: AndeRoundStuck, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeFewPeers, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNoFaultTolerance, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeCommitteeShrank, exp_alerts: []}
@@ -360,6 +375,7 @@ tests:
       - {eval_time: 30m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchesPile, exp_alerts: []}
       - {eval_time: 30m, alertname: AndePostFailures, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchRefused, exp_alerts: []}
@@ -405,6 +421,7 @@ tests:
       - {eval_time: 65m, alertname: AndeRoundStuck, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeFewPeers, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNoFaultTolerance, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeCommitteeShrank, exp_alerts: []}
@@ -420,6 +437,7 @@ tests:
       - {eval_time: 65m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBatchesPile, exp_alerts: []}
       - {eval_time: 65m, alertname: AndePostFailures, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBatchRefused, exp_alerts: []}
@@ -440,3 +458,95 @@ tests:
       - {eval_time: 65m, alertname: AndeLbRetries, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeLbSaturated, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeLbRefusals, exp_alerts: []}
+  - name: no AndeWaitingForSet for what only looks like it
+    interval: 15s
+    input_series:
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0x200'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '1x200'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+  - name: no AndeBatchLag for what only looks like it
+    interval: 15s
+    input_series:
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0+15x200'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '0+15x200'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+  - name: no AndeLbErrors for what only looks like it
+    interval: 15s
+    input_series:
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+1x200'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x34 1x160'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
+  - name: no AndeFewPeers for what only looks like it
+    interval: 15s
+    input_series:
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '100x200'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '100x200'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '100x200'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '100x200'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '97x200'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '97x200'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '97x200'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '97x200'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeFewPeers, exp_alerts: []}

@@ -37,9 +37,15 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -73,6 +79,9 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -110,6 +119,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -117,6 +127,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -176,10 +187,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -224,6 +243,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -266,6 +289,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -273,6 +297,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -332,10 +357,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -380,6 +413,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -418,6 +455,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -425,6 +463,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -483,10 +522,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x37'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x37'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x37'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x37'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x37'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x37'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x37'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x37'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x37'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x37'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x37'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x37'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x37'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x37'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x37'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x37'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x37'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x37'}
@@ -531,6 +578,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x37'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x37'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x37'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x37'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x37'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x37'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x37'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x37'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x37'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x37'}
@@ -578,6 +629,7 @@ tests:
       - {eval_time: 9m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 9m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -585,6 +637,7 @@ tests:
       - {eval_time: 9m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 9m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeLbDown, exp_alerts: []}
@@ -644,10 +697,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -692,6 +753,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -734,6 +799,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -741,6 +807,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -800,10 +867,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -848,6 +923,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -890,6 +969,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -897,6 +977,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -957,10 +1038,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -1005,6 +1094,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -1047,6 +1140,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -1054,6 +1148,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -1113,10 +1208,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -1161,6 +1264,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -1203,6 +1310,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -1210,6 +1318,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -1269,10 +1378,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x121'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x121'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x121'}
@@ -1317,6 +1434,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x121'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x121'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x121'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x121'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x121'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x121'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x121'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x121'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x121'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x121'}
@@ -1360,6 +1481,7 @@ tests:
       - {eval_time: 30m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -1367,6 +1489,7 @@ tests:
       - {eval_time: 30m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbDown, exp_alerts: []}
@@ -1426,10 +1549,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -1474,6 +1605,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -1521,6 +1656,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -1528,6 +1664,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -1591,10 +1728,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x281'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x281'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x281'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x281'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x281'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x281'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x281'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x281'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x281'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x281'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x281'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x281'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x281'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x281'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x281'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x281'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x281'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x281'}
@@ -1639,6 +1784,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x281'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x281'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x281'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x281'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x281'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x281'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x281'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x281'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x281'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x281'}
@@ -1682,6 +1831,7 @@ tests:
       - {eval_time: 70m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 70m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -1689,6 +1839,7 @@ tests:
       - {eval_time: 70m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 70m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeLbDown, exp_alerts: []}
@@ -1746,10 +1897,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x21'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x21'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x21'}
@@ -1794,6 +1953,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x21'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x21'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x21'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x21'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x21'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x21'}
@@ -1837,6 +2000,7 @@ tests:
       - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -1844,6 +2008,7 @@ tests:
       - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
@@ -1901,10 +2066,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -1949,6 +2122,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -1993,6 +2170,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -2000,6 +2178,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -2060,10 +2239,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -2108,6 +2295,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -2152,6 +2343,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -2159,6 +2351,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
@@ -2218,10 +2411,18 @@ tests:
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
@@ -2266,6 +2467,10 @@ tests:
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
       - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
@@ -2310,6 +2515,7 @@ tests:
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
@@ -2317,6 +2523,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}

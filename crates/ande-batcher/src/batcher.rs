@@ -105,26 +105,22 @@ impl Batcher {
             "batcher started"
         );
         let Self { config, parts } = self;
-        let followed = follow(config, parts.clone(), shutdown.clone());
+        // Nothing to warn of before it is read, or where no key pays.
+        parts.metrics.l1_signer_balance.set(f64::NAN);
+        let followed = until_shutdown(&shutdown, follow(config, parts.clone()));
         if !config.enabled {
-            // There is nothing to warn of where no key pays.
-            parts.metrics.l1_signer_balance.set(f64::NAN);
             followed.await?;
             shutdown.cancelled().await;
             return Ok(());
         }
         let kept = keep(config, parts.clone(), shutdown.clone());
-        let posted = post(config, parts, shutdown);
+        let posted = post(config, parts, shutdown.clone());
         tokio::try_join!(followed, posted, kept).map(|_| ())
     }
 }
 
 /// Cuts batches and keeps rows and settled heads up to date.
-async fn follow(
-    config: BatcherConfig,
-    parts: BatcherParts,
-    shutdown: CancellationToken,
-) -> Result<(), BatcherError> {
+async fn follow(config: BatcherConfig, parts: BatcherParts) -> Result<(), BatcherError> {
     let equivocations = equivocations(&parts);
     let BatcherParts { ledger, transactions, blobs, pace, layer, mut view, metrics, .. } = parts;
     // What counts as accepted is not left to one endpoint.
@@ -136,7 +132,9 @@ async fn follow(
     let mut reported = None;
     let mut finalized = None;
     loop {
-        let cut = match ledger.extend().await {
+        let extended = ledger.extend().await;
+        metrics.batcher_cutting_failed.set_flag(extended.is_err());
+        let cut = match extended {
             Ok(cut) => cut,
             Err(error) if error.is_fatal() => return Err(error),
             Err(error) => {
@@ -180,13 +178,9 @@ async fn follow(
             metrics.settlement_finalised.inc_by(tip.index.saturating_sub(before));
         }
         if cut == MAX_STEPS || (!complete && seen.tip.is_some()) {
-            if shutdown.is_cancelled() {
-                return Ok(());
-            }
             continue;
         }
         tokio::select! {
-            () = shutdown.cancelled() => return Ok(()),
             changed = heads.changed() => if changed.is_err() { return Ok(()) },
             changed = view.changed() => if changed.is_err() { return Ok(()) },
             () = tokio::time::sleep(TICK) => {}

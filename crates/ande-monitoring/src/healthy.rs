@@ -27,6 +27,7 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_consensus_round", "", "0"),
     ("ande_consensus_timeout_events_total", "", "0"),
     ("ande_consensus_leader_failures_total", "", "0"),
+    ("ande_consensus_refusals_total", "", "0"),
     ("ande_consensus_equivocations_total", "", "0"),
     ("ande_chain_block_height", "", "0+5"),
     ("ande_chain_head_height", "head=\"latest\"", "0+5"),
@@ -60,7 +61,9 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_da_last_posted_timestamp_seconds", "", "0+15"),
     ("ande_da_interval_seconds", "", "90"),
     ("ande_da_waiting_seconds", "", "0"),
+    ("ande_da_cutting_failed", "", "0"),
     ("l2_batches_pending", "", "0"),
+    ("l2_batches_posted", "", "0+1"),
     ("l2_post_failures_total", "", "0"),
     ("l2_settlement_failed_total", "", "0"),
     ("l2_settlement_recovered_total", "", "0"),
@@ -93,6 +96,41 @@ const OF_PROMETHEUS: &[(&str, &str, &str)] = &[
     ("prometheus_config_last_reload_successful", "", "1"),
     ("prometheus_notifications_alertmanagers_discovered", "", "1"),
     ("prometheus_rule_evaluation_failures_total", "rule_group=\"g\"", "0"),
+];
+
+/// What looks like the fault of an alert and is none: the alert, and the series that differ. It is silent after ten minutes.
+pub(crate) const LOOKALIKES: &[(&str, &[(&str, &str)])] = &[
+    (
+        "AndeWaitingForSet",
+        &[
+            ("ande_consensus_waiting_for_set{job=\"sequencer\",instance=\"node-4\"}", "1x200"),
+            ("ande_chain_block_height{job=\"sequencer\",instance=\"node-4\"}", "0x200"),
+        ],
+    ),
+    (
+        "AndeBatchLag",
+        &[
+            ("ande_da_waiting_seconds{job=\"sequencer\",instance=\"node-4\"}", "0+15x200"),
+            ("ande_l1_view_age_seconds{job=\"sequencer\",instance=\"node-4\"}", "0+15x200"),
+        ],
+    ),
+    (
+        "AndeLbErrors",
+        &[
+            (
+                "haproxy_frontend_http_responses_total{job=\"haproxy\",instance=\"lb\",proxy=\"fe_rpc\",code=\"2xx\"}",
+                "0+1x200",
+            ),
+            (
+                "haproxy_frontend_http_responses_total{job=\"haproxy\",instance=\"lb\",proxy=\"fe_rpc\",code=\"5xx\"}",
+                "0x34 1x160",
+            ),
+        ],
+    ),
+    (
+        "AndeFewPeers",
+        &[("ande_consensus_active_validators", "100x200"), ("ande_p2p_peers_count", "97x200")],
+    ),
 ];
 
 fn series(name: &str, job: &str, instance: &str, labels: &str) -> String {

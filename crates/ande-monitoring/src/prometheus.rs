@@ -19,6 +19,13 @@ pub(crate) fn prometheus() -> String {
             out,
             "  - job_name: {job}\n    file_sd_configs:\n      - files: [targets/{job}.yml]\n"
         );
+        if job == "sequencer" {
+            // 24 series for each peer that ever sent a block, which no rule and no panel reads.
+            out.push_str(
+                "    metric_relabel_configs:\n      - source_labels: [__name__]\n        \
+                 regex: malachitebft_sync_scores_.*\n        action: drop\n",
+            );
+        }
         if job == "haproxy" {
             // One series per state and server would otherwise be most of what is stored.
             out.push_str(

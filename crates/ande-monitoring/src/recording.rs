@@ -22,6 +22,11 @@ pub const RECORDINGS: &[Recording] = &[
         "ande:chain_height:behind",
         "scalar(max(ande_chain_block_height)) - ande_chain_block_height",
     ),
+    // 1 or 0. A node that is behind may lack a set that the others have.
+    rule(
+        "ande:chain:waiting_for_set",
+        "max(ande_consensus_waiting_for_set and ande:chain_height:behind == 0)",
+    ),
     rule("ande:blocks:rate1m", "max(rate(ande_chain_block_height[1m]))"),
     rule("ande:transactions:rate1m", "max(rate(ande_evm_transactions_total[1m]))"),
     rule("ande:gas:rate1m", "max(rate(ande_evm_gas_used_total[1m]))"),

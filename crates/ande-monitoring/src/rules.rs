@@ -73,6 +73,12 @@ pub(crate) fn tests() -> Vec<(String, String)> {
     for at in ["5m", "30m", "65m"] {
         quiet.iter().for_each(|alert| silent(&mut healthy, alert, at));
     }
+    for (name, set) in healthy::LOOKALIKES {
+        let case = Case { set, at: "10m", ..NO_FAULT };
+        let alerts: Vec<&Alert> = all().filter(|alert| alert.name == *name).collect();
+        test_head(&mut healthy, &format!("no {name} for what only looks like it"), &case, &alerts);
+        alerts.iter().for_each(|alert| silent(&mut healthy, alert, case.at));
+    }
     let mut files = vec![("healthy.yml".to_owned(), healthy)];
     for (group, alerts) in ALERTS {
         let mut text = test_file_head();

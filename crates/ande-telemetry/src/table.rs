@@ -126,6 +126,8 @@ metrics! {
         "Blocks since the process started that another validator built than the one before";
     consensus_leader_failures: Counter = "ande_consensus_leader_failures_total", "leaders",
         "Leaders since then that were replaced in their turn and had not handed over";
+    consensus_refusals: Counter = "ande_consensus_refusals_total", "blocks",
+        "Proposed blocks since the process started that it found invalid or could not judge";
     consensus_block_time: FloatGauge = "ande_consensus_block_time_seconds", "seconds",
         "Time between the two latest blocks";
     consensus_epoch: Gauge = "ande_consensus_epoch", "epoch",
@@ -240,6 +242,8 @@ metrics! {
         "When the contract accepted the last batch";
     batcher_waiting: FloatGauge = "ande_da_waiting_seconds", "seconds",
         "Age of the oldest batch that the contract has not accepted, 0 without one";
+    batcher_cutting_failed: Gauge = "ande_da_cutting_failed", "flag",
+        "1 while the node cannot cut the next batch out of its blocks";
     batcher_interval: FloatGauge = "ande_da_interval_seconds", "seconds",
         "Longest time between two batches that is in order: `batcher.interval_ms`, and the wait before a takeover for each transaction of the largest batch";
 

@@ -269,6 +269,7 @@ impl Service {
         };
         shared.view.send_if_modified(|view| {
             let is_new = view.refusal != refusal;
+            view.refusals += u64::from(is_new && refusal.is_some());
             view.refusal = refusal;
             is_new
         });

@@ -68,8 +68,9 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "changes(ande:chain_height:max[1m]) == 0 \
                unless on () (ande:validators:too_few == 1) \
-               unless on () (sum(ande_consensus_paused) > ande:validators:tolerated) \
-               unless on () (max(ande_consensus_waiting_for_set) == 1)",
+               unless on () (sum(ande_consensus_paused and ande_consensus_is_validator == 1) \
+               > ande:validators:tolerated) \
+               unless on () (ande:chain:waiting_for_set == 1)",
         hold: "30s",
         summary: "no block for a minute although enough validators run",
         meaning: "Even an idle chain makes a block every `heartbeat_ms` (10 s by default). Enough \
@@ -308,11 +309,39 @@ pub(super) const ALERTS: &[Alert] = &[
         },
     },
     Alert {
+        name: "AndeBlocksRefused",
+        severity: Page,
+        expr: "increase(ande_consensus_refusals_total[10m]) > (increase(ande_chain_block_height[10m]) > 0) / 2 \
+               and increase(ande_consensus_refusals_total[10m]) > 10 and ande_consensus_is_validator == 1 \
+               unless ande:execution_client:down == 1",
+        hold: "5m",
+        summary: "{{ $labels.instance }} votes for less than half of the blocks",
+        meaning: "The chain goes on and the node follows it, but it finds most proposed blocks invalid or cannot judge \
+                  them in time. It looks healthy and counts as missing for the quorum.",
+        look: &["grep 'a proposed block' $LOG | tail -n 10", "curl -s $OPS/readyz"],
+        act: &[
+            "The log line names the reason: a wrong clock (AndeClockSkew), forced transactions that its endpoints do not show (AndeSettlementEndpoints), or a slow [execution client](../execution-client.md).",
+            "If all nodes refuse as many, some proposers are at fault: compare versions (AndeVersionsDiffer).",
+        ],
+        hides: &[],
+        case: Case {
+            set: &[(
+                "ande_consensus_refusals_total{job=\"sequencer\",instance=\"node-4\"}",
+                "0+4x200",
+            )],
+            down: &[],
+            at: "20m",
+            fires: &[NODE_4],
+            also: &[],
+        },
+    },
+    Alert {
         name: "AndeFewPeers",
         severity: Ticket,
-        expr: "ande_p2p_peers_count < ande_consensus_active_validators - 1 and ande_consensus_is_validator == 1",
+        expr: "ande_p2p_peers_count < 0.9 * (ande_consensus_active_validators - 1) \
+               and ande_consensus_is_validator == 1",
         hold: "5m",
-        summary: "{{ $labels.instance }} is not connected to every validator",
+        summary: "{{ $labels.instance }} is not connected to a tenth of the validators or more",
         meaning: "Votes still arrive over others, but later, and each further fault weighs more.",
         look: &["curl -s $OPS/status | jq '.peers[] | {id, endpoint, connected}'"],
         act: &[

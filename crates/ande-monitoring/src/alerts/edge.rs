@@ -202,7 +202,8 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeLbErrors",
         severity: Page,
-        expr: "ande:lb_errors:ratio2m > 0.01",
+        expr: "ande:lb_errors:ratio2m > 0.01 \
+               and sum(increase(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\", code=\"5xx\"}[2m])) > 5",
         hold: "1m",
         summary: "more than one in a hundred requests through the load balancer fails",
         meaning: "Clients get 5xx although failed requests are retried on other nodes.",

@@ -88,7 +88,8 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeSettlementNotFinal",
         severity: Page,
-        expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_final_block offset 15m and ande_l1_up == 1",
+        expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_final_block offset 15m \
+               and max_over_time(ande_l1_up[1m]) == 1",
         hold: "5m",
         summary: "{{ $labels.instance }} sees no new final settlement block",
         meaning: "The settlement chain answers but finalises nothing. Sets of later epochs cannot be read: \
@@ -103,7 +104,11 @@ pub(super) const ALERTS: &[Alert] = &[
         ],
         hides: &["AndeEpochNotFrozen"],
         case: Case {
-            set: &[("ande_l1_final_block{job=\"sequencer\",instance=\"node-4\"}", "100x200")],
+            set: &[
+                ("ande_l1_final_block{job=\"sequencer\",instance=\"node-4\"}", "100x200"),
+                // One failed poll does not begin the wait anew.
+                ("ande_l1_up{job=\"sequencer\",instance=\"node-4\"}", "1x110 0 1x90"),
+            ],
             down: &[],
             at: "30m",
             fires: &[NODE_4],
@@ -113,7 +118,7 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeWaitingForSet",
         severity: Page,
-        expr: "max(ande_consensus_waiting_for_set) == 1",
+        expr: "ande:chain:waiting_for_set == 1",
         hold: "15s",
         summary: "the chain waits for the validator set of the next epoch",
         meaning: "The epoch is over and the set of the next one is not final on the settlement chain, so \
@@ -208,9 +213,10 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeBatchLag",
         severity: Page,
-        expr: "max(ande_da_waiting_seconds) > 3 * max(ande_da_interval_seconds) \
+        expr: "max(ande_da_waiting_seconds and ande_l1_view_age_seconds < 60) \
+               > 3 * max(ande_da_interval_seconds) \
                unless on () (max_over_time(ande:validators:too_few[1m]) == 1) \
-               unless on () (max(min_over_time(ande_l1_up[1m])) == 0)",
+               unless on () (max(avg_over_time(ande_l1_up[1m])) < 0.8)",
         hold: "15s",
         summary: "a batch waits for three times as long as one takes",
         meaning: "Batches are cut, the settlement chain can be read, and the contract takes none for three \
@@ -234,6 +240,30 @@ pub(super) const ALERTS: &[Alert] = &[
             down: &[],
             at: "10m",
             fires: &[&[]],
+            also: &[],
+        },
+    },
+    Alert {
+        name: "AndeBatchesNotCut",
+        severity: Page,
+        expr: "ande_da_cutting_failed == 1",
+        hold: "5m",
+        summary: "{{ $labels.instance }} cannot cut batches",
+        meaning: "The node has blocks and fails to make the next batch of them, so it neither posts nor signs one. \
+                  If a third of the validators fail so, nothing is posted, and after two epochs the chain stops.",
+        look: &[
+            "grep 'batches cannot be cut' $LOG | tail -n 5",
+            "curl -s $OPS/status | jq .settlement",
+        ],
+        act: &[
+            "The log line names the cause. On all nodes at once it is a defect: keep the logs and data directories.",
+        ],
+        hides: &[],
+        case: Case {
+            set: &[("ande_da_cutting_failed{job=\"sequencer\",instance=\"node-4\"}", "0x10 1x190")],
+            down: &[],
+            at: "10m",
+            fires: &[NODE_4],
             also: &[],
         },
     },
@@ -369,7 +399,8 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "changes(ande_chain_head_height{head=\"safe\"}[15m]) == 0 \
                and on (job, instance) changes(ande_chain_head_height{head=\"latest\"}[15m]) > 0 \
-               and on (job, instance) min_over_time(l2_batches_pending[15m]) > 0",
+               and on (job, instance) \
+               (min_over_time(l2_batches_pending[15m]) > 0 or changes(l2_batches_posted[15m]) > 1)",
         hold: "1m",
         summary: "`safe` of {{ $labels.instance }} has not moved for a quarter of an hour",
         meaning: "Blocks are certified, but this node sees none of them posted.",
@@ -382,13 +413,10 @@ pub(super) const ALERTS: &[Alert] = &[
         ],
         hides: &[],
         case: Case {
-            set: &[
-                (
-                    "ande_chain_head_height{job=\"sequencer\",instance=\"node-4\",head=\"safe\"}",
-                    "5x200",
-                ),
-                ("l2_batches_pending{job=\"sequencer\",instance=\"node-4\"}", "2x200"),
-            ],
+            set: &[(
+                "ande_chain_head_height{job=\"sequencer\",instance=\"node-4\",head=\"safe\"}",
+                "5x200",
+            )],
             down: &[],
             at: "20m",
             fires: &[&[("job", "sequencer"), ("instance", "node-4"), ("head", "safe")]],

@@ -1,6 +1,6 @@
 //! How blocks get to the settlement chain.
 
-use super::{Dashboard, Row, lines, q, stat};
+use super::{Dashboard, Row, lines, q, stat, states};
 
 pub(super) const DASHBOARD: Dashboard = Dashboard {
     uid: "ande-batches",
@@ -67,6 +67,10 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                         q("ande_da_waiting_seconds{instance=~\"$instance\"}", "{{instance}}"),
                         q("3 * max(ande_da_interval_seconds)", "late"),
                     ],
+                ),
+                states(
+                    "Cannot cut batches",
+                    &[q("ande_da_cutting_failed{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
                     "Heads behind the latest block",

@@ -105,6 +105,14 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                         q("max(increase(ande_consensus_leader_failures_total[10m]))", "failures"),
                     ],
                 ),
+                lines(
+                    "Refused blocks in 10 minutes",
+                    "none",
+                    &[q(
+                        "increase(ande_consensus_refusals_total{instance=~\"$instance\"}[10m])",
+                        "{{instance}}",
+                    )],
+                ),
                 states(
                     "Leads",
                     &[q("l2_leader_is_leader{instance=~\"$instance\"}", "{{instance}}")],

@@ -39,7 +39,8 @@ pub struct RawBatcher {
     /// Whether this node sends transactions to the settlement chain: batches, evidence, and those by which its validator
     /// leaves jail and keeps its seat after a halt. It signs checkpoints either way.
     pub enabled: bool,
-    /// Longest time between batches while there are blocks, milliseconds.
+    /// Longest time between batches while there are blocks, milliseconds. Above 20 minutes forced transactions and deposits
+    /// come late and raise an alert: to save fees on a quiet chain use `idle_interval_ms`.
     pub interval_ms: u64,
     /// The same while blocks are empty, at most six hours; `interval_ms` when absent. The first batch of
     /// an epoch after the first does not wait for it. Must be equal on all validators.

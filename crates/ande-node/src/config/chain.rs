@@ -16,7 +16,7 @@ pub struct RawChain {
     pub l2_chain_id: u64,
     /// Time between blocks under load, milliseconds.
     pub block_time_ms: u64,
-    /// Longest time without a block on an idle chain, milliseconds.
+    /// Longest time without a block on an idle chain, milliseconds. The alerts expect less than a minute.
     pub heartbeat_ms: u64,
     /// Executor.
     pub executor: ExecutorKind,

@@ -125,6 +125,7 @@ impl Observed {
         metrics.p2p_peers.set(view.peers.len() as u64);
         metrics.consensus_timeout_events.inc_by(view.timeouts.saturating_sub(*timeouts));
         metrics.consensus_leader_failures.raise_to(view.leader_failures);
+        metrics.consensus_refusals.raise_to(view.refusals);
         metrics.consensus_leader_changes.raise_to(view.leader_changes);
         *timeouts = view.timeouts;
     }
