@@ -3,7 +3,7 @@
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use ande_consensus::EngineError;
+use ande_consensus::{EngineError, PeerAddress};
 use async_trait::async_trait;
 use malachitebft_app::spawn::{spawn_node_actor, spawn_sync_actor, spawn_wal_actor};
 use malachitebft_config::ConsensusConfig;
@@ -23,7 +23,11 @@ use malachitebft_engine::{
 use malachitebft_metrics::{Metrics, SharedRegistry};
 use malachitebft_sync::PeerId;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
-use tokio::{sync::mpsc, task::JoinHandle, time::Instant};
+use tokio::{
+    sync::{mpsc, watch},
+    task::JoinHandle,
+    time::Instant,
+};
 use tracing::warn;
 
 use crate::{
@@ -32,6 +36,7 @@ use crate::{
     context::{Address, Ctx, Height, Proposal, Vote},
     key_proofs::PeerEvent,
     signing::{EngineSigner, EngineVerifier, LoggedSigner},
+    sync_gate::{Incoming, Outgoing},
     wire::ProposalPart,
 };
 
@@ -50,30 +55,26 @@ pub(crate) enum Observed {
     Status(PeerId, Height),
 }
 
-/// Passes what the engine asks of the application on to the service, in order.
-struct Host;
+/// Passes what it gets on to the service, in order.
+pub(crate) struct Forward<M>(pub mpsc::UnboundedSender<M>);
 
 #[async_trait]
-impl Actor for Host {
-    type Msg = HostMsg<Ctx>;
-    type State = mpsc::UnboundedSender<HostMsg<Ctx>>;
-    type Arguments = mpsc::UnboundedSender<HostMsg<Ctx>>;
+impl<M: ractor::Message> Actor for Forward<M> {
+    type Msg = M;
+    type State = ();
+    type Arguments = ();
 
-    async fn pre_start(
-        &self,
-        _myself: ActorRef<Self::Msg>,
-        inbox: Self::Arguments,
-    ) -> Result<Self::State, ActorProcessingErr> {
-        Ok(inbox)
+    async fn pre_start(&self, _: ActorRef<M>, (): ()) -> Result<(), ActorProcessingErr> {
+        Ok(())
     }
 
     async fn handle(
         &self,
-        _myself: ActorRef<Self::Msg>,
-        message: Self::Msg,
-        inbox: &mut Self::State,
+        _: ActorRef<M>,
+        message: M,
+        (): &mut (),
     ) -> Result<(), ActorProcessingErr> {
-        inbox.send(message).map_err(|_| "the service has stopped".into())
+        self.0.send(message).map_err(|_| "the service has stopped".into())
     }
 }
 
@@ -150,7 +151,8 @@ pub(crate) struct Mailboxes {
 /// What to start the actors with.
 pub(crate) struct Parts {
     pub config: BftConfig,
-    pub peers: Vec<multiaddr::Multiaddr>,
+    pub dial: Vec<multiaddr::Multiaddr>,
+    pub peers: watch::Receiver<Vec<PeerAddress>>,
     pub identity: NetworkIdentity,
     pub address: Address,
     pub verifier: EngineVerifier,
@@ -223,8 +225,8 @@ async fn spawn(
     registry: &SharedRegistry,
     cells: &mut Vec<ActorCell>,
 ) -> Result<(Mailboxes, Inboxes), EngineError> {
-    let Parts { config, peers, identity, address, verifier, signer } = parts;
-    let network_config = crate::network::config(&config, peers)?;
+    let Parts { config, dial, peers, identity, address, verifier, signer } = parts;
+    let network_config = crate::network::config(&config, dial)?;
     let consensus_config = ConsensusConfig {
         value_payload: malachitebft_config::ValuePayload::ProposalAndParts,
         // Two rounds of the largest set.
@@ -255,7 +257,7 @@ async fn spawn(
 
     let (host_inbox, host_messages) = mpsc::unbounded_channel();
     let (host, _): (HostRef<Ctx>, _) =
-        Actor::spawn(None, Host, host_inbox).await.map_err(start_error)?;
+        Actor::spawn(None, Forward(host_inbox), ()).await.map_err(start_error)?;
     keep(host.get_cell());
 
     let (watch_inbox, observed) = mpsc::unbounded_channel();
@@ -291,20 +293,20 @@ async fn spawn(
     .map_err(start_error)?;
     keep(consensus.get_cell());
 
-    let sync = spawn_sync_actor(
-        Ctx,
-        network.clone(),
-        host,
-        consensus.clone(),
-        Codec,
-        &sync_config,
-        registry,
-    )
-    .await
-    .map_err(start_error)?;
+    let (outgoing, _) =
+        Actor::spawn(None, Outgoing(network.clone()), ()).await.map_err(start_error)?;
+    keep(outgoing.get_cell());
+    let sync =
+        spawn_sync_actor(Ctx, outgoing, host, consensus.clone(), Codec, &sync_config, registry)
+            .await
+            .map_err(start_error)?;
     if let Some(sync) = sync {
         keep(sync.get_cell());
         sync.subscribe_to_port(&sync_port);
+        let incoming = Incoming { network: network.clone(), sync, peers };
+        let (incoming, _) = Actor::spawn(None, incoming, ()).await.map_err(start_error)?;
+        keep(incoming.get_cell());
+        network.cast(NetworkMsg::Subscribe(Box::new(incoming))).map_err(start_error)?;
     }
     let mailboxes = Mailboxes { consensus, network, sync: sync_port };
     Ok((mailboxes, Inboxes { host: host_messages, network: observed }))

@@ -11,8 +11,12 @@ use malachitebft_core_types::LinearTimeouts;
 const MAX_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a node waits for the blocks it asked a peer for.
 const SYNC_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
-/// Blocks asked for at once.
-const SYNC_BATCH: usize = 32;
+/// Blocks asked for at once. A peer's score is the part of them that it brings, and of full blocks an answer has one.
+const SYNC_BATCH: usize = 8;
+/// How long a peer that did not answer is remembered for it.
+const SYNC_MEMORY: Duration = Duration::from_secs(3_600);
+/// Requests of peers that are read at once: each takes one of the few readers of the database, which every height needs.
+const SYNC_READS: usize = 2;
 
 /// Settings of one engine.
 #[derive(Clone, Debug)]
@@ -109,6 +113,11 @@ impl BftConfig {
                 .clamp(Duration::from_millis(200), Duration::from_secs(1)),
             request_timeout: SYNC_REQUEST_TIMEOUT,
             batch_size: SYNC_BATCH,
+            inactive_threshold: SYNC_MEMORY,
+            max_concurrent_inbound_requests: SYNC_READS,
+            max_pending_inbound_requests: 96,
+            // 3,200 blocks a second for each peer.
+            max_inbound_requests_per_window: 4_000,
             ..ValueSyncConfig::default()
         }
     }

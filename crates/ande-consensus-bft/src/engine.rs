@@ -104,7 +104,8 @@ impl BftEngine {
         let dial = addresses(node_key.id(), &self.peers.borrow_and_update());
         let (actors, inboxes) = Actors::start(Parts {
             config: self.config.clone(),
-            peers: dial.values().cloned().collect(),
+            dial: dial.values().cloned().collect(),
+            peers: self.peers.clone(),
             identity,
             address: Address(address),
             verifier: verifier.clone(),

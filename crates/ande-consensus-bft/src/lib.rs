@@ -30,6 +30,7 @@ mod scheme;
 mod service;
 mod shares;
 mod signing;
+mod sync_gate;
 #[cfg(test)]
 mod test_support;
 mod timeouts;

@@ -59,7 +59,7 @@ pub(crate) fn config(engine: &BftConfig, peers: Vec<Multiaddr>) -> Result<Config
         enable_sync: sync.enabled,
         rpc_max_size: sync.max_response_size.as_u64() as usize,
         sync_request_timeout: sync.request_timeout,
-        sync_max_request_size: sync.max_request_size.as_u64() as usize,
+        sync_max_request_size: 1 << 10,
         sync_parallel_requests: sync.parallel_requests,
         protocol_names: ProtocolNames {
             consensus: format!("/ande/{chain}/consensus/1"),

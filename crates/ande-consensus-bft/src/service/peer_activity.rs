@@ -58,6 +58,9 @@ impl Service {
     }
 
     pub(super) fn on_status(&mut self, peer: &PeerId, tip: Height) {
+        if self.peer_of(peer).is_none() {
+            return;
+        }
         self.state.tips.insert(*peer, tip);
         self.check_tips();
         self.start_engine_if_due();
@@ -78,21 +81,33 @@ impl Service {
     /// So many say that they have decided this height that not all of them lie: more than a third of the connected
     /// peers or of the stake.
     pub(super) fn is_decided_by_others(&self, height: Height) -> bool {
-        // Strangers stay connected for a while, and their word comes too.
+        let tips = self.tips_of_signers();
+        let ahead = tips.iter().filter(|(_, tip)| *tip >= height);
+        let by_stake =
+            |set: &EpochSet| self.weight_past(set, height) > set.committee.total_weight() / 3;
+        ahead.count() > tips.len() / 3 || self.open_set().is_some_and(|(_, set)| by_stake(&set))
+    }
+
+    /// So many say that they have decided this height that the others are no quorum.
+    pub(super) fn is_too_late_for(&self, height: Height) -> bool {
+        self.open_set().is_some_and(|(_, set)| {
+            let total = set.committee.total_weight();
+            !set.quorum.is_reached(total - self.weight_past(&set, height), total)
+        })
+    }
+
+    fn weight_past(&self, set: &EpochSet, height: Height) -> u64 {
+        let ahead = self.tips_of_signers().into_iter().filter(|(_, tip)| *tip >= height);
+        let signers: HashSet<Address> = ahead.map(|(signer, _)| signer).collect();
+        let members = signers.into_iter().filter_map(|signer| set.committee.get(signer));
+        members.map(|member| member.weight).sum()
+    }
+
+    fn tips_of_signers(&self) -> Vec<(Address, Height)> {
         let peers: HashMap<NodeId, Address> =
             self.peers.borrow().iter().map(|peer| (peer.node_id, peer.signer)).collect();
         let tips = self.state.tips.iter();
-        let tips: Vec<_> =
-            tips.filter_map(|(peer, tip)| Some((*peers.get(&node_id(peer)?)?, *tip))).collect();
-        let ahead = || tips.iter().filter(|(_, tip)| *tip >= height);
-        if ahead().count() > tips.len() / 3 {
-            return true;
-        }
-        let Some((_, set)) = self.open_set() else { return false };
-        let signers: HashSet<Address> = ahead().map(|(signer, _)| *signer).collect();
-        let members = signers.into_iter().filter_map(|signer| set.committee.get(signer));
-        let weight: u64 = members.map(|member| member.weight).sum();
-        weight > set.committee.total_weight() / 3
+        tips.filter_map(|(peer, tip)| Some((*peers.get(&node_id(peer)?)?, *tip))).collect()
     }
 
     fn note_active(&self, height: Height) {

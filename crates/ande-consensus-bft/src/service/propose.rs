@@ -46,8 +46,9 @@ impl Service {
         timeout: Duration,
         reply: Reply,
     ) {
-        // A paused node only follows here.
-        if *self.paused.borrow() && self.is_decided_by_others(height) {
+        // A node that is behind needs its processor and link to catch up, and a paused one only follows.
+        let is_paused = *self.paused.borrow();
+        if self.is_too_late_for(height) || is_paused && self.is_decided_by_others(height) {
             return;
         }
         let deadline = Instant::now() + timeout.mul_f64(BUILD_SHARE);

@@ -26,14 +26,13 @@ impl Service {
     pub(super) fn on_oldest(&mut self, reply: RpcReplyPort<context::Height>) {
         let shared = self.shared.clone();
         self.spawn(async move {
-            let oldest = match shared.app.oldest_commit().await {
-                Ok(oldest) => oldest,
-                Err(error) => {
-                    warn!(%error, "the oldest block is not known, peers cannot catch up with us");
-                    Height(u64::MAX)
+            match shared.app.oldest_commit().await {
+                Ok(oldest) => {
+                    let _ = reply.send(oldest.into());
                 }
-            };
-            let _ = reply.send(oldest.into());
+                // Without a reply the engine keeps the last one. It would never offer blocks below any that it got.
+                Err(error) => warn!(%error, "the oldest block is not known"),
+            }
         });
     }
 

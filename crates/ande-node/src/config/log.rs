@@ -33,12 +33,20 @@ pub struct RawLog {
 
 impl Default for RawLog {
     fn default() -> Self {
-        Self { filter: "info,arc_malachitebft_network=warn".into(), format: LogFormat::Text }
+        // Gossip warns of each message that a slow peer does not get, with all its bytes.
+        Self {
+            filter: "info,arc_malachitebft_network=warn,libp2p_gossipsub=error".into(),
+            format: LogFormat::Text,
+        }
     }
 }
 
 impl Checker {
-    pub(super) fn log(&mut self, raw: RawLog) -> LogConfig {
+    pub(super) fn log(&mut self, mut raw: RawLog) -> LogConfig {
+        // As a variable of the environment that is set to nothing.
+        if raw.filter.trim().is_empty() {
+            raw.filter = RawLog::default().filter;
+        }
         let words = || raw.filter.split(',').filter(|word| !word.is_empty() && !word.contains('='));
         if !words().any(|word| word.parse::<LevelFilter>().is_ok())
             && !raw.filter.split(',').any(|directive| directive.starts_with("ande"))
