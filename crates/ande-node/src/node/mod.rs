@@ -67,7 +67,7 @@ const WAITING_SHARES: usize = 256;
 const LAST_SCRAPE: Duration = Duration::from_secs(6);
 
 /// Longest time between the order to stop and the end of the process.
-const STOP_LIMIT: Duration = Duration::from_secs(15);
+const STOP_LIMIT: Duration = Duration::from_secs(20);
 
 /// Runs a node until it is told to stop.
 ///

@@ -1,10 +1,16 @@
 //! Supervision: a service that ends before the order to stop takes the node down.
 
+use std::time::Duration;
+
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
-use tracing::error;
+use tracing::{error, warn};
 
 use crate::error::NodeError;
+
+/// Time that services have to stop: more than the longest `rpc.grace_ms`. The rest of [`STOP_LIMIT`](super::STOP_LIMIT) is for
+/// what the node must do after them.
+const GRACE: Duration = Duration::from_secs(11);
 
 /// The services of a node, by name.
 pub(super) struct Services {
@@ -38,13 +44,27 @@ impl Services {
         });
     }
 
-    /// Waits for all of them.
+    /// Waits for all of them, and ends those that do not stop when they are told.
     ///
     /// # Errors
     /// What ended the first one that was not told to.
     pub(super) async fn supervise(mut self) -> Result<(), NodeError> {
         let mut failure = None;
-        while let Some(joined) = self.running.join_next().await {
+        let stop = self.stop.clone();
+        let mut too_late = std::pin::pin!(async {
+            stop.cancelled().await;
+            tokio::time::sleep(GRACE).await;
+        });
+        loop {
+            let joined = tokio::select! {
+                joined = self.running.join_next() => joined,
+                () = &mut too_late => {
+                    warn!(services = self.running.len(), "services that do not stop are ended");
+                    self.running.shutdown().await;
+                    None
+                }
+            };
+            let Some(joined) = joined else { break };
             let asked = self.stop.is_cancelled();
             let problem = match joined {
                 Ok((_, Ok(()))) if asked => None,
@@ -65,5 +85,21 @@ impl Services {
             }
         }
         failure.map_or(Ok(()), Err)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ande_primitives::Era;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_service_that_does_not_stop_hides_no_reason_to_stop() {
+        let mut services = Services::new(CancellationToken::new());
+        services.spawn_steady("deaf", std::future::pending());
+        services.spawn("eras", async { Err(NodeError::NewEra(Era(1))) });
+        let outcome = tokio::time::timeout(crate::node::STOP_LIMIT, services.supervise()).await;
+        assert!(matches!(outcome, Ok(Err(NodeError::NewEra(Era(1))))), "{outcome:?}");
     }
 }
