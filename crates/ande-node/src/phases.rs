@@ -65,7 +65,10 @@ pub(crate) fn fit_guard(
 ) -> Result<(), NodeError> {
     // A chain that has one phase has one guard, and a wrong one is refused by those who open it.
     let Some(key) = key.filter(|_| configured.until().is_some()) else { return Ok(()) };
+    // A link stays, and the files behind it change places.
     let guard = &now.keys.guard;
+    let guard =
+        &std::fs::read_link(guard).map_or_else(|_| guard.clone(), |to| guard.with_file_name(to));
     let moved = |source| NodeError::MoveGuard { guard: guard.clone(), source };
     let next = guard.with_added_extension("next");
     let is_of = |phase: &NodeConfig| match GuardedSigner::open(key.clone(), phase.domain(), guard) {

@@ -63,6 +63,10 @@ impl GuardFile {
         owner: Owner,
         first: Vec<Record>,
     ) -> Result<(Self, Vec<Record>, bool), GuardError> {
+        // A rewrite would replace a link, and leave the file behind it old.
+        let linked = path.is_symlink().then(|| std::fs::canonicalize(path));
+        let linked = linked.transpose().map_err(io_error("follow the link to", path))?;
+        let path = linked.as_deref().unwrap_or(path);
         for _ in 0..OPEN_ATTEMPTS {
             let opened = OpenOptions::new().read(true).write(true).open(path);
             let file = match opened {

@@ -109,8 +109,11 @@ async fn checkpoints_that_would_be_slashed_are_refused() {
 #[tokio::test]
 async fn a_full_file_is_rewritten_without_forgetting() {
     let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("guard");
-    let signer = open(&path);
+    let (path, link) = (dir.path().join("guard"), dir.path().join("link"));
+    drop(open(&path));
+    // What is signed through a link is in the file behind it.
+    std::os::unix::fs::symlink(&path, &link).unwrap();
+    let signer = open(&link);
     let kept = signer.sign_checkpoint(&checkpoint(3, 0, 1, 1, 1)).await.unwrap();
     let left_over = dir.path().join("guard.tmp");
     std::fs::write(&left_over, b"of a crash").unwrap();
