@@ -42,7 +42,7 @@ impl Store {
         if let Some(commits) = self.inner.recent.read().range(&range, max_bytes) {
             return Ok(commits);
         }
-        read_range(&self.inner.readers, range, max_bytes).await
+        read_range(&self.inner.range_readers, range, max_bytes).await
     }
 
     /// The first block that is here; 1 unless older ones were removed or never came.

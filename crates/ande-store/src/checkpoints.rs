@@ -38,16 +38,20 @@ impl Store {
         Ok(found)
     }
 
-    /// Forgets signatures seen before a time, milliseconds since the Unix epoch. Evidence stays.
+    /// Forgets signatures seen before a time, milliseconds since the Unix epoch. Evidence stays. So that blocks do not wait
+    /// for it, one call forgets at most 4,096.
     ///
     /// # Errors
     /// The database cannot be written.
     pub async fn forget_checkpoints(&self, before_ms: u64) -> Result<(), StoreError> {
-        sqlx::query("DELETE FROM checkpoints WHERE seen_at_ms < ?")
-            .bind(to_sql("time", before_ms)?)
-            .execute(&self.inner.writer)
-            .await
-            .map_err(StoreError::sql("forget signatures of checkpoints"))?;
+        sqlx::query(
+            "DELETE FROM checkpoints
+             WHERE id IN (SELECT id FROM checkpoints WHERE seen_at_ms < ? LIMIT 4096)",
+        )
+        .bind(to_sql("time", before_ms)?)
+        .execute(&self.inner.writer)
+        .await
+        .map_err(StoreError::sql("forget signatures of checkpoints"))?;
         Ok(())
     }
 

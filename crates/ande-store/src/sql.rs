@@ -15,6 +15,8 @@ use crate::StoreError;
 
 /// Pages of the write-ahead log after which it is copied into the database (4 KiB each).
 const CHECKPOINT_PAGES: &str = "4000";
+/// What is kept of a log that readers have made longer.
+const LOG_BYTES: &str = "67108864";
 const BUSY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Readers wait for one of few connections; longer than this means that the node is stuck.
 const ACQUIRE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -28,6 +30,11 @@ fn options(path: &Path) -> SqliteConnectOptions {
         .foreign_keys(true)
         .busy_timeout(BUSY_TIMEOUT)
         .pragma("wal_autocheckpoint", CHECKPOINT_PAGES)
+        .pragma("journal_size_limit", LOG_BYTES)
+        // Or large writes need a directory for temporary files, which a container may not have.
+        .pragma("temp_store", "MEMORY")
+        // Only macOS knows it, where a plain sync leaves the data in the disk's cache.
+        .pragma("fullfsync", "1")
 }
 
 fn pool(connections: u32) -> SqlitePoolOptions {

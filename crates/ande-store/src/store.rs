@@ -51,6 +51,8 @@ pub(crate) struct Inner {
     pub(crate) identity: ChainIdentity,
     pub(crate) writer: SqlitePool,
     pub(crate) readers: SqlitePool,
+    /// For many blocks at once: the small reads of consensus must not wait behind those of clients.
+    pub(crate) range_readers: SqlitePool,
     /// Held while a block is committed.
     pub(crate) tip: tokio::sync::Mutex<Tip>,
     pub(crate) recent: RwLock<Recent>,
@@ -112,6 +114,7 @@ impl Store {
             identity,
             writer,
             readers,
+            range_readers: sql::open_readers(&database).await?,
             tip: tokio::sync::Mutex::new(tip),
             recent: RwLock::new(recent),
             written: Mutex::default(),
@@ -185,6 +188,7 @@ impl Store {
             tracing::error!("closing the transaction index failed");
         }
         self.inner.readers.close().await;
+        self.inner.range_readers.close().await;
         self.inner.writer.close().await;
         drop(tip);
         drop(self.inner.lock.lock().take());
