@@ -6,7 +6,7 @@ use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::{B256, keccak256};
 use ande_consensus::Heads;
 use ande_http::AnswerBudget;
-use ande_primitives::{Commit, Domain, EpochSet, Height, Member};
+use ande_primitives::{Commit, EpochSet, Height, Member};
 use ande_telemetry::BuildLabels;
 use tokio::sync::{Semaphore, watch};
 
@@ -20,7 +20,6 @@ use crate::{
 /// The services with what is derived from them once.
 pub(crate) struct Context {
     pub(crate) services: RpcServices,
-    pub(crate) domain: Domain,
     pub(crate) genesis_hash: B256,
     pub(crate) started: Instant,
     /// Bounds clients that wait for their transaction to be in a block.
@@ -77,7 +76,6 @@ impl Context {
             recent: RecentBlocks::default(),
             fees: FeeCache::default(),
             heads,
-            domain: Domain::new(info.l1_chain_id, info.consensus, info.l2_chain_id),
             genesis_hash: keccak256(&info.genesis),
             started: Instant::now(),
             services,

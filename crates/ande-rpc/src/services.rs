@@ -43,6 +43,8 @@ pub struct NodeInfo {
     pub l1_chain_id: u64,
     /// The `AndeConsensus` contract.
     pub consensus: Address,
+    /// Settlement chain and `AndeConsensus` contract that the chain has left.
+    pub former_contract: Option<(u64, Address)>,
     /// The `AndeSequencerCoordinator` contract.
     pub coordinator: Address,
     /// Chain id of the L2.

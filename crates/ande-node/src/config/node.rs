@@ -161,6 +161,8 @@ pub struct NodeConfig {
     pub max_unposted_bytes: usize,
     /// Time without an accepted batch from which on no transaction is acknowledged.
     pub max_unposted_time: Duration,
+    /// Settlement chain and consensus contract, once the chain has left them.
+    pub(crate) former_contract: Option<(u64, alloy_primitives::Address)>,
     /// Celestia node.
     pub celestia: Option<CelestiaConfig>,
     /// How long the engine waits in round 0.
@@ -248,6 +250,7 @@ impl NodeConfig {
             chain,
             l1: if later_contract.is_some() { without_contract(&l1) } else { l1 },
             later_contract,
+            former_contract: None,
             after_contract,
             timeouts,
             fee_recipient: c.fee_recipient(&raw.consensus),
@@ -305,6 +308,8 @@ impl NodeConfig {
     /// The configuration from the first height after the contract on.
     #[must_use]
     pub(crate) fn since_fallback(mut self) -> Self {
+        let l1 = self.later_contract.as_ref().map_or(&self.l1, |later| &later.l1);
+        self.former_contract = Some((l1.chain_id, l1.consensus));
         self.l1 = without_contract(&self.l1);
         self.later_contract = None;
         self.clusters = std::mem::take(&mut self.after_contract);

@@ -99,6 +99,7 @@ fn node_info(node: &Node) -> NodeInfo {
         signer: keys.signer(),
         l1_chain_id: config.l1.chain_id,
         consensus: config.l1.consensus,
+        former_contract: config.former_contract,
         coordinator: config.l1.coordinator,
         l2_chain_id: config.chain.l2_chain_id,
         genesis: node.block_zero.header.clone(),

@@ -39,7 +39,7 @@ pub(crate) async fn get_certificate(
     let Some(height) = context.height_of(reference).await? else { return Ok(None) };
     // Genesis has no certificate.
     let commit = context.commit_at(height).await?;
-    Ok(commit.map(|commit| CertificateView::new(commit, &context.domain, &context.services.info)))
+    Ok(commit.map(|commit| CertificateView::new(commit, &context.services.info)))
 }
 
 pub(crate) async fn get_validators(

@@ -203,7 +203,7 @@ fn schemas() -> Value {
             ("forcedAcc", hash(), true),
             ("executionHash", hash(), true),
         ]),
-        "Certificate": object("A block's header with the precommits of more than two thirds", vec![
+        "Certificate": object("A block's header with the precommits of a quorum", vec![
             ("height", number(), true),
             ("blockHash", hash(), true),
             ("executionHash", hash(), true),

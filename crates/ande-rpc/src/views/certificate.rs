@@ -1,7 +1,9 @@
 //! A certificate with everything that somebody who trusts nobody needs to check it.
 
 use alloy_primitives::{Address, B256, Bytes};
-use ande_primitives::{Canonical as _, Commit, Domain, Header, Height, Signature, Vote};
+use ande_primitives::{
+    Canonical as _, Certificate, Commit, Domain, Header, Height, Signature, Vote,
+};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -21,7 +23,7 @@ pub(crate) struct SignatureView {
 /// To verify: `keccak256(headerBytes) == blockHash`; `header.executionHash` is the hash of the
 /// Ethereum block; `voteDigest` is the EIP-712 digest of `typedData`; every signature recovers to
 /// its signer; the signers are in the set that the contract froze for `header.epoch` in `header.era` and have more
-/// than two thirds of its weight. A node that was restored from the settlement chain has no
+/// than its quorum of its weight. A node that was restored from the settlement chain has no
 /// signatures for older blocks: those for the next block that has some prove them, through
 /// `header.parentHash`.
 #[derive(Clone, Debug, Serialize)]
@@ -48,17 +50,19 @@ pub(crate) struct CertificateView {
 }
 
 impl CertificateView {
-    pub(crate) fn new(commit: Commit, domain: &Domain, info: &NodeInfo) -> Self {
+    pub(crate) fn new(commit: Commit, info: &NodeInfo) -> Self {
         let header = commit.block.header;
         let certificate = commit.certificate;
         let vote = certificate.vote();
+        let present = (info.l1_chain_id, info.consensus);
+        let domain = signed_for(&certificate, info.l2_chain_id, present, info.former_contract);
         Self {
             height: header.height,
             block_hash: header.hash(),
             execution_hash: header.execution_hash,
             header_bytes: header.to_canonical().into(),
-            vote_digest: domain.vote_digest(&vote),
-            typed_data: typed_data(&vote, info),
+            vote_digest: Domain::new(domain.0, domain.1, info.l2_chain_id).vote_digest(&vote),
+            typed_data: typed_data(&vote, domain, info.l2_chain_id),
             vote,
             header,
             signatures: certificate
@@ -70,7 +74,25 @@ impl CertificateView {
     }
 }
 
-fn typed_data(vote: &Vote, info: &NodeInfo) -> Value {
+/// Id of a settlement chain, and the consensus contract on it.
+type Contract = (u64, Address);
+
+/// A block may be of the time before the contracts, or with those that the chain has left.
+fn signed_for(
+    certificate: &Certificate,
+    l2_chain_id: u64,
+    present: Contract,
+    former: Option<Contract>,
+) -> Contract {
+    let Some(first) = certificate.signatures.first() else { return present };
+    let fits = |(chain, address): &Contract| {
+        let digest = Domain::new(*chain, *address, l2_chain_id).vote_digest(&certificate.vote());
+        first.signature.recover(digest) == Ok(first.signer)
+    };
+    [present, (0, Address::ZERO)].into_iter().chain(former).find(fits).unwrap_or(present)
+}
+
+fn typed_data(vote: &Vote, (l1_chain_id, consensus): Contract, l2_chain_id: u64) -> Value {
     let field = |name: &str, kind: &str| json!({ "name": name, "type": kind });
     json!({
         "types": {
@@ -94,11 +116,11 @@ fn typed_data(vote: &Vote, info: &NodeInfo) -> Value {
         "domain": {
             "name": "AndeSequencer",
             "version": "1",
-            "chainId": info.l1_chain_id,
-            "verifyingContract": info.consensus,
+            "chainId": l1_chain_id,
+            "verifyingContract": consensus,
         },
         "message": {
-            "l2ChainId": info.l2_chain_id,
+            "l2ChainId": l2_chain_id,
             "era": vote.era,
             "epoch": vote.epoch,
             "height": vote.height,
@@ -107,4 +129,31 @@ fn typed_data(vote: &Vote, info: &NodeInfo) -> Value {
             "blockHash": vote.block_hash,
         },
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use ande_primitives::{CommitSignature, Epoch, Era, Round, ValidatorKey};
+
+    use super::*;
+
+    #[test]
+    fn a_block_of_an_earlier_phase_is_shown_with_what_was_signed_then() {
+        let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
+        let [present, former] = [1, 2].map(|byte| (u64::from(byte), Address::repeat_byte(byte)));
+        for contract in [present, former, (0, Address::ZERO)] {
+            let mut certificate = Certificate {
+                era: Era(0),
+                epoch: Epoch(0),
+                height: Height(1),
+                round: Round(0),
+                block_hash: B256::repeat_byte(7),
+                signatures: Vec::new(),
+            };
+            let digest = Domain::new(contract.0, contract.1, 9).vote_digest(&certificate.vote());
+            let signature = key.sign_digest(digest).unwrap();
+            certificate.signatures.push(CommitSignature { signer: key.address(), signature });
+            assert_eq!(signed_for(&certificate, 9, present, Some(former)), contract);
+        }
+    }
 }

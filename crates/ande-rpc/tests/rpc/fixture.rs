@@ -356,7 +356,7 @@ impl Node {
     }
 
     async fn assemble(limits: RpcLimits, apis: RpcApis, executes: Option<StateOptions>) -> Self {
-        ande_tls::install();
+        ande_http_client::install_tls();
         let dir = tempfile::tempdir().unwrap();
         let (evm, genesis) = if let Some(state) = executes {
             let genesis = evm_genesis();
@@ -400,6 +400,7 @@ impl Node {
         let services = RpcServices {
             forks: watch::channel(Default::default()).1,
             info: NodeInfo {
+                former_contract: None,
                 name: "node-1".into(),
                 version: "1.2.3",
                 git_sha: "abcdef",
