@@ -118,15 +118,24 @@ impl TransactionPool {
         self.take_from(Origin::Client, raws).await
     }
 
-    pub(super) async fn take_from(&self, origin: Origin, raws: Vec<Bytes>) -> Vec<Taken> {
+    /// What fits into no block would wait for ever.
+    pub(super) fn check_size(&self, raw: &Bytes) -> Result<(), PoolError> {
         let limit = self.room.bytes;
+        if raw.length() > limit {
+            Err(PoolError::Oversized { size: raw.len(), limit })
+        } else {
+            Ok(())
+        }
+    }
+
+    pub(super) async fn take_from(&self, origin: Origin, raws: Vec<Bytes>) -> Vec<Taken> {
         let mut outcomes = Vec::with_capacity(raws.len());
         let mut waiting = Vec::with_capacity(raws.len());
         let hashes = hash_all(raws.iter().map(|raw| &raw[..]));
         for (place, (raw, hash)) in raws.into_iter().zip(hashes).enumerate() {
             outcomes.push(Ok((hash, Novelty::Known)));
-            if raw.length() > limit {
-                outcomes[place] = Err(PoolError::Oversized { size: raw.len(), limit }.into());
+            if let Err(error) = self.check_size(&raw) {
+                outcomes[place] = Err(error.into());
             } else {
                 waiting.push(Arrival { place, hash, raw, novelty: Novelty::Known });
             }

@@ -140,8 +140,10 @@ impl TransactionPool {
                 .recover(chunk.to_vec())
                 .await
                 .map_err(|_: Busy| SequencerError::Threads("they do not answer".into()))?;
-            for ((hash, _), outcome) in chunk.iter().zip(recovered) {
+            for ((hash, raw), outcome) in chunk.iter().zip(recovered) {
                 let restored = outcome.and_then(|transaction| {
+                    // Blocks may have become smaller.
+                    self.check_size(raw)?;
                     let mut held = self.held.lock();
                     // Whether anybody else knows it is not known.
                     held.gossip_horizon.postpone(*hash);
