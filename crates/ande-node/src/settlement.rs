@@ -210,7 +210,9 @@ async fn missing(
 /// One lost batch must not let anybody halt the chain.
 fn check_pauses(config: &NodeConfig, halt_timeout: Duration) -> Result<(), DeploymentError> {
     let batcher = &config.batcher;
-    let pause = batcher.idle_interval.unwrap_or(batcher.interval) + config.chain.heartbeat;
+    let pause = batcher.idle_interval.unwrap_or(batcher.interval)
+        + config.chain.heartbeat
+        + batcher.takeover;
     let (pause_secs, halt_secs) = (pause.as_secs(), halt_timeout.as_secs());
     if pause > halt_timeout / 2 {
         return Err(DeploymentError::HaltTooSoon { pause_secs, halt_secs });

@@ -66,7 +66,7 @@ pub struct RawBatcher {
     /// blobs, and lets some transactions wait one block longer. With 0 it always does.
     pub fill_from_bytes: usize,
     /// Bytes of blocks that are not accepted by the settlement chain from which on blocks of this
-    /// proposer get smaller; at twice as many they are empty.
+    /// proposer get smaller; at twice as many they take nothing from the pool.
     pub max_unposted_bytes: usize,
     /// Time without an accepted batch after which this node refuses transactions of clients,
     /// milliseconds, by the clock of the settlement chain: a day after the last batch blocks that are
@@ -150,7 +150,16 @@ impl Checker {
     /// Time without a batch from which on nothing is acknowledged.
     pub(super) fn max_unposted_time(&mut self, raw: &RawBatcher) -> Duration {
         match raw.max_unposted_ms {
-            Some(given) => self.millis("batcher.max_unposted_ms", given, 60_000, 20 * HOUR_MS),
+            Some(given) => {
+                let pause = raw.idle_interval_ms.unwrap_or(raw.interval_ms);
+                if given <= pause {
+                    self.remarks.push(format!(
+                        "batcher.max_unposted_ms = {given} is not above the {pause} ms between two batches, so a healthy chain \
+                         refuses transactions"
+                    ));
+                }
+                self.millis("batcher.max_unposted_ms", given, 60_000, 20 * HOUR_MS)
+            }
             None => {
                 Duration::from_millis(raw.interval_ms.saturating_add(HOUR_MS).max(12 * HOUR_MS))
             }
