@@ -18,7 +18,8 @@ x-common: &common
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  pids_limit: 512
+  # Threads count, of which a node has some for each core.
+  pids_limit: 4096
   restart: unless-stopped
   logging:
     driver: json-file

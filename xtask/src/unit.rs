@@ -25,11 +25,10 @@ pub(crate) fn check() -> Result<()> {
     let unit = std::fs::read_to_string(&file).wrap_err(UNIT)?;
     ensure!(unit.contains(INSTALLED), "{UNIT} does not start {INSTALLED}");
     // systemd looks whether the program is there; any program will do.
-    let here = std::env::current_exe()?;
     let dir = std::env::temp_dir().join(format!("ande-unit-{}", std::process::id()));
     std::fs::create_dir_all(&dir)?;
     let copy = dir.join("ande-node.service");
-    std::fs::write(&copy, unit.replace(INSTALLED, &here.to_string_lossy()))?;
+    std::fs::write(&copy, unit.replace(INSTALLED, "/bin/sh"))?;
     let verified = Command::new("systemd-analyze").arg("verify").arg(&copy).output();
     std::fs::remove_dir_all(&dir)?;
     let verified = verified?;

@@ -13,7 +13,10 @@ pub(crate) fn start<T: Send + 'static>(
 ) -> io::Result<oneshot::Receiver<T>> {
     let (reply, done) = oneshot::channel();
     thread::Builder::new().name("ande-batches".into()).spawn(move || {
-        if let Err(error) = rustix::process::nice(NICENESS) {
+        // Elsewhere it holds for the whole process.
+        if cfg!(target_os = "linux")
+            && let Err(error) = rustix::process::nice(NICENESS)
+        {
             tracing::debug!(%error, "batches are made with the priority of everything else");
         }
         // Nobody may be waiting any more.

@@ -17,11 +17,11 @@ pub enum DataDirError {
         "the data directory {0} is not empty: move it away, and leave the sign guard where it is"
     )]
     Occupied(PathBuf),
-    /// A file system is mounted there.
+    /// A file system is mounted there, or its parent cannot be written.
     #[error(
-        "the data directory {0} is a mount point, and the new one is made beside it: let data_dir name a directory in it"
+        "the data directory {0} is a mount point, or lies where nothing may be written. The new one is made beside it: let data_dir name a directory in it"
     )]
-    MountPoint(PathBuf),
+    Immovable(PathBuf),
     /// The file system refuses.
     #[error(transparent)]
     File(#[from] FileError),
@@ -38,10 +38,14 @@ pub(crate) fn check_vacant(dir: &Path) -> Result<(), DataDirError> {
 }
 
 fn check_movable(dir: &Path) -> Result<(), DataDirError> {
+    use io::ErrorKind::{PermissionDenied, ReadOnlyFilesystem, ResourceBusy};
+
     let (place, aside) = (place(dir), draft_of(dir, "empty"));
     match std::fs::rename(&place, &aside).and_then(|()| std::fs::rename(&aside, &place)) {
-        Err(error) if error.kind() == io::ErrorKind::ResourceBusy => {
-            Err(DataDirError::MountPoint(dir.into()))
+        Err(error)
+            if matches!(error.kind(), ResourceBusy | PermissionDenied | ReadOnlyFilesystem) =>
+        {
+            Err(DataDirError::Immovable(dir.into()))
         }
         moved => Ok(moved.map_err(FileError::when("replace", dir))?),
     }

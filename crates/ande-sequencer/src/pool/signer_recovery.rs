@@ -111,7 +111,10 @@ impl SignerRecovery {
         let threads = rayon::ThreadPoolBuilder::new()
             .thread_name(|index| format!("ande-recover-{index}"))
             .start_handler(|_| {
-                if let Err(error) = rustix::process::nice(AFTER_BLOCKS) {
+                // Elsewhere it holds for the whole process.
+                if cfg!(target_os = "linux")
+                    && let Err(error) = rustix::process::nice(AFTER_BLOCKS)
+                {
                     tracing::debug!(%error, "signatures are recovered with the priority of blocks");
                 }
             })
