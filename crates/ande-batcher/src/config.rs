@@ -55,7 +55,7 @@ pub struct BatcherConfig {
     /// How the settlement chain wants blobs proved.
     pub blob_form: BlobForm,
     /// Time after which the next validator in schedule order posts a batch that the one before did
-    /// not; at least three settlement blocks, as seen of late.
+    /// not; at least five settlement blocks, as seen of late.
     pub takeover: Duration,
 }
 

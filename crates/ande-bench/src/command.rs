@@ -13,7 +13,7 @@ use crate::{
 /// Parses the command line, measures, and gives the exit code.
 pub(crate) fn main() -> ExitCode {
     let options = Options::parse();
-    ande_tls::install();
+    ande_http_client::install_tls();
     let run = || -> Result<()> {
         if options.failover.is_some() {
             failover::enter_network()?;

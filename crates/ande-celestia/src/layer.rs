@@ -13,6 +13,7 @@ use jsonrpsee::{
     core::client::Error,
     http_client::{HeaderMap, HeaderValue, HttpClient, HttpClientBuilder},
 };
+use parking_lot::Mutex;
 use tracing::{debug, info};
 use url::Url;
 use zeroize::Zeroizing;
@@ -67,7 +68,7 @@ pub enum CelestiaError {
 
 /// Blobs of one namespace.
 pub struct CelestiaLayer {
-    client: HttpClient,
+    client: Mutex<HttpClient>,
     options: CelestiaOptions,
 }
 
@@ -77,26 +78,33 @@ impl core::fmt::Debug for CelestiaLayer {
     }
 }
 
+fn client(options: &CelestiaOptions) -> Result<HttpClient, CelestiaError> {
+    let mut headers = HeaderMap::new();
+    if let Some(token) = &options.token {
+        let text = Zeroizing::new(format!("Bearer {}", token.as_str()));
+        let mut value = HeaderValue::from_str(&text).map_err(|_| CelestiaError::Token)?;
+        value.set_sensitive(true);
+        headers.insert("authorization", value);
+    }
+    HttpClientBuilder::default()
+        .max_response_size(MAX_ANSWER)
+        .request_timeout(options.submit_timeout.max(options.request_timeout))
+        .set_headers(headers)
+        .build(options.url.as_str())
+        .map_err(CelestiaError::Client)
+}
+
 impl CelestiaLayer {
     /// A layer that asks this node; it need not answer yet.
     ///
     /// # Errors
     /// A token or an address that cannot be used.
     pub fn new(options: CelestiaOptions) -> Result<Self, CelestiaError> {
-        let mut headers = HeaderMap::new();
-        if let Some(token) = &options.token {
-            let text = Zeroizing::new(format!("Bearer {}", token.as_str()));
-            let mut value = HeaderValue::from_str(&text).map_err(|_| CelestiaError::Token)?;
-            value.set_sensitive(true);
-            headers.insert("authorization", value);
-        }
-        let client = HttpClientBuilder::default()
-            .max_response_size(MAX_ANSWER)
-            .request_timeout(options.submit_timeout.max(options.request_timeout))
-            .set_headers(headers)
-            .build(options.url.as_str())
-            .map_err(CelestiaError::Client)?;
-        Ok(Self { client, options })
+        Ok(Self { client: Mutex::new(client(&options)?), options })
+    }
+
+    fn client(&self) -> HttpClient {
+        self.client.lock().clone()
     }
 
     /// Waits for an answer other than that to a submission.
@@ -105,7 +113,15 @@ impl CelestiaLayer {
         answer: impl Future<Output = Result<T, Error>> + Send,
     ) -> Result<T, Error> {
         let limit = self.options.request_timeout;
-        tokio::time::timeout(limit, answer).await.unwrap_or(Err(Error::RequestTimeout))
+        let answer =
+            tokio::time::timeout(limit, answer).await.unwrap_or(Err(Error::RequestTimeout));
+        // Over HTTP/2 the client would use a dead connection until the system gives that up.
+        if matches!(answer, Err(Error::RequestTimeout))
+            && let Ok(new) = client(&self.options)
+        {
+            *self.client.lock() = new;
+        }
+        answer
     }
 
     /// The blob of data. Its commitment takes 30 ms of a core for 500 kB.
@@ -120,7 +136,7 @@ impl CelestiaLayer {
     async fn read(&self, height: u64, commitment: B256) -> Result<Bytes, DataLayerError> {
         let namespace = self.options.namespace.get();
         let named = Commitment::new(commitment.0);
-        let answer = self.within(self.client.blob_get(height, namespace, named)).await;
+        let answer = self.within(self.client().blob_get(height, namespace, named)).await;
         let blob = answer.map_err(|error| failure::of_reading(&error, height))?;
         // Only the data is taken; a blob of it as this layer makes them must have the commitment.
         let data = Bytes::from(blob.data);
@@ -177,7 +193,7 @@ fn pointer(height: u64, commitment: B256, bytes: usize) -> DaPointer {
 #[async_trait]
 impl DataLayer for CelestiaLayer {
     async fn height(&self) -> Result<u64, DataLayerError> {
-        let head = self.within(self.client.header_local_head()).await;
+        let head = self.within(self.client().header_local_head()).await;
         let head = head.map_err(|error| DataLayerError::Unreachable(error.to_string()))?;
         Ok(head.height())
     }
@@ -195,7 +211,7 @@ impl DataLayer for CelestiaLayer {
     async fn put(&self, data: &Bytes, after: u64) -> Result<DaPointer, DataLayerError> {
         let blob = self.blob(data).await?;
         let transaction = TxConfig { gas_price: self.options.gas_price, ..TxConfig::default() };
-        let submitted = self.client.blob_submit(std::slice::from_ref(&blob), transaction).await;
+        let submitted = self.client().blob_submit(std::slice::from_ref(&blob), transaction).await;
         match submitted {
             Ok(height) => {
                 debug!(height, bytes = data.len(), "data is in a block of Celestia");

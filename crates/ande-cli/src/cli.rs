@@ -162,7 +162,7 @@ enum Command {
 pub fn main() -> ExitCode {
     let matches = without_empty_variables(Cli::command()).get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    ande_tls::install();
+    ande_http_client::install_tls();
     match run(cli) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if error.is::<BadNews>() => ExitCode::from(BAD_NEWS),

@@ -105,8 +105,15 @@ impl ChainArgs {
     }
 }
 
+/// Asks an endpoint of either chain.
+pub(crate) fn provider(url: &Url) -> Result<DynProvider> {
+    Ok(ProviderBuilder::new()
+        .connect_reqwest(ande_http_client::for_rpc(url)?, url.clone())
+        .erased())
+}
+
 async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Result<Deployment> {
-    let provider = ProviderBuilder::new().connect_http(url.clone()).erased();
+    let provider = provider(&url)?;
     let got = provider.get_chain_id().await;
     let got = got.wrap_err_with(|| format!("the settlement chain at {url} does not answer"))?;
     // The same deployer gets the same addresses on every chain.

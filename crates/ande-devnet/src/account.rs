@@ -31,11 +31,11 @@ impl Account {
     /// # Errors
     /// A malformed address.
     pub fn new(url: &str, key: PrivateKeySigner) -> Result<Self> {
-        ande_tls::install();
+        let url = url.parse().wrap_err("settlement chain address")?;
         let address = key.address();
         let provider = ProviderBuilder::new()
             .wallet(EthereumWallet::from(key))
-            .connect_http(url.parse().wrap_err("settlement chain address")?)
+            .connect_reqwest(ande_http_client::for_rpc(&url)?, url)
             .erased();
         let client = provider.client();
         client.set_poll_interval(if client.is_local() { POLL } else { REMOTE_POLL });

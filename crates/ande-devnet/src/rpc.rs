@@ -60,7 +60,7 @@ impl Rpc {
     /// # Errors
     /// When the HTTP client cannot be made.
     pub fn new(url: impl Into<String>, timeout: Duration) -> Result<Self> {
-        ande_tls::install();
+        ande_http_client::install_tls();
         let (url, mut http) = (url.into(), reqwest::Client::builder().timeout(timeout).no_proxy());
         if url.starts_with("http://") {
             // Reading the system's certificates costs far more than a request.

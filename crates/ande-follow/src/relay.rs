@@ -1,7 +1,7 @@
 //! Transactions of clients, handed to validators.
 
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     sync::{
         Arc,
         atomic::{AtomicUsize, Ordering},
@@ -27,6 +27,8 @@ use crate::sources::CONNECT;
 
 /// Longest wait for the acknowledgement of one validator.
 const ANSWER: Duration = Duration::from_secs(5);
+/// Longest wait of a transaction that is on its way already.
+const TWICE: Duration = Duration::from_secs(2);
 /// Most bytes of an answer, which is a hash or a reason.
 const MAX_ANSWER_BYTES: usize = 64 << 10;
 /// Pause after no validator took a transaction that this node has acknowledged.
@@ -46,6 +48,8 @@ pub struct Relay {
     first: AtomicUsize,
     /// When validators last asked their clients to leave.
     draining: Mutex<HashMap<Url, Instant>>,
+    /// Transactions that a validator is being asked to take.
+    passing: watch::Sender<HashSet<B256>>,
     /// Keeps what is on its way, for those who ask for it here.
     pool: Arc<dyn TransactionIngress>,
     me: NodeId,
@@ -67,6 +71,15 @@ struct Answer {
 struct AnswerError {
     code: i64,
     message: String,
+}
+
+/// The right to pass a transaction on.
+struct Turn<'a>(&'a Relay, B256);
+
+impl Drop for Turn<'_> {
+    fn drop(&mut self) {
+        self.0.passing.send_if_modified(|passing| passing.remove(&self.1));
+    }
 }
 
 /// Why no validator has a transaction.
@@ -95,6 +108,7 @@ impl Relay {
             validators,
             first: AtomicUsize::new(0),
             draining: Mutex::default(),
+            passing: watch::Sender::default(),
             pool,
             me,
         })
@@ -138,7 +152,7 @@ impl Relay {
         if response.headers().get(CONNECTION).is_some_and(|it| it == "close") {
             self.draining.lock().insert(validator, Instant::now());
         }
-        let body = ande_peer::body(response, MAX_ANSWER_BYTES).await;
+        let body = ande_http_client::body(response, MAX_ANSWER_BYTES).await;
         let body = body.map_err(|error| error.to_string())?.ok_or("the answer does not end")?;
         serde_json::from_slice(&body).map_err(|error| error.to_string())
     }
@@ -153,9 +167,32 @@ impl Relay {
         places
     }
 
+    /// Waits until no other copy is on its way. A registered endpoint may lead back to this node, where the copy would go round.
+    async fn turn(&self, hash: B256) -> Result<Turn<'_>, NotTaken> {
+        let take = || {
+            let mut is_taken = false;
+            // Nobody waits for one more.
+            self.passing.send_if_modified(|passing| {
+                is_taken = passing.insert(hash);
+                false
+            });
+            is_taken
+        };
+        let taken = async {
+            let mut passing = self.passing.subscribe();
+            while !take() {
+                // The sender is here.
+                let _ = passing.changed().await;
+            }
+            Turn(self, hash)
+        };
+        tokio::time::timeout(TWICE, taken).await.map_err(|_| NotTaken::NotNow)
+    }
+
     /// Asks the validators from a place on. One that refuses may be behind, or lie: the next one that decides has the last word.
     async fn pass_on(&self, raw: &Bytes, first: usize) -> Result<B256, NotTaken> {
         let hash = keccak256(raw);
+        let _turn = self.turn(hash).await?;
         let params = [alloy_primitives::hex::encode_prefixed(raw)];
         let request = json!({ "jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction", "params": params });
         let validators = self.validators.borrow().clone();
@@ -314,6 +351,34 @@ mod tests {
             () = relay.run() => unreachable!("it never ends"),
             () = both => assert_ne!(sent[0], sent[1]),
         }
+    }
+
+    #[tokio::test]
+    async fn an_endpoint_that_leads_back_here_is_passed_over() {
+        let (mut relay, mut asked) = relay(&[&json!({ "result": keccak256(&RAW) })]).await;
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let back = PeerTarget::new(relay.me, &format!("http://{}", listener.local_addr().unwrap()));
+        let targets = vec![back.unwrap(), relay.validators.borrow()[0].clone()];
+        relay.validators = watch::channel(targets).1;
+        let relay = Arc::new(relay);
+        let (inner, rounds) = (relay.clone(), Arc::new(AtomicUsize::new(0)));
+        let counted = rounds.clone();
+        let answer = post(async move || {
+            counted.fetch_add(1, Ordering::Relaxed);
+            Json(
+                inner
+                    .submit(RAW)
+                    .await
+                    .map_or_else(|_| not_now(), |hash| json!({ "result": hash })),
+            )
+        });
+        tokio::spawn(axum::serve(listener, Router::new().route("/", answer)).into_future());
+
+        relay.submit(RAW).await.unwrap();
+        asked.recv().await.unwrap();
+        // Copies of clients only wait for each other.
+        tokio::try_join!(relay.submit(RAW), relay.submit(RAW)).unwrap();
+        assert_eq!(rounds.load(Ordering::Relaxed), 1);
     }
 
     #[tokio::test]

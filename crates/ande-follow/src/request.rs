@@ -103,7 +103,7 @@ pub(crate) async fn get(
         (StatusCode::GONE, _) => return Err(SourceError::Pruned),
         (other, _) => return Err(SourceError::Status(other)),
     }
-    let bytes = ande_peer::body(response, Commit::MAX_BYTES).await?;
+    let bytes = ande_http_client::body(response, Commit::MAX_BYTES).await?;
     let bytes = bytes.ok_or_else(|| SourceError::Wrong("it does not end".to_owned()))?;
     let commit =
         Commit::from_canonical(&bytes).map_err(|error| SourceError::Wrong(error.to_string()))?;

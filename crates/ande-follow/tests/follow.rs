@@ -300,7 +300,7 @@ async fn blocks_are_served_with_what_caches_need() {
     let known =
         watch::Sender::new(Heads { latest: Height(2), safe: Height(1), finalized: Height(1) });
     let url = serve(router(chain.clone(), known.subscribe(), None)).await;
-    ande_tls::install();
+    ande_http_client::install_tls();
     let ask = async |path: &str| reqwest::get(url.join(path).unwrap()).await.unwrap();
     for (height, cached) in [(1, "immutable"), (2, "max-age=10")] {
         let answer = ask(&format!("/blocks/{height}")).await;

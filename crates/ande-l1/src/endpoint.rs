@@ -15,7 +15,10 @@ use serde::{Serialize, de::DeserializeOwned};
 use tracing::{info, warn};
 use url::Url;
 
-use crate::L1Error;
+use crate::{
+    L1Error,
+    transport::{Transport, cause},
+};
 
 /// Longest text taken over from an endpoint.
 const MAX_MESSAGE: usize = 300;
@@ -78,16 +81,17 @@ pub(crate) struct Endpoint {
 }
 
 impl Endpoint {
-    pub(crate) fn new(url: &Url, timeout: Duration) -> Self {
-        ande_tls::install();
-        Self {
+    pub(crate) fn new(url: &Url, timeout: Duration) -> Result<Self, L1Error> {
+        let transport =
+            Transport::new(url, timeout).map_err(|error| L1Error::NoClient(cause(error)))?;
+        Ok(Self {
             shown: without_secrets(url),
-            client: RpcClient::new_http(url.clone()),
+            client: RpcClient::new(transport, false),
             timeout,
             checked: AtomicBool::new(false),
             standing: AtomicU8::new(Standing::Agrees as u8),
             requests: AtomicU64::new(0),
-        }
+        })
     }
 
     /// Requests sent since the start.
@@ -176,13 +180,8 @@ impl Endpoint {
                 }
             },
             RpcError::NullResp => L1Error::Rpc { method, code: 0, message: "null".to_owned() },
-            // The URL in a transport error may carry credentials.
-            RpcError::Transport(
-                TransportErrorKind::HttpError(error)
-                | TransportErrorKind::HttpErrorWithRetryAfter { error, .. },
-            ) => unreachable(format!("HTTP status {}", error.status)),
-            RpcError::Transport(TransportErrorKind::Custom(_)) => {
-                unreachable("connection refused or broken".to_owned())
+            RpcError::Transport(TransportErrorKind::HttpError(error)) => {
+                unreachable(format!("HTTP status {}", error.status))
             }
             RpcError::DeserError { err, .. } => unreachable(format!("unreadable answer: {err}")),
             other => unreachable(other.to_string()),

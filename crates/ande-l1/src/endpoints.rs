@@ -34,7 +34,7 @@ impl Endpoints {
         if urls.is_empty() {
             return Err(L1Error::NoEndpoint);
         }
-        let list = urls.iter().map(|url| Endpoint::new(url, timeout)).collect();
+        let list = urls.iter().map(|url| Endpoint::new(url, timeout)).collect::<Result<_, _>>()?;
         Ok(Self { list, current: AtomicUsize::new(0), chain_id })
     }
 

@@ -24,6 +24,9 @@ pub enum L1Error {
     /// No endpoint is configured.
     #[error("no endpoint of the settlement chain is configured")]
     NoEndpoint,
+    /// The system gives no randomness or certificates.
+    #[error("no HTTP client can be made: {0}; install ca-certificates, or set SSL_CERT_FILE")]
+    NoClient(String),
     /// No endpoint answers.
     #[error(
         "the settlement chain cannot be reached ({tried} endpoints tried), last {url}: {reason}"
@@ -216,7 +219,7 @@ pub enum DeploymentError {
     NoStaging,
     /// One lost batch would let anybody halt the chain.
     #[error(
-        "batches can be {pause_secs} s apart, and after {halt_secs} s without one anybody can halt the chain and void its unposted blocks; keep batcher.interval_ms and idle_interval_ms, with chain.heartbeat_ms, below half of that"
+        "batches can be {pause_secs} s apart, and after {halt_secs} s without one anybody can halt the chain and void its unposted blocks; keep batcher.interval_ms and idle_interval_ms, with takeover_ms and chain.heartbeat_ms, below half of that"
     )]
     HaltTooSoon {
         /// Longest time between two batches.

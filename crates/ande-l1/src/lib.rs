@@ -39,6 +39,7 @@ pub mod test_support;
 mod timing;
 mod tip;
 mod trace;
+mod transport;
 mod tx;
 mod validators;
 mod view;

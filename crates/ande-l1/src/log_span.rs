@@ -7,7 +7,7 @@ use tracing::debug;
 
 use alloy::rpc::types::{Filter, Log};
 
-use crate::{L1Client, L1Error, endpoint::NO_ANSWER};
+use crate::{L1Client, L1Error, endpoint::NO_ANSWER, transport::TOO_LARGE};
 
 /// Blocks of the first question, and of any other at most.
 const WIDEST: u64 = 10_000;
@@ -120,7 +120,8 @@ impl LogSpan {
         let allowed = match &error {
             L1Error::Rpc { message, .. } if self.blocks > 1 => stated(message, self.blocks),
             L1Error::Unreachable { reason, .. }
-                if self.blocks > QUICK && reason.starts_with(NO_ANSWER) =>
+                if self.blocks > QUICK && reason.starts_with(NO_ANSWER)
+                    || self.blocks > 1 && reason == TOO_LARGE =>
             {
                 Some(narrower)
             }

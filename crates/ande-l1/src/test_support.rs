@@ -65,7 +65,7 @@ impl Anvil {
     /// # Panics
     /// When anvil is not installed (`npm install --no-save`) or does not answer.
     pub async fn start() -> Self {
-        ande_tls::install();
+        ande_http_client::install_tls();
         let mut anvil = Self {
             port: ande_ports::reserve().unwrap(),
             dir: tempfile::tempdir().unwrap(),

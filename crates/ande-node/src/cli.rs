@@ -96,7 +96,7 @@ enum Command {
 pub fn main() -> ExitCode {
     let matches = without_empty_variables(Cli::command()).get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    ande_tls::install();
+    ande_http_client::install_tls();
     let sockets = Sockets::default();
     match run(&cli, &sockets) {
         Ok(()) => ExitCode::SUCCESS,

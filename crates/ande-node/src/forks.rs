@@ -229,7 +229,7 @@ mod tests {
 
     #[tokio::test]
     async fn only_a_node_that_has_read_the_contract_before_starts_without_it() {
-        ande_tls::install();
+        ande_http_client::install_tls();
         let dir = tempfile::tempdir().unwrap();
         let store = Store::open(dir.path(), identity()).await.unwrap();
         let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();

@@ -84,7 +84,9 @@ impl Log {
     pub async fn open(node: Url, key: PrivateKeySigner) -> CallResult<Self> {
         let writer = key.address();
         let wallet = EthereumWallet::from(key);
-        let provider = ProviderBuilder::new().wallet(wallet).connect_http(node).erased();
+        let http = ande_http_client::for_rpc(&node)
+            .map_err(alloy::transports::TransportErrorKind::custom)?;
+        let provider = ProviderBuilder::new().wallet(wallet).connect_reqwest(http, node).erased();
         let address = writer.create(0);
         if provider.get_code_at(address).await?.is_empty() {
             create(&provider, address).await?;

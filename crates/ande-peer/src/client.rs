@@ -75,7 +75,7 @@ impl Default for PeerTimeouts {
 /// # Errors
 /// [`PeerError::Setup`] when the system gives no randomness or certificates.
 pub fn http_client(connect: Duration) -> Result<reqwest::Client, PeerError> {
-    ande_tls::install();
+    ande_http_client::install_tls();
     reqwest::Client::builder()
         .connect_timeout(connect)
         .dns_resolver(Resolver::default())
@@ -87,21 +87,6 @@ pub fn http_client(connect: Duration) -> Result<reqwest::Client, PeerError> {
         .no_proxy()
         .build()
         .map_err(PeerError::Setup)
-}
-
-/// The body of an answer; none when it has more than `limit` bytes.
-///
-/// # Errors
-/// It breaks off, or comes too late.
-pub async fn body(mut response: Response, limit: usize) -> reqwest::Result<Option<Vec<u8>>> {
-    let mut bytes = Vec::new();
-    while let Some(part) = response.chunk().await? {
-        if bytes.len() + part.len() > limit {
-            return Ok(None);
-        }
-        bytes.extend_from_slice(&part);
-    }
-    Ok(Some(bytes))
 }
 
 /// Asks other nodes. Cheap to clone; keeps connections open.
@@ -269,7 +254,7 @@ impl PeerClient {
         let status = response.status().as_u16();
         let responder = hex_header::<32>(response.headers(), HEADER_PEER);
         let signature = signature_header(response.headers());
-        let body = body(response, MAX_ANSWER_BYTES).await;
+        let body = ande_http_client::body(response, MAX_ANSWER_BYTES).await;
         let body = body.map_err(|source| unreachable(url, source))?.ok_or_else(|| {
             PeerError::Malformed(format!("the answer exceeds {MAX_ANSWER_BYTES} bytes"))
         })?;

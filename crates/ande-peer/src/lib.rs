@@ -17,7 +17,7 @@ mod resolver;
 mod server;
 mod wire;
 
-pub use client::{PeerClient, PeerTarget, PeerTimeouts, body, http_client, join};
+pub use client::{PeerClient, PeerTarget, PeerTimeouts, http_client, join};
 pub use error::{PeerError, PeerRefusal};
 pub use limits::PeerLimits;
 pub use messages::{

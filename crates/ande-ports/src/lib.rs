@@ -15,6 +15,8 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
 /// Below Linux's default range of outgoing connections (32768 to 60999), and away from the documented
 /// ports of local networks, which tests use too: nobody locks those.
 pub const RANGE: Range<u16> = 20_000..30_000;
@@ -28,6 +30,9 @@ static HELD: Mutex<Vec<File>> = Mutex::new(Vec::new());
 /// # Errors
 /// When the lock directory cannot be made or no port is left.
 pub fn reserve() -> io::Result<u16> {
+    // Each port keeps a file open, and `cargo test` runs all tests in one process. A refusal leaves the limit as it is.
+    let limit = getrlimit(Resource::Nofile);
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
     let dir = lock_dir()?;
     let start = start();
     for port in (start..RANGE.end).chain(RANGE.start..start) {

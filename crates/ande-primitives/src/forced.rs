@@ -148,10 +148,10 @@ impl ForcedOutcome {
     pub const fn reason(self) -> Option<&'static str> {
         Some(match self {
             Self::Included => return None,
-            Self::Malformed => "not a signed transaction of type 0, 1 or 2",
+            Self::Malformed => "not a signed transaction of a type that this chain takes",
             Self::WrongChain => "not signed for this chain",
             Self::TooLarge => "larger than the transactions of a block may be",
-            Self::GasLimit => "more gas than a block has",
+            Self::GasLimit => "more gas than a transaction may have",
             Self::NonceTooLow => "nonce too low",
             Self::NonceTooHigh => "nonce too high",
             Self::InsufficientFunds => "insufficient funds for gas * price + value",

@@ -81,7 +81,7 @@ impl TestCluster {
     }
 
     async fn launch_in(dir: TempDir, plan: Plan) -> Result<Self> {
-        ande_tls::install();
+        ande_http_client::install_tls();
         let turn = turn().await?;
         let start = Instant::now();
         let cluster = Cluster::start(plan.config(dir.path())?, &narrator(start)).await?;

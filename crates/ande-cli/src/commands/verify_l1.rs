@@ -2,10 +2,7 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use alloy::{
-    primitives::B256,
-    providers::{Provider as _, ProviderBuilder},
-};
+use alloy::{primitives::B256, providers::Provider as _};
 use ande_devnet::wait_until;
 use ande_node::{Rebuilt, rebuild};
 use clap::Args;
@@ -76,7 +73,7 @@ impl VerifyL1Args {
              `ande restore` with a copy of the configuration that has another data_dir"
         );
         if let Some(url) = &self.rpc {
-            let id = ProviderBuilder::new().connect_http(url.clone()).get_chain_id().await;
+            let id = crate::deployment::provider(url)?.get_chain_id().await;
             let id = id.wrap_err_with(|| format!("the node at {url} does not answer"))?;
             ensure!(id == config.chain.l2_chain_id, "the node at {url} has another chain, {id}");
         }
@@ -104,7 +101,7 @@ impl VerifyL1Args {
 
 /// Whether a node has the same block and state.
 async fn compare(url: &Url, rebuilt: &Rebuilt) -> Result<bool> {
-    let provider = ProviderBuilder::new().connect_http(url.clone());
+    let provider = crate::deployment::provider(url)?;
     let what = format!("the node at {url} has block {}", rebuilt.height);
     let block = wait_until(&what, CATCHING_UP, async || {
         let block = provider.get_block_by_number(rebuilt.height.into()).await;

@@ -8,6 +8,7 @@ use ande_primitives::root_cause;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use futures::future::join_all;
+use reqwest::redirect::Policy;
 use serde_json::{Value, json};
 use url::Url;
 
@@ -60,11 +61,19 @@ impl NodeArgs {
         Ok(all)
     }
 
+    /// A redirect could lead into the operator's network.
+    fn client_for_strangers(&self) -> reqwest::Result<reqwest::Client> {
+        reqwest::Client::builder().timeout(self.timeout).redirect(Policy::none()).build()
+    }
+
     async fn ask_any(&self, chain: &ChainArgs, config: Option<NodeConfig>) -> Result<Vec<Asked>> {
-        let http = reqwest::Client::builder().timeout(self.timeout).build()?;
         if !self.nodes.is_empty() {
-            return Ok(ask_all(&http, self.nodes.iter().map(Url::to_string)).await);
+            let named = ande_http_client::builder(&self.nodes, self.timeout)
+                .timeout(self.timeout)
+                .build()?;
+            return Ok(ask_all(&named, self.nodes.iter().map(Url::to_string)).await);
         }
+        let http = self.client_for_strangers()?;
         // The own node knows the others even while the settlement chain is down.
         if let Some(config) = config {
             let direct = direct_client(self.timeout)?;
@@ -101,7 +110,7 @@ impl NodeArgs {
     pub(crate) async fn ask_validators(&self, chain: &ChainArgs) -> Result<Vec<Asked>> {
         let mut all = self.ask(chain).await?;
         if !self.nodes.is_empty() {
-            let http = reqwest::Client::builder().timeout(self.timeout).build()?;
+            let http = self.client_for_strangers()?;
             let others = ask_all(&http, others(&all)).await;
             all.extend(others.into_iter().filter(|asked| asked.answer.is_ok()));
             keep_one_chain(&mut all, None);

@@ -182,7 +182,7 @@ async fn clients_stay_with_a_node_and_what_executes_has_its_time_and_runs_once()
     command.arg("-f").arg(&file).stdout(File::create(&log).unwrap()).stderr(Stdio::null());
     let _running = Running(command.spawn().unwrap());
 
-    ande_tls::install();
+    ande_http_client::install_tls();
     let http = reqwest::Client::builder().no_proxy().build().unwrap();
     let ask = async |body: &'static str| {
         let answer = http.post(format!("http://{rpc}")).body(body).send().await?;
@@ -293,7 +293,7 @@ async fn nodes_behind_a_front_with_several_names_serve() {
     });
     let _running = start("haproxy.cfg", &known.replace("@system-ca", &files[1]));
 
-    ande_tls::install();
+    ande_http_client::install_tls();
     let http = reqwest::Client::builder().no_proxy().build().unwrap();
     let write = "{\"method\":\"eth_sendRawTransaction\"}";
     let deadline = Instant::now() + Duration::from_secs(30);

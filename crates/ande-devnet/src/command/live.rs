@@ -53,7 +53,7 @@ impl LiveView {
     /// A view that draws where it is a terminal.
     pub(crate) fn new(voice: Voice) -> Self {
         Self {
-            http: reqwest::Client::new(),
+            http: reqwest::Client::builder().no_proxy().build().unwrap_or_default(),
             voice,
             terminal: voice == Voice::Output && std::io::stdout().is_terminal(),
             drawn_lines: 0,

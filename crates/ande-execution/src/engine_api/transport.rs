@@ -62,7 +62,7 @@ impl Transport {
                 "its URL must begin with http:// or https://".into(),
             ));
         }
-        ande_tls::install();
+        ande_http_client::install_tls();
         // Neither a redirect nor a proxy may see the token or stand in for the client.
         let http = reqwest::Client::builder()
             .redirect(Policy::none())

@@ -37,8 +37,7 @@ impl BlobSource {
     /// # Errors
     /// When no HTTP client can be made.
     pub fn new(client: L1Client, beacons: Vec<Url>, timeout: Duration) -> Result<Self, L1Error> {
-        ande_tls::install();
-        let http = reqwest::Client::builder()
+        let http = ande_http_client::builder(&beacons, timeout)
             .timeout(timeout)
             .redirect(reqwest::redirect::Policy::none())
             .build()
@@ -149,18 +148,12 @@ impl BlobSource {
 type Answer<T> = Result<T, L1Error>;
 
 fn failed(error: reqwest::Error) -> L1Error {
-    L1Error::Blobs(format!("the beacon node does not answer: {}", error.without_url()))
+    L1Error::Blobs(format!("the beacon node does not answer: {}", crate::transport::cause(error)))
 }
 
-async fn read_body(mut answer: reqwest::Response, limit: usize) -> Result<Vec<u8>, L1Error> {
-    let mut body = Vec::new();
-    while let Some(chunk) = answer.chunk().await.map_err(failed)? {
-        if body.len() + chunk.len() > limit {
-            return Err(L1Error::Blobs("the beacon node answers without end".to_owned()));
-        }
-        body.extend_from_slice(&chunk);
-    }
-    Ok(body)
+async fn read_body(answer: reqwest::Response, limit: usize) -> Result<Vec<u8>, L1Error> {
+    let body = ande_http_client::body(answer, limit).await.map_err(failed)?;
+    body.ok_or_else(|| L1Error::Blobs("the beacon node answers without end".to_owned()))
 }
 
 /// Why a beacon node refuses. Since Fusaka ordinary ones have too few columns of the blobs.

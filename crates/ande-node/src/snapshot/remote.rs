@@ -232,7 +232,7 @@ impl Remote {
 
     async fn body(&self, response: reqwest::Response) -> Result<Bytes, SnapshotError> {
         let failed = |reason: String| failed(&self.url, reason);
-        let body = ande_peer::body(response, MAX_PIECE_BYTES).await;
+        let body = ande_http_client::body(response, MAX_PIECE_BYTES).await;
         let body = body.map_err(|error| failed(error.to_string()))?;
         body.map(Bytes::from).ok_or_else(|| failed("a piece does not end".to_owned()))
     }

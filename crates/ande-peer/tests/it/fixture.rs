@@ -116,7 +116,7 @@ pub async fn listen(app: Router) -> SocketAddr {
 }
 
 pub async fn serve_with(node: Node, limits: PeerLimits) -> Server {
-    ande_tls::install();
+    ande_http_client::install_tls();
     let node = Arc::new(node);
     let (allowed, receiver) = watch::channel(Arc::new(HashSet::from([key(2).id()])));
     let auth = PeerAuth { limits, ..PeerAuth::new(key(1), CHAIN, receiver) };

@@ -421,7 +421,7 @@ async fn forced_transactions_say_what_became_of_them() {
             &first,
             "skipped",
             json!("malformed"),
-            json!("not a signed transaction of type 0, 1 or 2"),
+            json!("not a signed transaction of a type that this chain takes"),
         ),
         (2, &second, "skipped", json!("nonce_too_high"), json!("nonce too high")),
     ] {

@@ -3,7 +3,7 @@
 use alloy::{
     contract::Error as CallError,
     primitives::{Address, B256, Bytes, U256},
-    providers::{DynProvider, Provider as _, ProviderBuilder},
+    providers::{DynProvider, Provider as _},
     sol_types::SolValue as _,
 };
 use ande_contracts::{
@@ -48,8 +48,7 @@ impl Endpoints {
     /// Connects to both.
     pub(super) async fn open(&self) -> Result<Ends> {
         let Self { node, l1_rpc } = self;
-        let [l2, l1] =
-            [node, l1_rpc].map(|url| ProviderBuilder::new().connect_http(url.clone()).erased());
+        let [l2, l1] = [crate::deployment::provider(node)?, crate::deployment::provider(l1_rpc)?];
         let code = l2.get_code_at(GATE).await;
         let code =
             code.wrap_err_with(|| format!("the rollup at {node} does not answer; see --node"))?;

@@ -7,7 +7,7 @@ use std::{
 
 use alloy::{
     primitives::{Address, U256},
-    providers::{Provider as _, ProviderBuilder},
+    providers::Provider as _,
 };
 use ande_contracts::{AndeConsensus, AndeToken, RunningChainCoordinator};
 use ande_devnet::{Account, Contracts, DeployPlan, deploy, has_configured, parse_duration};
@@ -135,7 +135,7 @@ impl Settle {
         if let Some(owner) = &owner {
             self.equip(&last, owner, &contracts).await?;
         }
-        let l1 = ProviderBuilder::new().connect_http(self.l1_rpc.clone());
+        let l1 = crate::deployment::provider(&self.l1_rpc)?;
         self.register(&config, &last, &contracts).await?;
         let chain_id = l1.get_chain_id().await?;
         self.write(&config, &contracts, chain_id, first)?;
@@ -166,8 +166,7 @@ impl Settle {
         if self.allow_short_epochs {
             return Ok(());
         }
-        let chain_id =
-            ProviderBuilder::new().connect_http(self.l1_rpc.clone()).get_chain_id().await;
+        let chain_id = crate::deployment::provider(&self.l1_rpc)?.get_chain_id().await;
         let chain_id = chain_id.wrap_err("the settlement chain does not answer")?;
         let client =
             L1Client::new(std::slice::from_ref(&self.l1_rpc), chain_id, config.l1.timeout)?;
@@ -251,7 +250,7 @@ impl Settle {
         consensus: Address,
         latest: u64,
     ) -> Result<(Contracts, u64)> {
-        let provider = ProviderBuilder::new().connect_http(self.l1_rpc.clone());
+        let provider = crate::deployment::provider(&self.l1_rpc)?;
         let contract = AndeConsensus::new(consensus, &provider);
         let coordinator = contract.coordinator().call().await;
         let coordinator = coordinator

@@ -1,0 +1,102 @@
+//! JSON-RPC over HTTP. The library's own transport reads answers of any size, so one bad endpoint could fill the memory.
+
+use std::{
+    task::{Context, Poll},
+    time::Duration,
+};
+
+use alloy::{
+    rpc::json_rpc::{RequestPacket, ResponsePacket},
+    transports::{TransportError, TransportErrorKind, TransportFut, TransportResult},
+};
+use url::Url;
+
+/// Far above a block with its transactions, or a trace.
+const MAX_ANSWER_BYTES: usize = 128 << 20;
+/// The reason for an answer beyond that.
+pub(crate) const TOO_LARGE: &str = "the answer is too large";
+
+#[derive(Clone, Debug)]
+pub(crate) struct Transport {
+    http: reqwest::Client,
+    url: Url,
+    limit: usize,
+}
+
+impl Transport {
+    pub(crate) fn new(url: &Url, connect: Duration) -> reqwest::Result<Self> {
+        let http = ande_http_client::builder([url], connect).build()?;
+        Ok(Self { http, url: url.clone(), limit: MAX_ANSWER_BYTES })
+    }
+
+    async fn post(self, request: RequestPacket) -> TransportResult<ResponsePacket> {
+        let failed = |error| TransportErrorKind::custom_str(&cause(error));
+        let response = self.http.post(self.url).json(&request).send().await.map_err(failed)?;
+        let status = response.status();
+        let body = ande_http_client::body(response, self.limit).await.map_err(failed)?;
+        let body = body.ok_or_else(|| TransportErrorKind::custom_str(TOO_LARGE))?;
+        match serde_json::from_slice::<ResponsePacket>(&body) {
+            // Providers send errors of JSON-RPC with any status.
+            Ok(answer) if status.is_success() || answer.is_error() => Ok(answer),
+            Err(error) if status.is_success() => Err(TransportError::deser_err(error, "")),
+            _ => Err(TransportErrorKind::http_error(status.as_u16(), String::new())),
+        }
+    }
+}
+
+impl tower::Service<RequestPacket> for Transport {
+    type Response = ResponsePacket;
+    type Error = TransportError;
+    type Future = TransportFut<'static>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<TransportResult<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: RequestPacket) -> Self::Future {
+        Box::pin(self.clone().post(request))
+    }
+}
+
+/// What is behind an error, such as an unknown name or certificate. Not the URL, which may carry credentials.
+pub(crate) fn cause(error: reqwest::Error) -> String {
+    let error = error.without_url();
+    let mut cause: &dyn std::error::Error = &error;
+    while let Some(source) = cause.source() {
+        cause = source;
+    }
+    cause.to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use alloy::rpc::client::RpcClient;
+    use axum::{Router, http::StatusCode, routing::post};
+
+    use super::*;
+
+    async fn ask(status: StatusCode, answer: &'static str, limit: usize) -> Result<String, String> {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap()).parse().unwrap();
+        let router = Router::new().route("/", post(async move || (status, answer)));
+        tokio::spawn(axum::serve(listener, router).into_future());
+        let transport =
+            Transport { limit, ..Transport::new(&url, Duration::from_secs(60)).unwrap() };
+        let asked = RpcClient::new(transport, false).request_noparams("any");
+        asked.await.map_err(|error| error.to_string())
+    }
+
+    #[tokio::test]
+    async fn an_answer_ends_at_the_limit() {
+        let answer = r#"{"jsonrpc":"2.0","id":0,"result":"yes"}"#;
+        assert_eq!(ask(StatusCode::OK, answer, answer.len()).await.unwrap(), "yes");
+        assert_eq!(ask(StatusCode::OK, answer, answer.len() - 1).await.unwrap_err(), TOO_LARGE);
+    }
+
+    #[tokio::test]
+    async fn a_failure_tells_the_error_in_its_body_or_else_its_status() {
+        let refusal = r#"{"jsonrpc":"2.0","id":0,"error":{"code":-32600,"message":"too wide"}}"#;
+        assert!(ask(StatusCode::BAD_REQUEST, refusal, 99).await.unwrap_err().contains("too wide"));
+        assert!(ask(StatusCode::BAD_GATEWAY, "<html>", 99).await.unwrap_err().contains("502"));
+    }
+}
