@@ -6,14 +6,25 @@
 
 use std::{
     fs::{self, File},
-    io, panic,
+    io,
+    ops::Range,
+    panic,
     path::{Path, PathBuf},
+    thread,
+    time::Duration,
 };
 
-use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode};
+use fjall::{
+    AbstractTree as _, Database, Keyspace, KeyspaceCreateOptions, PersistMode,
+    config::PartitioningPolicy,
+};
 
 /// Appended to the name of the directory in which a database is made.
 const UNFINISHED: &str = "unfinished";
+
+/// With one more the library would wait inside a batch, also for a worker that has failed.
+const MAX_SEALED: usize = 3;
+const LOOK: Duration = Duration::from_millis(10);
 
 /// Memory and disk that a database may use, in bytes.
 #[derive(Clone, Copy, Debug)]
@@ -122,10 +133,51 @@ fn open_in_place(
     if let Some(name) = tables.iter().find(is_lost) {
         return Err(OpenError::Lost((*name).to_owned()));
     }
-    let options = || KeyspaceCreateOptions::default().max_memtable_size(sizes.memtable);
+    // A table keeps the options that it was made with. Whole filters and indexes of a file are too large for the cache, and
+    // would be read for each key.
+    let options = || {
+        KeyspaceCreateOptions::default()
+            .max_memtable_size(sizes.memtable)
+            .filter_block_partitioning_policy(PartitioningPolicy::all(true))
+            .index_block_partitioning_policy(PartitioningPolicy::all(true))
+    };
     let tables = tables.iter().map(|name| database.keyspace(name, options));
     let tables = tables.collect::<Result<_, _>>()?;
     Ok((database, tables))
+}
+
+/// Hands the memory of full tables over to be sorted to disk, and waits while too much of it is not. To be called after each
+/// batch.
+///
+/// The library leaves that to its worker, and asks again with every batch. While the worker merges files, the requests can
+/// fill its queue, into which it then writes itself and waits for ever.
+///
+/// # Errors
+/// The files cannot be written.
+pub fn rotate_full(database: &Database, tables: &[Keyspace], sizes: Sizes) -> fjall::Result<()> {
+    for table in tables.iter().filter(|table| table.tree.active_memtable().size() > sizes.memtable)
+    {
+        // No table may get ahead of the journal.
+        database.persist(PersistMode::SyncData)?;
+        while table.tree.sealed_memtable_count() >= MAX_SEALED {
+            thread::sleep(LOOK);
+            // Fails when the worker has.
+            database.persist(PersistMode::Buffer)?;
+        }
+        table.rotate_memtable()?;
+    }
+    Ok(())
+}
+
+/// Deletes the files of a table that hold nothing but these numbers as keys, whose removal must be durable. Some of them may
+/// be there again afterwards.
+///
+/// Where keys only rise and the lowest are removed, the library's merges never get to the old files.
+///
+/// # Errors
+/// The files cannot be written.
+pub fn free(table: &Keyspace, numbers: Range<u64>) -> fjall::Result<()> {
+    Ok(table.tree.drop_range(numbers.start.to_be_bytes()..numbers.end.to_be_bytes())?)
 }
 
 /// Whether there is no database yet.
@@ -172,6 +224,17 @@ mod tests {
         let empty = tempfile::tempdir().unwrap();
         write(empty.path());
         check(empty.path());
+    }
+
+    #[test]
+    fn a_full_table_does_not_wait_for_the_worker() {
+        let dir = tempfile::tempdir().unwrap();
+        let (database, tables) = open(dir.path(), SIZES, &["a"], &[]).unwrap();
+        tables[0].insert("key", "value").unwrap();
+        rotate_full(&database, &tables, SIZES).unwrap();
+        assert!(tables[0].tree.active_memtable().size() > 0);
+        rotate_full(&database, &tables, Sizes { memtable: 1, ..SIZES }).unwrap();
+        assert_eq!(tables[0].tree.active_memtable().size(), 0);
     }
 
     #[test]

@@ -56,7 +56,10 @@ impl KvStore for FjallStore {
                 None => writes.remove(self.keyspace(space), key),
             }
         }
-        writes.commit().map_err(failed("write a batch"))
+        let written = writes
+            .commit()
+            .and_then(|()| ande_kv::rotate_full(&self.database, &self.spaces, SIZES));
+        written.map_err(failed("write a batch"))
     }
 
     fn clear(&self, space: Space) -> Result<(), KvError> {

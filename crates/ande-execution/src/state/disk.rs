@@ -44,6 +44,7 @@ pub(super) struct Disk {
     database: Database,
     /// In the order of [`Table::ALL`].
     tables: Vec<Keyspace>,
+    sizes: Sizes,
     /// Held while a batch is written: the database may show a part of it to who looks meanwhile.
     writing: RwLock<()>,
     /// Bytes of all batches since the start. Not behind the lock, which is held for long when the disk is slow.
@@ -99,6 +100,7 @@ impl Disk {
         let disk = Arc::new(Self {
             database,
             tables,
+            sizes,
             writing: RwLock::default(),
             written: AtomicU64::new(0),
         });
@@ -127,6 +129,25 @@ impl Disk {
     /// Changes that are made together or not at all.
     pub(super) fn batch(&self) -> Batch<'_> {
         Batch { disk: self, batch: self.database.batch(), bytes: 0 }
+    }
+
+    /// Gives the room of what was pruned back. All batches must be durable.
+    pub(super) fn free_pruned(self: &Arc<Self>) -> Result<(), StateError> {
+        // It would wait for the merge. Next time, then.
+        if self.database.active_compactions() > 0 {
+            return Ok(());
+        }
+        let view = self.view();
+        // The genesis keeps its receipts.
+        for (table, end) in
+            [(Table::Changes, view.oldest()?), (Table::Receipts, view.oldest_receipts()?)]
+        {
+            if end > 1 {
+                ande_kv::free(self.keyspace(table), 1..end)
+                    .map_err(failed("free what was pruned"))?;
+            }
+        }
+        Ok(())
     }
 
     /// Waits until all batches survive a power failure.
@@ -170,9 +191,12 @@ impl Batch<'_> {
     }
 
     pub(super) fn commit(self) -> Result<(), StateError> {
-        let _writing = self.disk.writing.write();
+        let writing = self.disk.writing.write();
         self.disk.written.fetch_add(self.bytes as u64, Ordering::Relaxed);
-        self.batch.commit().map_err(failed("write a block"))
+        self.batch.commit().map_err(failed("write a block"))?;
+        drop(writing);
+        ande_kv::rotate_full(&self.disk.database, &self.disk.tables, self.disk.sizes)
+            .map_err(failed("write a block"))
     }
 }
 
@@ -297,4 +321,35 @@ fn entry(guard: Guard, table: Table) -> Result<Entry, StateError> {
 /// A [`Damage`] of an entry that should be there.
 pub(super) fn missing(table: Table, key: &[u8]) -> Damage {
     table.damage(key, "it is missing")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_of_pruned_blocks_go_and_no_others() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = Disk::open(dir.path(), 1 << 20).unwrap();
+        for (table, mark) in [(Table::Changes, OLDEST), (Table::Receipts, OLDEST_RECEIPTS)] {
+            for number in 0_u64..3 {
+                let mut batch = disk.batch();
+                batch.put(table, &number.to_be_bytes(), vec![7]);
+                batch.put(Table::Meta, mark, 2_u64.to_be_bytes().to_vec());
+                batch.commit().unwrap();
+                disk.keyspace(table).rotate_memtable_and_wait().unwrap();
+            }
+        }
+        // The worker looks for a merge after each file, and may just be at it.
+        let is_freed = |table| !disk.view().contains(table, &1_u64.to_be_bytes()).unwrap();
+        let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
+        while !(is_freed(Table::Changes) && is_freed(Table::Receipts)) {
+            assert!(std::time::Instant::now() < deadline, "nothing is freed");
+            disk.free_pruned().unwrap();
+        }
+        for table in [Table::Changes, Table::Receipts] {
+            let has = |number: u64| disk.view().contains(table, &number.to_be_bytes()).unwrap();
+            assert_eq!([0, 1, 2].map(has), [true, false, true]);
+        }
+    }
 }

@@ -326,11 +326,15 @@ impl StateStore {
         }
         let read = |receipts: &[u8]| Some(Bytes::copy_from_slice(receipts));
         let view = shared.disk.view();
-        if let Some(receipts) = view.read(Table::Receipts, &number.to_be_bytes(), read)? {
-            return Ok(Some(receipts));
-        }
+        // Below that the table may have leftovers, also of void blocks.
         let oldest = view.oldest_receipts()?;
-        if number < oldest { Err(StateError::NoReceipts { number, oldest }) } else { Ok(None) }
+        if number != 0 && number < oldest {
+            return Err(StateError::NoReceipts { number, oldest });
+        }
+        match view.read(Table::Receipts, &number.to_be_bytes(), read)? {
+            None if number < oldest => Err(StateError::NoReceipts { number, oldest }),
+            receipts => Ok(receipts),
+        }
     }
 
     /// The newest state that is written, for another node; none before the genesis.

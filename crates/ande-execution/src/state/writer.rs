@@ -158,6 +158,9 @@ impl State {
     }
 }
 
+/// Blocks between two times that the room of pruned ones is given back.
+const FREE_EVERY: u64 = 1_024;
+
 /// Writes blocks, one batch each, and makes them durable.
 pub(super) fn write_blocks(
     disk: &Arc<Disk>,
@@ -178,6 +181,9 @@ pub(super) fn write_blocks(
     failpoint_blocking("state-before-sync");
     disk.sync()?;
     failpoint_blocking("state-after-sync");
+    if jobs.iter().any(|job| job.meta.number.is_multiple_of(FREE_EVERY)) {
+        disk.free_pruned()?;
+    }
     Ok(())
 }
 
