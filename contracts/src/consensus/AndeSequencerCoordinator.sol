@@ -14,6 +14,7 @@ import {TypedDataLib} from "../libraries/TypedDataLib.sol";
 import {
     BadDa,
     BadVersion,
+    CoordinatorMismatch,
     EpochBoundary,
     EpochNotOpen,
     NotContiguous,
@@ -68,6 +69,7 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
     mapping(bytes32 commitment => uint64) public stagedUntil;
 
     /// @param consensus_ Consensus contract; its chain id, genesis and window sizes are fixed here.
+    /// @custom:reverts CoordinatorMismatch when it has no duties yet and is of an earlier release
     constructor(address consensus_) {
         CONSENSUS = IAndeConsensus(consensus_);
         (uint64 chainId,, uint32 rotation, uint32 windows) = IChainParameters(consensus_).config();
@@ -76,7 +78,12 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         EPOCH_LENGTH = uint64(rotation) * windows;
         _batchHashes[0] = CONSENSUS.genesisBatchHash();
         // The consensus contract has no room for all of its code; its owner accepts this part with setCoordinator.
-        if (CONSENSUS.duties() == address(0)) DUTIES = PartLib.make(type(ConsensusDuties).creationCode);
+        if (CONSENSUS.duties() == address(0)) {
+            // With a consensus contract of an earlier release these duties could never relaunch.
+            (, bytes memory refusal) = consensus_.staticcall(abi.encodeCall(CONSENSUS.onRelaunch, ()));
+            require(bytes4(refusal) == Unauthorized.selector, CoordinatorMismatch(address(this)));
+            DUTIES = PartLib.make(type(ConsensusDuties).creationCode);
+        }
     }
 
     /// @inheritdoc IAndeSequencerCoordinator

@@ -91,7 +91,7 @@ interface IAndeSequencerCoordinator is IAndeForcedInclusion, IAndeBlobStaging {
 
     /// @notice Goes on where another coordinator stands: its last batch, its terms, its forced queue. Called by the consensus
     ///         contract when this one replaces it. Earlier batches are asked of the coordinator that accepted them.
-    /// @custom:reverts Unauthorized for anybody else
+    /// @custom:reverts Unauthorized for anybody else, CoordinatorMismatch when this one has served before
     function takeOver(address predecessor) external;
 
     /// @notice Dry run of a submission of any kind: reverts with the same errors. Everything but the data itself

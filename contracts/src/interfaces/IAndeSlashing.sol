@@ -52,7 +52,8 @@ interface IAndeSlashing is IAndeConsensusEvents {
     /// @notice Ends the era when no batch was certified for haltTimeout: duties end now, unused frozen sets become void.
     ///         Also, whatever batches come, when a set that may still certify has no quorum without members who left
     ///         30 days ago: their stake unbonds.
-    /// @dev Anyone may call. After it stake unbonds without the chain; relaunch starts it again.
+    /// @dev The time begins anew after a pause; all pauses together put a halt off by at most haltTimeout and three days.
+    ///      Anyone may call. After it stake unbonds without the chain; relaunch starts it again.
     /// @custom:reverts NotLaunched, TooEarly
     function declareHalt() external;
 

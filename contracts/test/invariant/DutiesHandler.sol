@@ -270,7 +270,8 @@ contract DutiesHandler is DutiesFixture {
     function act_halt() external step {
         if (!consensus.launched()) return;
         uint256 since = coordinator.tip().acceptedAt;
-        if (consensus.batchPauseEnd() > since) since = consensus.batchPauseEnd();
+        uint256 pauseEnd = consensus.batchPauseEnd();
+        if (pauseEnd > since) since = pauseEnd < since + 4 days ? pauseEnd : since + 4 days;
         try consensus.declareHalt() {
             if (block.timestamp < since + 1 days) broken = "halted a living chain";
             for (uint256 i = 0; i < frozen.length; ++i) {

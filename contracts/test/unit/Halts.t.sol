@@ -4,6 +4,7 @@ pragma solidity ^0.8.28;
 import {
     AlreadyLaunched,
     BadSigner,
+    CoordinatorMismatch,
     EpochNotFrozen,
     EvidenceExpired,
     InvalidEvidence,
@@ -13,6 +14,7 @@ import {
     Unauthorized,
     WrongEra
 } from "../../src/consensus/AndeErrors.sol";
+import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {ConsensusConfig, SetInfo, ValidatorStatus, Vote} from "../../src/consensus/AndeTypes.sol";
 import {DutiesFixture} from "../utils/DutiesFixture.sol";
 import {VM} from "../utils/Vm.sol";
@@ -243,6 +245,17 @@ contract HaltsTest is DutiesFixture {
         _halt();
         VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, address(this)));
         consensus.onRelaunch();
+    }
+
+    /// R86.
+    function test_duties_areNotForAConsensusContractWithoutOnRelaunch() external {
+        VM.mockCall(address(consensus), abi.encodeCall(consensus.duties, ()), abi.encode(0));
+        VM.mockCallRevert(address(consensus), abi.encodeCall(consensus.onRelaunch, ()), "");
+        try new AndeSequencerCoordinator(address(consensus)) {
+            assertTrue(false, "deployed");
+        } catch (bytes memory reason) {
+            assertEq(bytes4(reason), CoordinatorMismatch.selector, "refused");
+        }
     }
 
     /// R86.

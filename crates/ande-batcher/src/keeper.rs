@@ -189,8 +189,10 @@ impl Keeper {
         let call = AndeConsensus::skippedWindowsCall { epoch: epoch.0 };
         let at = BlockId::number(view.final_block);
         let skipped = self.transactions.client().call(self.consensus, &call, at).await?;
-        let set = if skipped >= MIN_SKIPPED { Some(self.set(open).await?) } else { None };
-        if let Some(set) = set.filter(|set| set.rules.mode().has_turns()) {
+        // A node that began with a state may lack the older set.
+        let judged = if skipped >= MIN_SKIPPED { Some(self.store.set(epoch).await?) } else { None };
+        if judged.is_some_and(|set| set.is_none_or(|set| set.rules.mode().has_turns())) {
+            let set = self.set(open).await?;
             let rank = keeper_rank(&set.committee, epoch.0, self.own).unwrap_or(u32::MAX);
             if !self.turns.settling.is_over(epoch.0, rank, step(self.takeover, view)) {
                 return Ok(false);

@@ -17,6 +17,7 @@ const STANDSTILL: u64 = 3_600;
 const UNTIL_FIRST_BATCH: u64 = 3_600;
 /// While batches come: how often it is asked whether a halt is possible all the same. Stake unbonds for days.
 const LOOK_WHILE_POSTING: Duration = Duration::from_secs(3_600);
+const HALT: &str = "declareHalt()";
 
 /// A call that somebody should make.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +32,8 @@ impl Keeper {
     /// Logs the command for the next step, once.
     pub(super) async fn advise(&mut self, view: &L1View) {
         let Some(tip) = view.tip else { return };
-        let still = view.latest_time.saturating_sub(tip.accepted_at) >= STANDSTILL;
+        let silence = view.latest_time.saturating_sub(tip.accepted_at);
+        let still = silence >= STANDSTILL || !view.launched;
         let every = if still { LOOK_EVERY } else { LOOK_WHILE_POSTING };
         let looked = self.turns.standstill.is_some_and(|at| at.elapsed() < every);
         let never_launched = !view.launched && view.era == Era(0);
@@ -39,12 +41,14 @@ impl Keeper {
             return;
         }
         self.turns.standstill = Some(Instant::now());
-        let (advice, why) = if still {
-            (self.way_out(view).await, "no batch is accepted any more")
-        } else {
-            (self.halt().await, "validators whose stake unbonds still certify")
-        };
+        let advice = if still { self.way_out(view).await } else { self.halt().await };
         let Ok(advice) = advice else { return };
+        let is_early = view.config.is_some_and(|config| silence < config.halt_timeout.as_secs());
+        let why = if advice.function == HALT && is_early {
+            "validators whose stake unbonds still certify"
+        } else {
+            "no batch is accepted any more"
+        };
         let said = Some((view.era, tip.index, advice));
         if std::mem::replace(&mut self.turns.advised, said) != said {
             let Advice { contract, function, not_before } = advice;
@@ -84,6 +88,6 @@ impl Keeper {
     async fn halt(&self) -> Result<Advice, L1Error> {
         let call = AndeConsensus::declareHaltCall {};
         self.transactions.client().call(self.consensus, &call, BlockId::latest()).await?;
-        Ok(Advice { contract: self.consensus, function: "declareHalt()", not_before: None })
+        Ok(Advice { contract: self.consensus, function: HALT, not_before: None })
     }
 }
