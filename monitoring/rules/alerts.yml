@@ -249,13 +249,22 @@ groups:
           summary: "{{ $labels.instance }} votes for less than half of the blocks"
           description: "The chain goes on and the node follows it, but it finds most proposed blocks invalid or cannot judge them in time. It looks healthy and counts as missing for the quorum."
           runbook: docs/runbooks/AndeBlocksRefused.md
+      - alert: AndeSendQueueFull
+        expr: "rate(malachitebft_network_gossipsub_priority_queue_size_count[10m]) - ignoring (le) rate(malachitebft_network_gossipsub_priority_queue_size_bucket{le=~\"2000.*\"}[10m]) > 0.5"
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $labels.instance }} will soon send a peer no more votes and blocks"
+          description: "The network library counts the messages that wait for each peer, and sends none beyond 2,500. Those that it gave up on a stalled link stay counted as long as the connection lasts. The peer then gets them late, by asking."
+          runbook: docs/runbooks/AndeSendQueueFull.md
       - alert: AndeFewPeers
         expr: "ande_p2p_peers_count < 0.9 * (ande_consensus_active_validators - 1) and ande_consensus_is_validator == 1"
         for: 5m
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} is not connected to a tenth of the validators or more"
+          summary: "{{ $labels.instance }} lacks connections to more than a tenth of the validators"
           description: "Votes still arrive over others, but later, and each further fault weighs more."
           runbook: docs/runbooks/AndeFewPeers.md
       - alert: AndeNoFaultTolerance
@@ -443,7 +452,7 @@ groups:
           description: "The key that pays for batches runs dry. Without funds this node posts nothing."
           runbook: docs/runbooks/AndeSignerBalanceLow.md
       - alert: AndeSafeHeadStuck
-        expr: "changes(ande_chain_head_height{head=\"safe\"}[15m]) == 0 and on (job, instance) changes(ande_chain_head_height{head=\"latest\"}[15m]) > 0 and on (job, instance) (min_over_time(l2_batches_pending[15m]) > 0 or changes(l2_batches_posted[15m]) > 1)"
+        expr: "changes(ande_chain_head_height{head=\"safe\"}[15m]) == 0 and on (job, instance) changes(ande_chain_head_height{head=\"latest\"}[15m]) > 0 and on (job, instance) (min_over_time(l2_batches_pending[15m]) > 0 or changes(l2_batches_posted[15m]) > 1 and resets(l2_batches_posted[15m]) == 0)"
         for: 1m
         labels:
           severity: ticket

@@ -2003,6 +2003,186 @@ tests:
               summary: "node-4 votes for less than half of the blocks"
               description: "The chain goes on and the node follows it, but it finds most proposed blocks invalid or cannot judge them in time. It looks healthy and counts as missing for the quorum."
               runbook: docs/runbooks/AndeBlocksRefused.md
+  - name: AndeSendQueueFull
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x181'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x181'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x181'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x181'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x181'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x181'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x181'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x181'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x181'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x181'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x181'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x181'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x181'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x181'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x181'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x181'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x181'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x181'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x181'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x181'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x181'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x181'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x181'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x181'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x181'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x181'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x181'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x181'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x181'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x181'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x181'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x181'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x181'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x181'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x181'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x181'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x181'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x181'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x181'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x181'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x181'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x181'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x181'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x181'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x181'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x181'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x181'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x181'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x181'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x181'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x181'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x181'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x181'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x181'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x181'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x181'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x181'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x181'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x181'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x181'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x181'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x181'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x181'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x181'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x181'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x181'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x181'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x181'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x181'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x181'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x181'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x181'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x181'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x181'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x181'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x181'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x181'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x181'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x181'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x181'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x181'}
+      - {series: 'malachitebft_network_gossipsub_priority_queue_size_bucket{job="sequencer",instance="node-1",le="2000.0",moniker="node-1"}', values: '0+45x181'}
+      - {series: 'malachitebft_network_gossipsub_priority_queue_size_bucket{job="sequencer",instance="node-2",le="2000.0",moniker="node-2"}', values: '0+45x181'}
+      - {series: 'malachitebft_network_gossipsub_priority_queue_size_bucket{job="sequencer",instance="node-3",le="2000.0",moniker="node-3"}', values: '0+45x181'}
+      - {series: 'malachitebft_network_gossipsub_priority_queue_size_bucket{job="sequencer",instance="node-4",le="2000.0",moniker="node-4"}', values: '0+30x200'}
+      - {series: 'malachitebft_network_gossipsub_priority_queue_size_count{job="sequencer",instance="node-1",moniker="node-1"}', values: '0+45x181'}
+      - {series: 'malachitebft_network_gossipsub_priority_queue_size_count{job="sequencer",instance="node-2",moniker="node-2"}', values: '0+45x181'}
+      - {series: 'malachitebft_network_gossipsub_priority_queue_size_count{job="sequencer",instance="node-3",moniker="node-3"}', values: '0+45x181'}
+      - {series: 'malachitebft_network_gossipsub_priority_queue_size_count{job="sequencer",instance="node-4",moniker="node-4"}', values: '0+45x181'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x181'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x181'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x181'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x181'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x181'}
+    alert_rule_test:
+      - {eval_time: 45m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeSafetyFailure, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeEpochNotFrozen, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeLbDown, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeLbNoServer, exp_alerts: []}
+      - {eval_time: 45m, alertname: AndeLbErrors, exp_alerts: []}
+      - eval_time: 45m
+        alertname: AndeSendQueueFull
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-4"
+              moniker: "node-4"
+            exp_annotations:
+              summary: "node-4 will soon send a peer no more votes and blocks"
+              description: "The network library counts the messages that wait for each peer, and sends none beyond 2,500. Those that it gave up on a stalled link stay counted as long as the connection lasts. The peer then gets them late, by asking."
+              runbook: docs/runbooks/AndeSendQueueFull.md
   - name: AndeFewPeers
     interval: 15s
     input_series:
@@ -2171,7 +2351,7 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 is not connected to a tenth of the validators or more"
+              summary: "node-4 lacks connections to more than a tenth of the validators"
               description: "Votes still arrive over others, but later, and each further fault weighs more."
               runbook: docs/runbooks/AndeFewPeers.md
   - name: AndeNoFaultTolerance

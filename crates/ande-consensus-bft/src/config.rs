@@ -15,7 +15,7 @@ const SYNC_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const SYNC_BATCH: usize = 8;
 /// How long a peer that did not answer is remembered for it.
 const SYNC_MEMORY: Duration = Duration::from_secs(3_600);
-/// Requests of peers that are read at once: each takes one of the few readers of the database, which every height needs.
+/// Requests of peers that are read at once: each takes one of the few readers of the database.
 const SYNC_READS: usize = 2;
 
 /// Settings of one engine.

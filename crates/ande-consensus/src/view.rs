@@ -47,7 +47,7 @@ pub struct View {
     /// Why this node does not vote for the block of the height that it judged last; none when it
     /// does or judged none.
     pub refusal: Option<String>,
-    /// Refusals since the start of the process.
+    /// Heights since the start of the process at which it refused a block.
     pub refusals: u64,
     /// Epoch of that height.
     pub epoch: Epoch,

@@ -76,7 +76,11 @@ const OF_NODES: &[(&str, &str, &str)] = &[
 ];
 
 /// Series of the engine library, which adds the node's name by itself.
-const OF_ENGINES: &[(&str, &str)] = &[("malachitebft_core_consensus_node_safety_failure", "0")];
+const OF_ENGINES: &[(&str, &str, &str)] = &[
+    ("malachitebft_core_consensus_node_safety_failure", "", "0"),
+    ("malachitebft_network_gossipsub_priority_queue_size_bucket", "le=\"2000.0\",", "0+45"),
+    ("malachitebft_network_gossipsub_priority_queue_size_count", "", "0+45"),
+];
 
 /// Series of the load balancer.
 const OF_LOAD_BALANCER: &[(&str, &str, &str)] = &[
@@ -152,8 +156,8 @@ pub(crate) fn under(case: &Case, minutes: usize) -> BTreeMap<String, String> {
         for (name, labels, course) in OF_NODES {
             all.insert(series(name, "sequencer", node, labels), values(course));
         }
-        for (name, course) in OF_ENGINES {
-            let moniker = format!("moniker=\"{node}\"");
+        for (name, labels, course) in OF_ENGINES {
+            let moniker = format!("{labels}moniker=\"{node}\"");
             all.insert(series(name, "sequencer", node, &moniker), values(course));
         }
         for server_state in ["UP", "DOWN"] {

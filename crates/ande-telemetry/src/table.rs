@@ -126,8 +126,8 @@ metrics! {
         "Blocks since the process started that another validator built than the one before";
     consensus_leader_failures: Counter = "ande_consensus_leader_failures_total", "leaders",
         "Leaders since then that were replaced in their turn and had not handed over";
-    consensus_refusals: Counter = "ande_consensus_refusals_total", "blocks",
-        "Proposed blocks since the process started that it found invalid or could not judge";
+    consensus_refusals: Counter = "ande_consensus_refusals_total", "heights",
+        "Heights since the process started at which it found a proposed block invalid or could not judge it";
     consensus_block_time: FloatGauge = "ande_consensus_block_time_seconds", "seconds",
         "Time between the two latest blocks";
     consensus_epoch: Gauge = "ande_consensus_epoch", "epoch",

@@ -249,6 +249,11 @@ impl Service {
         verdict: Verdict,
     ) {
         let shared = self.shared.clone();
+        // Also when the others have decided meanwhile.
+        if !matches!(verdict, Verdict::Valid) && height > self.state.refused_at {
+            self.state.refused_at = height;
+            shared.view.send_modify(|view| view.refusals += 1);
+        }
         let Some(running) = self.state.open(height) else {
             return;
         };
@@ -269,7 +274,6 @@ impl Service {
         };
         shared.view.send_if_modified(|view| {
             let is_new = view.refusal != refusal;
-            view.refusals += u64::from(is_new && refusal.is_some());
             view.refusal = refusal;
             is_new
         });

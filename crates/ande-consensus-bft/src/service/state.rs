@@ -173,6 +173,8 @@ pub(super) struct State {
     pub leaders: Leaders,
     /// Tips of peers by their own word.
     pub tips: HashMap<PeerId, Height>,
+    /// The last height at which a block was refused.
+    pub refused_at: Height,
     /// The last height for which [`Report::Unheard`] was ordered.
     pub called_for: Option<Height>,
     /// Number of connected peers.
@@ -200,6 +202,7 @@ impl Default for State {
             proposers: Proposers::default(),
             leaders: Leaders::default(),
             tips: HashMap::new(),
+            refused_at: Height(0),
             called_for: None,
             connected: watch::Sender::new(0),
             streams: Assembler::default(),

@@ -318,7 +318,7 @@ pub(super) const ALERTS: &[Alert] = &[
         summary: "{{ $labels.instance }} votes for less than half of the blocks",
         meaning: "The chain goes on and the node follows it, but it finds most proposed blocks invalid or cannot judge \
                   them in time. It looks healthy and counts as missing for the quorum.",
-        look: &["grep 'a proposed block' $LOG | tail -n 10", "curl -s $OPS/readyz"],
+        look: &["grep 'not voted for' $LOG | tail -n 10", "curl -s $OPS/readyz"],
         act: &[
             "The log line names the reason: a wrong clock (AndeClockSkew), forced transactions that its endpoints do not show (AndeSettlementEndpoints), or a slow [execution client](../execution-client.md).",
             "If all nodes refuse as many, some proposers are at fault: compare versions (AndeVersionsDiffer).",
@@ -336,12 +336,38 @@ pub(super) const ALERTS: &[Alert] = &[
         },
     },
     Alert {
+        name: "AndeSendQueueFull",
+        severity: Ticket,
+        expr: "rate(malachitebft_network_gossipsub_priority_queue_size_count[10m]) - ignoring (le) \
+               rate(malachitebft_network_gossipsub_priority_queue_size_bucket{le=~\"2000.*\"}[10m]) > 0.5",
+        hold: "30m",
+        summary: "{{ $labels.instance }} will soon send a peer no more votes and blocks",
+        meaning: "The network library counts the messages that wait for each peer, and sends none beyond 2,500. Those that it \
+                  gave up on a stalled link stay counted as long as the connection lasts. The peer then gets them late, by \
+                  asking.",
+        look: &["curl -s $OPS/status | jq '.peers[] | {id, endpoint, connected}'"],
+        act: &[
+            "Restart the node. If it comes back soon, a peer's link is too slow, or a stranger is connected to the consensus port.",
+        ],
+        hides: &[],
+        case: Case {
+            set: &[(
+                "malachitebft_network_gossipsub_priority_queue_size_bucket{job=\"sequencer\",instance=\"node-4\",le=\"2000.0\",moniker=\"node-4\"}",
+                "0+30x200",
+            )],
+            down: &[],
+            at: "45m",
+            fires: &[&[("job", "sequencer"), ("instance", "node-4"), ("moniker", "node-4")]],
+            also: &[],
+        },
+    },
+    Alert {
         name: "AndeFewPeers",
         severity: Ticket,
         expr: "ande_p2p_peers_count < 0.9 * (ande_consensus_active_validators - 1) \
                and ande_consensus_is_validator == 1",
         hold: "5m",
-        summary: "{{ $labels.instance }} is not connected to a tenth of the validators or more",
+        summary: "{{ $labels.instance }} lacks connections to more than a tenth of the validators",
         meaning: "Votes still arrive over others, but later, and each further fault weighs more.",
         look: &["curl -s $OPS/status | jq '.peers[] | {id, endpoint, connected}'"],
         act: &[

@@ -400,7 +400,8 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "changes(ande_chain_head_height{head=\"safe\"}[15m]) == 0 \
                and on (job, instance) changes(ande_chain_head_height{head=\"latest\"}[15m]) > 0 \
                and on (job, instance) \
-               (min_over_time(l2_batches_pending[15m]) > 0 or changes(l2_batches_posted[15m]) > 1)",
+               (min_over_time(l2_batches_pending[15m]) > 0 \
+               or changes(l2_batches_posted[15m]) > 1 and resets(l2_batches_posted[15m]) == 0)",
         hold: "1m",
         summary: "`safe` of {{ $labels.instance }} has not moved for a quarter of an hour",
         meaning: "Blocks are certified, but this node sees none of them posted.",
