@@ -33,8 +33,13 @@ impl Transport {
         let failed = |error| TransportErrorKind::custom_str(&cause(error));
         let response = self.http.post(self.url).json(&request).send().await.map_err(failed)?;
         let status = response.status();
-        let body = ande_http_client::body(response, self.limit).await.map_err(failed)?;
-        let body = body.ok_or_else(|| TransportErrorKind::custom_str(TOO_LARGE))?;
+        let body = match ande_http_client::body(response, self.limit).await {
+            Ok(Some(body)) => body,
+            // The status says enough.
+            _ if !status.is_success() => Vec::new(),
+            Ok(None) => return Err(TransportErrorKind::custom_str(TOO_LARGE)),
+            Err(error) => return Err(failed(error)),
+        };
         match serde_json::from_slice::<ResponsePacket>(&body) {
             // Providers send errors of JSON-RPC with any status.
             Ok(answer) if status.is_success() || answer.is_error() => Ok(answer),
@@ -60,6 +65,9 @@ impl tower::Service<RequestPacket> for Transport {
 
 /// What is behind an error, such as an unknown name or certificate. Not the URL, which may carry credentials.
 pub(crate) fn cause(error: reqwest::Error) -> String {
+    if error.is_timeout() {
+        return "the time is up".to_owned();
+    }
     let error = error.without_url();
     let mut cause: &dyn std::error::Error = &error;
     while let Some(source) = cause.source() {

@@ -4,7 +4,7 @@
 //! When a height has other makers than the one before, every node binds its data directory and its sign guard to
 //! them, and starts again.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
 use ande_peer::Hello;
 use ande_primitives::{Height, NodeId, ValidatorKey};
@@ -52,6 +52,9 @@ pub(crate) async fn next_height(chain: Option<&ChainReader>) -> Result<Height, N
     Ok(tip.map_or(Height(0), |tip| tip.block.height()).next())
 }
 
+/// As many as Linux follows.
+const MAX_LINKS: usize = 40;
+
 /// Puts the sign guard of this phase in place where there is one of another. That one stays, with another ending, and
 /// comes back with its phase: a node without data goes through all phases again. Interrupted, it goes on at the next
 /// start.
@@ -66,9 +69,9 @@ pub(crate) fn fit_guard(
     // A chain that has one phase has one guard, and a wrong one is refused by those who open it.
     let Some(key) = key.filter(|_| configured.until().is_some()) else { return Ok(()) };
     // A link stays, and the files behind it change places.
-    let guard = &now.keys.guard;
-    let guard =
-        &std::fs::read_link(guard).map_or_else(|_| guard.clone(), |to| guard.with_file_name(to));
+    let behind = |link: &PathBuf| std::fs::read_link(link).ok().map(|to| link.with_file_name(to));
+    let links = std::iter::successors(Some(now.keys.guard.clone()), behind);
+    let guard = &links.take(MAX_LINKS).last().unwrap_or_default();
     let moved = |source| NodeError::MoveGuard { guard: guard.clone(), source };
     let next = guard.with_added_extension("next");
     let is_of = |phase: &NodeConfig| match GuardedSigner::open(key.clone(), phase.domain(), guard) {

@@ -89,6 +89,12 @@ pub fn http_client(connect: Duration) -> Result<reqwest::Client, PeerError> {
         .map_err(PeerError::Setup)
 }
 
+/// The beginning of a peer's text, which gets into the log.
+fn one_line(text: &[u8], chars: usize) -> String {
+    let text = String::from_utf8_lossy(text);
+    text.chars().take(chars).map(|c| if c.is_control() { ' ' } else { c }).collect()
+}
+
 /// Asks other nodes. Cheap to clone; keeps connections open.
 #[derive(Clone, Debug)]
 pub struct PeerClient {
@@ -259,7 +265,7 @@ impl PeerClient {
             PeerError::Malformed(format!("the answer exceeds {MAX_ANSWER_BYTES} bytes"))
         })?;
         let Some(signature) = signature else {
-            let text = String::from_utf8_lossy(&body).chars().take(200).collect();
+            let text = one_line(&body, 200);
             return Err(PeerError::Unsigned { url: url.to_string(), status, text });
         };
         if let Some(responder) = responder.filter(|id| *id != expected.0.0) {
@@ -276,7 +282,7 @@ impl PeerClient {
         if status == 200 {
             return Ok(body);
         }
-        let reason = String::from_utf8_lossy(&body).chars().take(500).collect();
+        let reason = one_line(&body, 500);
         Err(PeerError::Refused(PeerRefusal::from_status(status, reason)))
     }
 }

@@ -51,7 +51,7 @@ pub(crate) struct Inner {
     pub(crate) identity: ChainIdentity,
     pub(crate) writer: SqlitePool,
     pub(crate) readers: SqlitePool,
-    /// For many blocks at once: the small reads of consensus must not wait behind those of clients.
+    /// For many blocks at once: the small reads of consensus must not wait behind these.
     pub(crate) range_readers: SqlitePool,
     /// Held while a block is committed.
     pub(crate) tip: tokio::sync::Mutex<Tip>,

@@ -58,7 +58,8 @@ impl PauseArgs {
         let method = if pause { "admin_pause" } else { "admin_resume" };
         let nodes = join_all(self.nodes.ops(chain)?.into_iter().map(async |node| {
             let answer = node.call(method, json!([])).await;
-            let error = answer.as_ref().err().map(|error| format!("{error:#}"));
+            let error =
+                answer.as_ref().err().map(|error| crate::output::printable(&format!("{error:#}")));
             Told { node: node.url.to_string(), paused: answer.ok(), error }
         }))
         .await;

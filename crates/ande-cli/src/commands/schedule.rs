@@ -58,6 +58,11 @@ impl ScheduleArgs {
         let next = coordinator.tip().call().await.map_err(refused)?.endHeight + 1;
         let term = Term(coordinator.lastTerm().call().await.map_err(refused)?);
         let from = self.from.unwrap_or(next).max(1);
+        if from < next && consensus.era().call().await.map_err(refused)? > 0 {
+            crate::output::note(
+                "the contract has only the sets of this era; `ande_getSchedule` of a node knows earlier ones",
+            );
+        }
         let first = consensus.windowOf(from).call().await.map_err(refused)?;
         let frozen = consensus.lastFrozenEpoch().call().await.map_err(refused)?;
         let mut turns = Vec::new();

@@ -83,7 +83,7 @@ impl TransferArgs {
         };
         let waited_ms = u64::try_from(start.elapsed().as_millis())?;
         output.show(&Transferred { leader: leader.clone(), waited_ms }, |_| match &leader {
-            Some(leader) => format!("{leader} leads\n"),
+            Some(leader) => format!("{} leads\n", crate::output::plain(leader)),
             None => format!("the node still leads after {waited_ms} ms\n"),
         })?;
         if leader.is_some() { Ok(()) } else { Err(BadNews.into()) }

@@ -50,7 +50,7 @@ fn text(found: &Value) -> String {
     let mut text = String::new();
     for (key, value) in found.as_object().into_iter().flatten().filter(|(_, it)| !it.is_null()) {
         let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-        let _ = writeln!(text, "{:14} {}", key.replace('_', " "), plain(&value));
+        let _ = writeln!(text, "{:14} {}", plain(&key.replace('_', " ")), plain(&value));
     }
     text
 }

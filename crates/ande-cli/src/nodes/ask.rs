@@ -177,7 +177,7 @@ pub(crate) async fn ask_one(http: &reqwest::Client, url: &str) -> Result<NodeSta
 }
 
 fn read(document: Value) -> Result<NodeStatus, String> {
-    serde_json::from_value(document).map_err(|error| format!("unknown answer: {error}"))
+    serde_json::from_value(document).map_err(|error| plain(&format!("unknown answer: {error}")))
 }
 
 async fn ask(http: &reqwest::Client, url: &str) -> Result<Value, String> {

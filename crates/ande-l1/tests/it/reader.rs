@@ -176,7 +176,7 @@ async fn outages_are_survived_and_shown() {
 
     l1.anvil.stop().await;
     let view = reader.until("down is shown", |view| view.error.is_some()).await;
-    assert!(view.error.as_deref().unwrap().contains("connection refused"), "{:?}", view.error);
+    assert!(view.error.as_deref().unwrap().contains("Connection refused"), "{:?}", view.error);
     l1.anvil.restart().await;
     let view = reader.until("up after a restart", L1View::is_up).await;
     assert!(view.launched);

@@ -172,6 +172,8 @@ impl ClusterConfig {
         }
         text.push_str("members = [\n");
         for RawMember { signer, node_id, endpoint } in members.iter().map(RawMember::from) {
+            // A URL may have quotes and backslashes.
+            let endpoint = endpoint.replace('\\', "\\\\").replace('"', "\\\"");
             let _ = writeln!(
                 text,
                 "    {{ signer = \"{signer}\", node_id = \"{node_id}\", endpoint = \"{endpoint}\" }},"
@@ -292,7 +294,9 @@ impl Checker {
             self.problem(format!("{key}: rotation_interval must be at least 1"));
         }
         if mode == Mode::Contract {
-            self.problem(format!("{key}: mode \"contract\" has no [[cluster]]"));
+            self.problem(format!(
+                "{key}: mode \"contract\" has no [[cluster]]; if the chain began with it, write the mode of that time into the section"
+            ));
         }
         self.within(&format!("{key}: members"), raw.members.len() as u64, 1, MAX_COMMITTEE as u64);
         let mut seen = BTreeSet::new();
@@ -397,6 +401,14 @@ mod tests {
         let signers: Vec<Address> = clusters[1].members.iter().map(|it| it.signer).collect();
         assert_eq!(signers, [2, 3, 4].map(Address::repeat_byte));
         assert_eq!(check(Mode::Contract, ""), Ok(Vec::new()));
+    }
+
+    #[test]
+    fn a_section_is_read_back_whatever_its_endpoints_are() {
+        let mut cluster =
+            check(Mode::Raft, &format!("[[cluster]]\n{}", members(&[1]))).unwrap().remove(0);
+        cluster.members[0].endpoint = r#"http://a",x="b/?\q"#.parse().unwrap();
+        assert_eq!(check(Mode::Raft, &cluster.section()).unwrap(), [cluster]);
     }
 
     #[test]

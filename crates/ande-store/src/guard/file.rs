@@ -177,7 +177,7 @@ impl GuardFile {
 pub fn check_guard(path: &Path) -> Result<(), GuardError> {
     match std::fs::metadata(path) {
         Ok(metadata) => check_metadata(path, &metadata),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+        Err(error) if error.kind() == io::ErrorKind::NotFound && !path.is_symlink() => {
             std::fs::metadata(path.with_file_name(".")).map(drop).map_err(io_error("create", path))
         }
         // The node may be another user.

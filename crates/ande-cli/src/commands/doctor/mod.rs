@@ -68,7 +68,13 @@ impl DoctorArgs {
         if let Some(genesis) = genesis {
             files::stored_chain(config, genesis, findings).await;
         }
-        let http = reqwest::Client::builder().timeout(self.timeout).build().unwrap_or_default();
+        // With a proxy where the node uses one.
+        let client_for = |urls| {
+            ande_http_client::builder(urls, self.timeout)
+                .timeout(self.timeout)
+                .build()
+                .unwrap_or_default()
+        };
         let direct = direct_client(self.timeout).unwrap_or_default();
         let status = network::running(&direct, config, &keys).await;
         let running = status.is_some();
@@ -81,14 +87,14 @@ impl DoctorArgs {
         network::listeners(config, running, findings).await;
         network::advertised(config, findings).await;
         network::services(&direct, config, findings).await;
-        network::beacons(&http, config, findings).await;
+        network::beacons(&client_for(&config.beacon_urls), config, findings).await;
         if !config.settles() {
             return members(&direct, config, &keys, findings).await;
         }
         let balance = alloy::primitives::U256::from(self.min_balance)
             * alloy::primitives::U256::from(10u64).pow(alloy::primitives::U256::from(15u64));
         if let Some(genesis) = genesis
-            && chain::settlement(&http, config, genesis, findings).await
+            && chain::settlement(&client_for(&config.l1.rpc_urls), config, genesis, findings).await
         {
             chain::validator(&direct, config, &keys, running, findings).await;
             chain::poster(config, &keys, balance, findings).await;
