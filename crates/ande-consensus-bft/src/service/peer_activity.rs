@@ -41,7 +41,10 @@ impl Service {
 
     fn on_connection(&mut self, node: NodeId, connected: bool) {
         let height = self.state.lowest();
-        self.state.proposers.on_connection(node, connected, height);
+        // It remembers who is gone, and strangers have names without end.
+        if connected || self.peers.borrow().iter().any(|peer| peer.node_id == node) {
+            self.state.proposers.on_connection(node, connected, height);
+        }
         if !connected {
             self.start_if_due();
             self.start_engine_if_due();
