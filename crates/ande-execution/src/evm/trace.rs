@@ -113,11 +113,11 @@ impl Tracer {
             EthEvmFactory::default().create_evm_with_inspector(&mut *database, env, inspector);
         let done = evm.transact(tx.clone());
         let (mut inspector, budget) = evm.into_inner().inspector;
-        self.left = budget.left();
         let done = done.map_err(|error| words::evm_error(error, &tx, &block))?;
         let trace = inspector
             .get_result(context, &tx, &block, &done, database)
             .map_err(|error| CallError::Invalid(error.to_string()))?;
+        self.left = budget.left_after(&trace).map_err(CallError::Invalid)?;
         if keeps {
             commit(database, done.state);
         }

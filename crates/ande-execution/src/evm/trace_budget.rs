@@ -1,18 +1,20 @@
 //! Ends a traced execution before its trace takes too much memory.
 
+use std::io;
+
 use alloy_primitives::{
     Address, U256,
     map::{HashMap, HashSet},
 };
 use alloy_rpc_types_trace::geth::{
-    GethDebugBuiltInTracerType as Kind, GethDebugTracerType, GethDebugTracingOptions,
+    GethDebugBuiltInTracerType as Kind, GethDebugTracerType, GethDebugTracingOptions, GethTrace,
 };
 use revm::{
     Inspector,
-    bytecode::opcode::{SLOAD, SSTORE},
-    context_interface::{ContextTr, context::ContextError},
+    bytecode::opcode::{KECCAK256, SLOAD, SSTORE},
+    context_interface::{ContextTr, JournalTr as _, context::ContextError},
     interpreter::{
-        CallInputs, CallOutcome, CreateInputs, CreateOutcome, Interpreter,
+        CallInputs, CallOutcome, CreateInputs, CreateOutcome, Interpreter, InterpreterResult,
         interpreter_types::{Jumps as _, LoopControl as _},
     },
 };
@@ -24,6 +26,10 @@ pub(super) const MAX_TRACE_BYTES: usize = 256 << 20;
 const RECORD_BYTES: usize = 320;
 /// Memory of a slot with its value in a map.
 const SLOT_BYTES: usize = 128;
+/// Times that a step's memory is there in the end: as it is, and each word as a text.
+const MEMORY_COPIES: usize = 5;
+/// The same for the output of a call that failed, whose reason becomes a text.
+const FAILURE_COPIES: usize = 4;
 
 /// What a tracer may still record.
 #[derive(Debug)]
@@ -31,6 +37,8 @@ pub(super) struct Budget {
     steps: bool,
     stack: bool,
     memory: bool,
+    /// Whether what is hashed is kept.
+    preimages: bool,
     /// Where every step that reads or writes one shows all slots of its contract that were used so far.
     slots: Option<HashMap<Address, HashSet<U256>>>,
     /// None when more was taken than there is.
@@ -49,15 +57,28 @@ impl Budget {
         let config = &options.config;
         Self {
             steps,
-            stack: config.is_stack_enabled(),
+            // Only the default tracer can do without.
+            stack: !is_default || config.is_stack_enabled(),
             memory: config.is_memory_enabled(),
+            preimages: !is_default,
             slots: (is_default && config.is_storage_enabled()).then(HashMap::default),
             left: Some(left),
         }
     }
 
-    pub(super) fn left(&self) -> usize {
-        self.left.unwrap_or(0)
+    /// What is left for further traces. Those of states read accounts and code when the execution is over.
+    pub(super) fn left_after(mut self, trace: &GethTrace) -> Result<usize, String> {
+        if matches!(trace, GethTrace::PreStateTracer(_) | GethTrace::MuxTracer(_)) {
+            // It fails only when nothing is left.
+            let _ = serde_json::to_writer(&mut self, trace);
+        }
+        self.left.ok_or_else(exceeded)
+    }
+
+    /// A call keeps its data and its way from the top.
+    fn take_call(&mut self, depth: usize, input: usize, result: &InterpreterResult) {
+        let copies = if result.is_ok() { 1 } else { FAILURE_COPIES };
+        self.take(RECORD_BYTES + 8 * depth + input + copies * result.output.len());
     }
 
     fn take(&mut self, bytes: usize) {
@@ -70,7 +91,10 @@ impl Budget {
             cost += 32 * interp.stack.len();
         }
         if self.memory {
-            cost += interp.memory.len();
+            cost += MEMORY_COPIES * interp.memory.len();
+        }
+        if self.preimages && interp.bytecode.opcode() == KECCAK256 {
+            cost = cost.saturating_add(interp.stack.peek(1).map_or(0, |len| len.saturating_to()));
         }
         if let Some(slots) = &mut self.slots
             && matches!(interp.bytecode.opcode(), SLOAD | SSTORE)
@@ -83,6 +107,22 @@ impl Budget {
     }
 }
 
+/// Takes a byte for two digits.
+impl io::Write for Budget {
+    fn write(&mut self, json: &[u8]) -> io::Result<usize> {
+        self.take(json.len() / 2);
+        self.left.map(|_| json.len()).ok_or_else(|| io::ErrorKind::OutOfMemory.into())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+fn exceeded() -> String {
+    format!("the trace exceeds {} MiB", MAX_TRACE_BYTES >> 20)
+}
+
 impl<CTX: ContextTr> Inspector<CTX> for Budget {
     fn step(&mut self, interp: &mut Interpreter, context: &mut CTX) {
         if self.steps {
@@ -91,8 +131,7 @@ impl<CTX: ContextTr> Inspector<CTX> for Budget {
         }
         if self.left.is_none() {
             if context.error().is_ok() {
-                let text = format!("the trace exceeds {} MiB", MAX_TRACE_BYTES >> 20);
-                *context.error() = Err(ContextError::Custom(text));
+                *context.error() = Err(ContextError::Custom(exceeded()));
             }
             interp.bytecode.action().take();
             interp.bytecode.reset_action();
@@ -100,11 +139,36 @@ impl<CTX: ContextTr> Inspector<CTX> for Budget {
         }
     }
 
-    fn call_end(&mut self, _: &mut CTX, inputs: &CallInputs, outcome: &mut CallOutcome) {
-        self.take(RECORD_BYTES + inputs.input.len() + outcome.result.output.len());
+    fn call_end(&mut self, context: &mut CTX, inputs: &CallInputs, outcome: &mut CallOutcome) {
+        self.take_call(context.journal().depth(), inputs.input.len(), &outcome.result);
     }
 
-    fn create_end(&mut self, _: &mut CTX, inputs: &CreateInputs, outcome: &mut CreateOutcome) {
-        self.take(RECORD_BYTES + inputs.init_code().len() + outcome.result.output.len());
+    fn create_end(
+        &mut self,
+        context: &mut CTX,
+        inputs: &CreateInputs,
+        outcome: &mut CreateOutcome,
+    ) {
+        self.take_call(context.journal().depth(), inputs.init_code().len(), &outcome.result);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use alloy_rpc_types_trace::geth::{AccountState, PreStateFrame, PreStateMode};
+
+    use super::*;
+
+    #[test]
+    fn the_code_in_a_trace_of_states_counts() {
+        let account =
+            AccountState { code: Some(vec![0; 10_000].into()), ..AccountState::default() };
+        let trace = GethTrace::from(PreStateFrame::Default(PreStateMode(
+            [(Address::ZERO, account)].into(),
+        )));
+        let after =
+            |left| Budget::new(&GethDebugTracingOptions::default(), left).left_after(&trace);
+        assert!(after(11_000).is_ok_and(|left| left < 1_000));
+        assert_eq!(after(9_000), Err(exceeded()));
     }
 }

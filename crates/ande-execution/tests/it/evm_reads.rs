@@ -336,7 +336,12 @@ async fn few_steps_that_record_much_are_refused_too() {
     // Calls nobody 300 times, with 1 MiB each time.
     let inputs = "0x61012c5b5f5f621000005f60ff5afa506001900380600357";
     let mux = r#"{"tracer": "muxTracer", "tracerConfig": {"callTracer": {}}}"#;
-    for (code, tracer) in [(slots, "{}"), (inputs, mux)] {
+    // 3,000 rounds above a stack of 1,000 words, which this tracer copies whatever it is told.
+    let deep = &*format!("0x{}610bb85b60019003806103eb57", "5f".repeat(1_000));
+    // Hashes 1 MiB 200 times above that stack, which alone would take a third.
+    let hashes = &*format!("0x{}60c85b621000005f205060019003806103ea57", "5f".repeat(1_000));
+    let rules = r#"{"tracer": "erc7562Tracer", "disableStack": true}"#;
+    for (code, tracer) in [(slots, "{}"), (inputs, mux), (deep, rules), (hashes, rules)] {
         let to = Address::repeat_byte(9);
         let code = AccountOverride::default().with_code(code.parse::<Bytes>().unwrap());
         let mut request = ask(0, 1, to, &foreverCall {});
