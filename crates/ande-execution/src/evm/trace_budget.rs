@@ -34,7 +34,8 @@ const FAILURE_COPIES: usize = 4;
 /// What a tracer may still record.
 #[derive(Debug)]
 pub(super) struct Budget {
-    steps: bool,
+    /// Steps that are still recorded.
+    steps: u64,
     stack: bool,
     memory: bool,
     /// Whether what is hashed is kept.
@@ -48,13 +49,12 @@ pub(super) struct Budget {
 impl Budget {
     pub(super) fn new(options: &GethDebugTracingOptions, left: usize) -> Self {
         let is_default = options.tracer.as_ref().is_none_or(|tracer| tracer.as_str().is_empty());
-        let steps = match &options.tracer {
-            Some(GethDebugTracerType::BuiltInTracer(kind)) => {
-                matches!(kind, Kind::MuxTracer | Kind::Erc7562Tracer)
-            }
-            _ => true,
-        };
         let config = &options.config;
+        let steps = match &options.tracer {
+            _ if is_default => config.limit.filter(|limit| *limit > 0).unwrap_or(u64::MAX),
+            Some(GethDebugTracerType::BuiltInTracer(Kind::Erc7562Tracer)) => u64::MAX,
+            _ => 0,
+        };
         Self {
             steps,
             // Only the default tracer can do without.
@@ -66,7 +66,7 @@ impl Budget {
         }
     }
 
-    /// What is left for further traces. Those of states read accounts and code when the execution is over.
+    /// What is left for further traces. Prestate tracers read accounts and code after the execution, so their result counts here.
     pub(super) fn left_after(mut self, trace: &GethTrace) -> Result<usize, String> {
         if matches!(trace, GethTrace::PreStateTracer(_) | GethTrace::MuxTracer(_)) {
             // It fails only when nothing is left.
@@ -75,7 +75,7 @@ impl Budget {
         self.left.ok_or_else(exceeded)
     }
 
-    /// A call keeps its data and its way from the top.
+    /// A call keeps its input, output and trace address, 8 bytes a level.
     fn take_call(&mut self, depth: usize, input: usize, result: &InterpreterResult) {
         let copies = if result.is_ok() { 1 } else { FAILURE_COPIES };
         self.take(RECORD_BYTES + 8 * depth + input + copies * result.output.len());
@@ -107,7 +107,7 @@ impl Budget {
     }
 }
 
-/// Takes a byte for two digits.
+/// Charges half of the JSON's length: two hexadecimal digits are one byte in memory.
 impl io::Write for Budget {
     fn write(&mut self, json: &[u8]) -> io::Result<usize> {
         self.take(json.len() / 2);
@@ -125,7 +125,8 @@ fn exceeded() -> String {
 
 impl<CTX: ContextTr> Inspector<CTX> for Budget {
     fn step(&mut self, interp: &mut Interpreter, context: &mut CTX) {
-        if self.steps {
+        if self.steps > 0 {
+            self.steps -= 1;
             let cost = self.cost_of_step(interp);
             self.take(cost);
         }

@@ -324,6 +324,7 @@ async fn struct_logs_show_every_step() {
     assert_eq!(lean.struct_logs[0].stack, None);
     // A trace that would take too much memory is refused instead.
     let endless = ask(4, 1, probe, &foreverCall {});
+    node.reader().trace_call(endless.clone(), options(r#"{"limit": 3}"#)).unwrap();
     let error = node.reader().trace_call(endless, options("{}")).unwrap_err();
     assert!(error.to_string().contains("the trace exceeds 256 MiB"), "{error}");
 }
