@@ -13,7 +13,7 @@ pub(crate) fn start<T: Send + 'static>(
 ) -> io::Result<oneshot::Receiver<T>> {
     let (reply, done) = oneshot::channel();
     thread::Builder::new().name("ande-batches".into()).spawn(move || {
-        // Elsewhere it holds for the whole process.
+        // Only on Linux does `nice` apply to one thread.
         if cfg!(target_os = "linux")
             && let Err(error) = rustix::process::nice(NICENESS)
         {

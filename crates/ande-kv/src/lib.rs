@@ -1,4 +1,4 @@
-//! Opening of key-value databases (fjall).
+//! Key-value databases (fjall): opening them, and keeping their memory and files within bounds.
 //!
 //! fjall makes a new database in several steps, and one whose making was interrupted cannot be opened
 //! again. Here a database is made beside its place and moved there when it is complete, so that it is
@@ -157,7 +157,7 @@ fn open_in_place(
 pub fn rotate_full(database: &Database, tables: &[Keyspace], sizes: Sizes) -> fjall::Result<()> {
     for table in tables.iter().filter(|table| table.tree.active_memtable().size() > sizes.memtable)
     {
-        // No table may get ahead of the journal.
+        // No table may get ahead of the journal, and the worker may have made its own sync just before.
         database.persist(PersistMode::SyncData)?;
         while table.tree.sealed_memtable_count() >= MAX_SEALED {
             thread::sleep(LOOK);

@@ -41,7 +41,7 @@ impl Service {
 
     fn on_connection(&mut self, node: NodeId, connected: bool) {
         let height = self.state.lowest();
-        // It remembers who is gone, and strangers have names without end.
+        // Only known peers are remembered as gone: strangers can make any number of identities.
         if connected || self.peers.borrow().iter().any(|peer| peer.node_id == node) {
             self.state.proposers.on_connection(node, connected, height);
         }

@@ -326,7 +326,7 @@ impl StateStore {
         }
         let read = |receipts: &[u8]| Some(Bytes::copy_from_slice(receipts));
         let view = shared.disk.view();
-        // Below that the table may have leftovers, also of void blocks.
+        // Below `oldest`, freeing files can bring removed receipts back, also those of void blocks.
         let oldest = view.oldest_receipts()?;
         if number != 0 && number < oldest {
             return Err(StateError::NoReceipts { number, oldest });

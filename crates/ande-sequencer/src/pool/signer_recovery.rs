@@ -111,7 +111,7 @@ impl SignerRecovery {
         let threads = rayon::ThreadPoolBuilder::new()
             .thread_name(|index| format!("ande-recover-{index}"))
             .start_handler(|_| {
-                // Elsewhere it holds for the whole process.
+                // Only on Linux does `nice` apply to one thread.
                 if cfg!(target_os = "linux")
                     && let Err(error) = rustix::process::nice(AFTER_BLOCKS)
                 {
