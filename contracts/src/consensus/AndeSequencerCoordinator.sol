@@ -79,7 +79,9 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         _batchHashes[0] = CONSENSUS.genesisBatchHash();
         // The consensus contract has no room for all of its code; its owner accepts this part with setCoordinator.
         if (CONSENSUS.duties() == address(0)) {
-            // With a consensus contract of an earlier release these duties could never relaunch.
+            // With a consensus contract of an earlier release these duties could never relaunch. The call always fails;
+            // how it does tells the release.
+            // forge-lint: disable-next-line(unchecked-call)
             (, bytes memory refusal) = consensus_.staticcall(abi.encodeCall(CONSENSUS.onRelaunch, ()));
             require(bytes4(refusal) == Unauthorized.selector, CoordinatorMismatch(address(this)));
             DUTIES = PartLib.make(type(ConsensusDuties).creationCode);
