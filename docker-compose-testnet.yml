@@ -36,9 +36,6 @@ x-node: &node
   # Docker 29 gives 1,024, fewer than a node takes connections.
   ulimits:
     nofile: 16384
-  # Connections to a machine that died end after half a minute instead of a quarter of an hour.
-  sysctls:
-    net.ipv4.tcp_retries2: "6"
   entrypoint: ["/usr/bin/ande-node", "--config", "/etc/ande/node.toml"]
   # Passes only when the node is ready and its latest certified block is young.
   healthcheck:

@@ -249,15 +249,6 @@ groups:
           summary: "{{ $labels.instance }} votes for less than half of the blocks"
           description: "The chain goes on and the node follows it, but it finds most proposed blocks invalid or cannot judge them in time. It looks healthy and counts as missing for the quorum."
           runbook: docs/runbooks/AndeBlocksRefused.md
-      - alert: AndeSendQueueFull
-        expr: "rate(malachitebft_network_gossipsub_priority_queue_size_count[10m]) - ignoring (le) rate(malachitebft_network_gossipsub_priority_queue_size_bucket{le=~\"2000.*\"}[10m]) > 0.5"
-        for: 30m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "{{ $labels.instance }} will soon send a peer no more votes and blocks"
-          description: "The network library counts the messages that wait for each peer, and sends none beyond 2,500. Those that it gave up on a stalled link stay counted as long as the connection lasts. The peer then gets them late, by asking."
-          runbook: docs/runbooks/AndeSendQueueFull.md
       - alert: AndeFewPeers
         expr: "ande_p2p_peers_count < 0.9 * (ande_consensus_active_validators - 1) and ande_consensus_is_validator == 1"
         for: 5m

@@ -263,14 +263,6 @@ tests:
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x261'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x261'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x261'}
-      - {series: 'malachitebft_network_gossipsub_priority_queue_size_bucket{job="sequencer",instance="node-1",le="2000.0",moniker="node-1"}', values: '0+45x261'}
-      - {series: 'malachitebft_network_gossipsub_priority_queue_size_bucket{job="sequencer",instance="node-2",le="2000.0",moniker="node-2"}', values: '0+45x261'}
-      - {series: 'malachitebft_network_gossipsub_priority_queue_size_bucket{job="sequencer",instance="node-3",le="2000.0",moniker="node-3"}', values: '0+45x261'}
-      - {series: 'malachitebft_network_gossipsub_priority_queue_size_bucket{job="sequencer",instance="node-4",le="2000.0",moniker="node-4"}', values: '0+45x261'}
-      - {series: 'malachitebft_network_gossipsub_priority_queue_size_count{job="sequencer",instance="node-1",moniker="node-1"}', values: '0+45x261'}
-      - {series: 'malachitebft_network_gossipsub_priority_queue_size_count{job="sequencer",instance="node-2",moniker="node-2"}', values: '0+45x261'}
-      - {series: 'malachitebft_network_gossipsub_priority_queue_size_count{job="sequencer",instance="node-3",moniker="node-3"}', values: '0+45x261'}
-      - {series: 'malachitebft_network_gossipsub_priority_queue_size_count{job="sequencer",instance="node-4",moniker="node-4"}', values: '0+45x261'}
       - {series: 'prometheus_config_last_reload_successful{job="prometheus",instance="prometheus"}', values: '1x261'}
       - {series: 'prometheus_notifications_alertmanagers_discovered{job="prometheus",instance="prometheus"}', values: '1x261'}
       - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="g"}', values: '0x261'}
@@ -306,7 +298,6 @@ tests:
       - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSendQueueFull, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeFewPeers, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNoFaultTolerance, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeCommitteeShrank, exp_alerts: []}
@@ -369,7 +360,6 @@ tests:
       - {eval_time: 30m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSendQueueFull, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeFewPeers, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNoFaultTolerance, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeCommitteeShrank, exp_alerts: []}
@@ -432,7 +422,6 @@ tests:
       - {eval_time: 65m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeSendQueueFull, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeFewPeers, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNoFaultTolerance, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeCommitteeShrank, exp_alerts: []}

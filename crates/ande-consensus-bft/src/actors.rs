@@ -11,7 +11,7 @@ use malachitebft_core_types::{SignedMessage, ThresholdParams, ValuePayload};
 use malachitebft_engine::{
     consensus::{Consensus, ConsensusParams, ConsensusRef},
     host::{HostMsg, HostRef},
-    network::{Network, NetworkEvent, NetworkIdentity, NetworkMsg, NetworkRef},
+    network::{NetworkEvent, NetworkIdentity, NetworkMsg, NetworkRef},
     node::NodeRef,
     sync::SyncMsg,
     util::{
@@ -34,9 +34,8 @@ use crate::{
     codec::Codec,
     config::BftConfig,
     context::{Address, Ctx, Height, Proposal, Vote},
-    key_proofs::PeerEvent,
+    network::Network,
     signing::{EngineSigner, EngineVerifier, LoggedSigner},
-    sync_gate::{Incoming, Outgoing},
     wire::ProposalPart,
 };
 
@@ -48,7 +47,7 @@ const LOCK_POLL: Duration = Duration::from_millis(10);
 /// Something seen on the network, before the engine judges it.
 #[derive(Clone, Debug)]
 pub(crate) enum Observed {
-    Peer(PeerId, PeerEvent),
+    Peer { peer: PeerId, connected: bool },
     Vote(SignedMessage<Ctx, Vote>),
     Proposal(SignedMessage<Ctx, Proposal>),
     Part(PeerId, ProposalPart),
@@ -56,22 +55,22 @@ pub(crate) enum Observed {
 }
 
 /// Passes what it gets on to the service, in order.
-pub(crate) struct Forward<M>(pub mpsc::UnboundedSender<M>);
+struct Forward(mpsc::UnboundedSender<HostMsg<Ctx>>);
 
 #[async_trait]
-impl<M: ractor::Message> Actor for Forward<M> {
-    type Msg = M;
+impl Actor for Forward {
+    type Msg = HostMsg<Ctx>;
     type State = ();
     type Arguments = ();
 
-    async fn pre_start(&self, _: ActorRef<M>, (): ()) -> Result<(), ActorProcessingErr> {
+    async fn pre_start(&self, _: HostRef<Ctx>, (): ()) -> Result<(), ActorProcessingErr> {
         Ok(())
     }
 
     async fn handle(
         &self,
-        _: ActorRef<M>,
-        message: M,
+        _: HostRef<Ctx>,
+        message: Self::Msg,
         (): &mut (),
     ) -> Result<(), ActorProcessingErr> {
         self.0.send(message).map_err(|_| "the service has stopped".into())
@@ -102,11 +101,8 @@ impl Actor for Watcher {
         inbox: &mut Self::State,
     ) -> Result<(), ActorProcessingErr> {
         let observed = match event {
-            NetworkEvent::PeerConnected(peer) => Observed::Peer(peer, PeerEvent::Connected),
-            NetworkEvent::ValidatorProofReceived { peer_id, .. } => {
-                Observed::Peer(peer_id, PeerEvent::Proved)
-            }
-            NetworkEvent::PeerDisconnected(peer) => Observed::Peer(peer, PeerEvent::Disconnected),
+            NetworkEvent::PeerConnected(peer) => Observed::Peer { peer, connected: true },
+            NetworkEvent::PeerDisconnected(peer) => Observed::Peer { peer, connected: false },
             NetworkEvent::Vote(_, vote) => {
                 self.0.hear(vote.clone());
                 Observed::Vote(vote)
@@ -151,7 +147,6 @@ pub(crate) struct Mailboxes {
 /// What to start the actors with.
 pub(crate) struct Parts {
     pub config: BftConfig,
-    pub dial: Vec<multiaddr::Multiaddr>,
     pub peers: watch::Receiver<Vec<PeerAddress>>,
     pub identity: NetworkIdentity,
     pub address: Address,
@@ -202,7 +197,7 @@ impl Actors {
     }
 
     /// Ends supervision. From here on an actor that fails because nobody answers it does not make
-    /// the supervisor kill the others: a killed network actor would leave its listener open.
+    /// the supervisor kill the others: nobody would wait until a killed network has closed its listener.
     pub(crate) fn release(&self) {
         release(&self.node, &self.cells);
     }
@@ -225,8 +220,7 @@ async fn spawn(
     registry: &SharedRegistry,
     cells: &mut Vec<ActorCell>,
 ) -> Result<(Mailboxes, Inboxes), EngineError> {
-    let Parts { config, dial, peers, identity, address, verifier, signer } = parts;
-    let network_config = crate::network::config(&config, dial)?;
+    let Parts { config, peers, identity, address, verifier, signer } = parts;
     let consensus_config = ConsensusConfig {
         value_payload: malachitebft_config::ValuePayload::ProposalAndParts,
         // Two rounds of the largest set.
@@ -246,13 +240,10 @@ async fn spawn(
         })?;
     keep(wal.get_cell());
 
-    let network: NetworkRef<Ctx> =
-        Network::spawn(identity, network_config, registry.clone(), Codec, tracing::Span::current())
-            .await
-            .map_err(|error| {
-                let listen = config.listen;
-                EngineError::Start(format!("cannot start the network on {listen}: {error}"))
-            })?;
+    let network = Network::start(&config, &identity, peers, registry).await.map_err(|error| {
+        let listen = config.listen;
+        EngineError::Start(format!("cannot start the network on {listen}: {error}"))
+    })?;
     keep(network.get_cell());
 
     let (host_inbox, host_messages) = mpsc::unbounded_channel();
@@ -293,20 +284,20 @@ async fn spawn(
     .map_err(start_error)?;
     keep(consensus.get_cell());
 
-    let (outgoing, _) =
-        Actor::spawn(None, Outgoing(network.clone()), ()).await.map_err(start_error)?;
-    keep(outgoing.get_cell());
-    let sync =
-        spawn_sync_actor(Ctx, outgoing, host, consensus.clone(), Codec, &sync_config, registry)
-            .await
-            .map_err(start_error)?;
+    let sync = spawn_sync_actor(
+        Ctx,
+        network.clone(),
+        host,
+        consensus.clone(),
+        Codec,
+        &sync_config,
+        registry,
+    )
+    .await
+    .map_err(start_error)?;
     if let Some(sync) = sync {
         keep(sync.get_cell());
         sync.subscribe_to_port(&sync_port);
-        let incoming = Incoming { network: network.clone(), sync, peers };
-        let (incoming, _) = Actor::spawn(None, incoming, ()).await.map_err(start_error)?;
-        keep(incoming.get_cell());
-        network.cast(NetworkMsg::Subscribe(Box::new(incoming))).map_err(start_error)?;
     }
     let mailboxes = Mailboxes { consensus, network, sync: sync_port };
     Ok((mailboxes, Inboxes { host: host_messages, network: observed }))

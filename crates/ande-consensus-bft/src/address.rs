@@ -3,11 +3,9 @@
 use std::net::IpAddr;
 
 use alloy_primitives::B256;
-use ande_consensus::PeerAddress;
 use ande_primitives::{NodeId, NodeKey};
-use libp2p_identity::Keypair;
+use libp2p::identity::Keypair;
 use malachitebft_sync::PeerId;
-use multiaddr::Multiaddr;
 
 /// Identity multihash of a protobuf-encoded ed25519 public key, up to the 32 key bytes.
 const PEER_ID_PREFIX: [u8; 6] = [0x00, 0x24, 0x08, 0x01, 0x12, 0x20];
@@ -42,23 +40,8 @@ pub(crate) fn node_id(peer: &PeerId) -> Option<NodeId> {
     Some(NodeId(B256::from(key)))
 }
 
-/// The dial address, pinned to the peer's identity: without the `/p2p` part two nodes that accept
-/// only configured peers reject each other.
-pub(crate) fn multiaddr(peer: &PeerAddress) -> Result<Multiaddr, AddressError> {
-    let (host, port) = split(&peer.address)?;
-    let id = peer_id(peer.node_id)?;
-    let transport = match host.parse::<IpAddr>() {
-        Ok(IpAddr::V4(ip)) => format!("/ip4/{ip}"),
-        Ok(IpAddr::V6(ip)) => format!("/ip6/{ip}"),
-        Err(_) if is_host_name(host) => format!("/dns4/{host}"),
-        Err(_) => return Err(AddressError::Host(host.to_owned())),
-    };
-    format!("{transport}/tcp/{port}/p2p/{id}")
-        .parse()
-        .map_err(|_| AddressError::Form(peer.address.clone()))
-}
-
-fn split(address: &str) -> Result<(&str, u16), AddressError> {
+/// The two parts of a peer's address.
+pub(crate) fn host_and_port(address: &str) -> Result<(String, u16), AddressError> {
     let malformed = || AddressError::Form(address.to_owned());
     let (host, port) = address.rsplit_once(':').ok_or_else(malformed)?;
     let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
@@ -66,7 +49,10 @@ fn split(address: &str) -> Result<(&str, u16), AddressError> {
     if host.is_empty() || port == 0 {
         return Err(malformed());
     }
-    Ok((host, port))
+    if host.parse::<IpAddr>().is_err() && !is_host_name(host) {
+        return Err(AddressError::Host(host.to_owned()));
+    }
+    Ok((host.to_owned(), port))
 }
 
 fn is_host_name(host: &str) -> bool {
@@ -90,14 +76,6 @@ pub(crate) fn keypair(key: &NodeKey) -> Result<Keypair, AddressError> {
 mod tests {
     use super::*;
 
-    fn peer(address: &str) -> PeerAddress {
-        PeerAddress {
-            node_id: NodeKey::from_seed(&[7; 32]).id(),
-            signer: Default::default(),
-            address: address.to_owned(),
-        }
-    }
-
     #[test]
     fn peer_ids_are_those_of_the_transport() {
         let key = NodeKey::from_seed(&[3; 32]);
@@ -109,16 +87,14 @@ mod tests {
     }
 
     #[test]
-    fn addresses_are_pinned_to_the_peer() {
-        let id = peer_id(peer("").node_id).unwrap();
-        for (address, expected) in [
-            ("10.1.2.3:30303", "/ip4/10.1.2.3/tcp/30303"),
-            ("[::1]:1", "/ip6/::1/tcp/1"),
-            ("node-1.example:65535", "/dns4/node-1.example/tcp/65535"),
-            ("ande_node1:30303", "/dns4/ande_node1/tcp/30303"),
+    fn an_address_has_a_name_or_a_number() {
+        for (address, host, port) in [
+            ("10.1.2.3:30303", "10.1.2.3", 30303),
+            ("[::1]:1", "::1", 1),
+            ("node-1.example:65535", "node-1.example", 65535),
+            ("ande_node1:30303", "ande_node1", 30303),
         ] {
-            let got = multiaddr(&peer(address)).unwrap().to_string();
-            assert_eq!(got, format!("{expected}/p2p/{id}"));
+            assert_eq!(host_and_port(address), Ok((host.to_owned(), port)));
         }
     }
 
@@ -127,7 +103,7 @@ mod tests {
         for address in
             ["", "host", "host:", ":1", "host:0", "host:65536", "a b:1", "a/tcp/1:2", "..:1", "é:1"]
         {
-            assert!(multiaddr(&peer(address)).is_err(), "{address}");
+            assert!(host_and_port(address).is_err(), "{address}");
         }
     }
 }

@@ -21,7 +21,6 @@ use crate::{
     codec::Codec,
     context::Address,
     height_sets::HeightSets,
-    peers::addresses,
     service::Service,
     signing::{EngineSigner, EngineVerifier},
 };
@@ -79,8 +78,7 @@ impl BftEngine {
 
     async fn start(&mut self, app: Arc<dyn Application>) -> Result<(Service, Actors), EngineError> {
         let start = |error: &dyn core::fmt::Display| EngineError::Start(error.to_string());
-        // The network library ends without a word if it cannot listen, and it shares the port with
-        // another process that does the same.
+        // The network library would share the port with another process that uses it too.
         std::net::TcpListener::bind(self.config.listen).map_err(|error| {
             EngineError::Start(format!("cannot listen on {}: {error}", self.config.listen))
         })?;
@@ -101,10 +99,8 @@ impl BftEngine {
             address.to_string(),
             proof,
         );
-        let dial = addresses(node_key.id(), &self.peers.borrow_and_update());
         let (actors, inboxes) = Actors::start(Parts {
             config: self.config.clone(),
-            dial: dial.values().cloned().collect(),
             peers: self.peers.clone(),
             identity,
             address: Address(address),
@@ -114,7 +110,7 @@ impl BftEngine {
         .await?;
         info!(
             node_id = %node_key.id(), %peer, signer = %address, listen = %self.config.listen,
-            peers = dial.len(), "consensus engine started"
+            "consensus engine started"
         );
         let service = Service::new(crate::service::Setup {
             app,
@@ -130,7 +126,6 @@ impl BftEngine {
             inboxes,
             faults: fault_reports,
             peers: self.peers.clone(),
-            dial,
             view: self.view.clone(),
         });
         Ok((service, actors))

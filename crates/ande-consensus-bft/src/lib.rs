@@ -21,16 +21,13 @@ mod context;
 mod engine;
 mod evidence;
 mod height_sets;
-mod key_proofs;
 mod log_file;
 mod metrics;
 mod network;
-mod peers;
 mod scheme;
 mod service;
 mod shares;
 mod signing;
-mod sync_gate;
 #[cfg(test)]
 mod test_support;
 mod timeouts;

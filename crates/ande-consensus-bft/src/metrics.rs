@@ -14,7 +14,7 @@ pub fn export_metrics() -> String {
     text
 }
 
-/// The library writes values of labels as they are, and whoever connects chooses some: topics, its name. It writes such a
+/// The library writes values of labels as they are, and a peer chooses some: topics, its name. It writes such a
 /// text in one piece, after the piece `="`.
 #[derive(Default)]
 struct PlainLabels {
@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_topic_of_a_stranger_stays_in_its_label() {
+    fn a_topic_of_a_peer_stays_in_its_label() {
         let topics = Family::<[(&str, &str); 1], Counter>::default();
         SharedRegistry::global()
             .with_prefix("heard", |registry| registry.register("topics", "Any", topics.clone()));

@@ -76,11 +76,8 @@ const OF_NODES: &[(&str, &str, &str)] = &[
 ];
 
 /// Series of the engine library, which adds the node's name by itself.
-const OF_ENGINES: &[(&str, &str, &str)] = &[
-    ("malachitebft_core_consensus_node_safety_failure", "", "0"),
-    ("malachitebft_network_gossipsub_priority_queue_size_bucket", "le=\"2000.0\",", "0+45"),
-    ("malachitebft_network_gossipsub_priority_queue_size_count", "", "0+45"),
-];
+const OF_ENGINES: &[(&str, &str, &str)] =
+    &[("malachitebft_core_consensus_node_safety_failure", "", "0")];
 
 /// Series of the load balancer.
 const OF_LOAD_BALANCER: &[(&str, &str, &str)] = &[

@@ -48,8 +48,6 @@ const FOREIGN: &[Foreign] = foreign! {
     "malachitebft_core_consensus_queue_size" ["moniker"];
     "malachitebft_core_consensus_time_per_step_count" ["moniker", "step"];
     "malachitebft_core_consensus_time_per_step_sum" ["moniker", "step"];
-    "malachitebft_network_gossipsub_priority_queue_size_bucket" ["moniker", "le"];
-    "malachitebft_network_gossipsub_priority_queue_size_count" ["moniker"];
     "malachitebft_network_libp2p_bandwidth_bytes_total" ["moniker", "protocols", "direction"];
     "malachitebft_network_libp2p_ping_rtt_seconds_count" ["moniker"];
     "malachitebft_network_libp2p_ping_rtt_seconds_sum" ["moniker"];

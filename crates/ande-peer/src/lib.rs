@@ -24,6 +24,7 @@ pub use messages::{
     CheckpointRequest, Hello, MAX_TRANSACTIONS_PER_MESSAGE, TransactionList, history_warning,
     is_plain_name,
 };
+pub use resolver::Resolver;
 pub use server::{AllowedPeers, PeerAuth, PeerHandler, router};
 pub use wire::{
     CLOCK_WINDOW_MS, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER, HEADER_SIGNATURE, HEADER_TIME,

@@ -11,7 +11,7 @@ use tokio::sync::watch;
 /// After this long the last answer is used. A node at a wrong address cannot prove to be the one that is meant.
 const PATIENCE: Duration = Duration::from_millis(250);
 
-#[derive(Default)]
+#[derive(Debug, Default)]
 struct Lookup {
     is_running: bool,
     /// The last answer, and the last failure.
@@ -20,10 +20,19 @@ struct Lookup {
 }
 
 /// Runs one lookup of a name at a time, and keeps the last answer.
-#[derive(Clone, Default)]
-pub(crate) struct Resolver(Arc<Mutex<HashMap<String, watch::Sender<Lookup>>>>);
+#[derive(Clone, Debug, Default)]
+pub struct Resolver(Arc<Mutex<HashMap<String, watch::Sender<Lookup>>>>);
 
 impl Resolver {
+    /// The addresses of a name, with port 0.
+    ///
+    /// # Errors
+    /// Why none was ever found.
+    pub async fn look_up(self, name: String) -> Result<Vec<SocketAddr>, String> {
+        let host = (name.clone(), 0);
+        self.addresses(name, async { Ok(tokio::net::lookup_host(host).await?.collect()) }).await
+    }
+
     async fn addresses(
         &self,
         name: String,
@@ -52,12 +61,8 @@ impl Resolver {
 
 impl Resolve for Resolver {
     fn resolve(&self, name: Name) -> Resolving {
-        let (resolver, name) = (self.clone(), name.as_str().to_owned());
-        let host = (name.clone(), 0);
-        let ask = async { Ok(tokio::net::lookup_host(host).await?.collect()) };
-        Box::pin(
-            async move { Ok(Box::new(resolver.addresses(name, ask).await?.into_iter()) as Addrs) },
-        )
+        let found = self.clone().look_up(name.as_str().to_owned());
+        Box::pin(async move { Ok(Box::new(found.await?.into_iter()) as Addrs) })
     }
 }
 

@@ -32,8 +32,6 @@ pub struct LogConfig {
     /// Beginnings of targets whose warnings and errors are shown once in ten minutes, if they say
     /// the same.
     pub repetitive: &'static [&'static str],
-    /// Words of those of their lines that are not shown at all.
-    pub harmless: &'static [&'static str],
 }
 
 impl LogConfig {
@@ -46,7 +44,7 @@ impl LogConfig {
 
 impl Default for LogConfig {
     fn default() -> Self {
-        Self { filter: "info".to_owned(), format: LogFormat::Text, repetitive: &[], harmless: &[] }
+        Self { filter: "info".to_owned(), format: LogFormat::Text, repetitive: &[] }
     }
 }
 
@@ -56,9 +54,7 @@ impl Default for LogConfig {
 /// A malformed filter, or a subscriber that is already installed.
 pub fn init_tracing(config: &LogConfig) -> Result<(), TelemetryError> {
     let filter = parse_filter(&config.filter)?;
-    let registry = tracing_subscriber::registry()
-        .with(filter)
-        .with(Repeats::of(config.repetitive, config.harmless));
+    let registry = tracing_subscriber::registry().with(filter).with(Repeats::of(config.repetitive));
     let installed = match config.format {
         LogFormat::Text => {
             let colour = std::io::stderr().is_terminal();

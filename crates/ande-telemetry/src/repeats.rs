@@ -23,14 +23,13 @@ const MAX_LINES: usize = 1_024;
 #[derive(Debug)]
 pub(crate) struct Repeats {
     targets: &'static [&'static str],
-    harmless: &'static [&'static str],
     shown: Mutex<HashMap<u64, Instant>>,
 }
 
 impl Repeats {
-    /// Of all targets that begin with one of these. Their lines with `harmless` words are never shown.
-    pub(crate) fn of(targets: &'static [&'static str], harmless: &'static [&'static str]) -> Self {
-        Self { targets, harmless, shown: Mutex::default() }
+    /// Of all targets that begin with one of these.
+    pub(crate) fn of(targets: &'static [&'static str]) -> Self {
+        Self { targets, shown: Mutex::default() }
     }
 
     fn is_new(&self, line: u64, now: Instant) -> bool {
@@ -59,8 +58,7 @@ impl<S: Subscriber> Layer<S> for Repeats {
         let mut line = Line::default();
         event.record(&mut line);
         let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one(&line.0);
-        !self.harmless.iter().any(|words| line.0.contains(words))
-            && self.is_new(hash, Instant::now())
+        self.is_new(hash, Instant::now())
     }
 }
 
@@ -117,7 +115,7 @@ mod tests {
     fn a_line_of_a_watched_target_is_shown_once() {
         let log = Log::default();
         let subscriber = tracing_subscriber::registry()
-            .with(Repeats::of(&["noisy"], &["alone"]))
+            .with(Repeats::of(&["noisy"]))
             .with(tracing_subscriber::fmt::layer().with_writer(log.clone()));
         tracing::subscriber::with_default(subscriber, || {
             for _ in 0..3 {
@@ -125,7 +123,6 @@ mod tests {
                     tracing::error!(target: "noisy_network", "cannot dial {peer}");
                     tracing::warn!(target: "noisy_network", peer, "gone");
                 }
-                tracing::error!(target: "noisy_network", "it is alone");
                 tracing::info!(target: "noisy_network", "a step");
                 tracing::error!(target: "ours", "it fails again");
             }
@@ -133,12 +130,12 @@ mod tests {
         let text = String::from_utf8(log.bytes().clone()).unwrap();
         let count = |words: &str| text.matches(words).count();
         assert_eq!([count("dial one"), count("dial two"), count("gone")], [1, 1, 2], "{text}");
-        assert_eq!([count("a step"), count("it fails again"), count("alone")], [3, 3, 0], "{text}");
+        assert_eq!([count("a step"), count("it fails again")], [3, 3], "{text}");
     }
 
     #[test]
     fn a_line_comes_back_and_what_is_not_remembered_is_shown() {
-        let repeats = Repeats::of(&[], &[]);
+        let repeats = Repeats::of(&[]);
         let start = Instant::now();
         assert!(repeats.is_new(1, start));
         assert!(!repeats.is_new(1, start + SILENCE / 2));

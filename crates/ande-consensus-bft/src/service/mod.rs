@@ -49,8 +49,6 @@ use crate::{
     actors::{Actors, Inboxes, Mailboxes, Observed},
     context::Ctx,
     height_sets::HeightSets,
-    key_proofs::PeerEvent,
-    peers::{self, Addresses},
     shares::ShareLinks,
     signing::{EngineSigner, EngineVerifier},
     wire::{ProposalPart, StreamKey},
@@ -120,7 +118,6 @@ pub(crate) struct Setup {
     pub inboxes: Inboxes,
     pub faults: mpsc::UnboundedReceiver<String>,
     pub peers: watch::Receiver<Vec<PeerAddress>>,
-    pub dial: Addresses,
     pub view: watch::Sender<View>,
 }
 
@@ -139,8 +136,6 @@ pub(crate) struct Service {
     /// Commits, which are waited for.
     commits: JoinSet<()>,
     peers: watch::Receiver<Vec<PeerAddress>>,
-    /// To the task that keeps the connections.
-    peer_events: mpsc::UnboundedSender<(NodeId, PeerEvent)>,
     /// Whether this node is paused.
     paused: watch::Receiver<bool>,
     /// Whether the engine has asked for its first height.
@@ -150,16 +145,7 @@ pub(crate) struct Service {
 impl Service {
     pub(crate) fn new(setup: Setup) -> Self {
         let (report, reports) = mpsc::unbounded_channel();
-        let (peer_events, events) = mpsc::unbounded_channel();
         let Mailboxes { consensus, network, sync } = setup.mailboxes;
-        let mut tasks = JoinSet::new();
-        tasks.spawn(peers::follow(
-            setup.config.node_key.id(),
-            network.clone(),
-            setup.peers.clone(),
-            events,
-            setup.dial,
-        ));
         let paused = setup.app.paused();
         let shared = Arc::new(Shared {
             app: setup.app,
@@ -183,10 +169,9 @@ impl Service {
             faults: setup.faults,
             reports,
             report,
-            tasks,
+            tasks: JoinSet::new(),
             commits: JoinSet::new(),
             peers: setup.peers,
-            peer_events,
             paused,
             asked: false,
         }
@@ -360,7 +345,7 @@ impl Service {
 
     fn on_observed(&mut self, event: Observed) {
         match event {
-            Observed::Peer(peer, event) => self.on_peer(&peer, event),
+            Observed::Peer { peer, connected } => self.on_connection(&peer, connected),
             Observed::Vote(vote) => self.on_observed_vote(vote),
             Observed::Proposal(proposal) => self.on_observed_proposal(proposal),
             Observed::Part(publisher, part) => self.on_observed_part(&publisher, part),

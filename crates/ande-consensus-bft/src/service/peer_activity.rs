@@ -16,7 +16,6 @@ use crate::{
     actors::Observed,
     address::node_id,
     context::{Ctx, Proposal, Vote},
-    key_proofs::PeerEvent,
     shares::Way,
     wire::ProposalPart,
 };
@@ -25,35 +24,21 @@ use crate::{
 const MAX_UNCHECKED: usize = 64;
 
 impl Service {
-    pub(super) fn on_peer(&mut self, peer: &PeerId, event: PeerEvent) {
-        if event == PeerEvent::Disconnected {
-            self.state.tips.remove(peer);
-        }
-        let Some(node) = node_id(peer) else {
-            return;
-        };
-        // The task ends only with the network or the node.
-        let _ = self.peer_events.send((node, event));
-        if event != PeerEvent::Proved {
-            self.on_connection(node, event == PeerEvent::Connected);
-        }
-    }
-
-    fn on_connection(&mut self, node: NodeId, connected: bool) {
+    pub(super) fn on_connection(&mut self, peer: &PeerId, connected: bool) {
+        let Some(node) = node_id(peer) else { return };
         let height = self.state.lowest();
-        // Only known peers are remembered as gone: strangers can make any number of identities.
-        if connected || self.peers.borrow().iter().any(|peer| peer.node_id == node) {
-            self.state.proposers.on_connection(node, connected, height);
-        }
+        self.state.proposers.on_connection(node, connected, height);
         if !connected {
+            self.state.tips.remove(peer);
             self.start_if_due();
             self.start_engine_if_due();
         }
-        self.shared.view.send_modify(|view| {
-            view.peers.retain(|known| *known != node);
-            if connected {
-                view.peers.push(node);
-            }
+        if self.shared.view.borrow().peers.contains(&node) == connected {
+            return;
+        }
+        self.shared.view.send_modify(|view| match connected {
+            true => view.peers.push(node),
+            false => view.peers.retain(|known| *known != node),
         });
         let count = self.shared.view.borrow().peers.len();
         info!(%node, peers = count, "{}", if connected { "peer connected" } else { "peer gone" });
@@ -61,9 +46,6 @@ impl Service {
     }
 
     pub(super) fn on_status(&mut self, peer: &PeerId, tip: Height) {
-        if self.peer_of(peer).is_none() {
-            return;
-        }
         self.state.tips.insert(*peer, tip);
         self.check_tips();
         self.start_engine_if_due();
@@ -87,7 +69,7 @@ impl Service {
         let tips = self.tips_of_signers();
         let ahead = tips.iter().filter(|(_, tip)| *tip >= height);
         let by_stake =
-            |set: &EpochSet| self.weight_past(set, height) > set.committee.total_weight() / 3;
+            |set: &EpochSet| weight_past(&tips, set, height) > set.committee.total_weight() / 3;
         ahead.count() > tips.len() / 3 || self.open_set().is_some_and(|(_, set)| by_stake(&set))
     }
 
@@ -95,15 +77,9 @@ impl Service {
     pub(super) fn is_too_late_for(&self, height: Height) -> bool {
         self.open_set().is_some_and(|(_, set)| {
             let total = set.committee.total_weight();
-            !set.quorum.is_reached(total - self.weight_past(&set, height), total)
+            !set.quorum
+                .is_reached(total - weight_past(&self.tips_of_signers(), &set, height), total)
         })
-    }
-
-    fn weight_past(&self, set: &EpochSet, height: Height) -> u64 {
-        let ahead = self.tips_of_signers().into_iter().filter(|(_, tip)| *tip >= height);
-        let signers: HashSet<Address> = ahead.map(|(signer, _)| signer).collect();
-        let members = signers.into_iter().filter_map(|signer| set.committee.get(signer));
-        members.map(|member| member.weight).sum()
     }
 
     fn tips_of_signers(&self) -> Vec<(Address, Height)> {
@@ -205,6 +181,14 @@ impl Service {
         node_id(publisher)
             .filter(|node| self.peers.borrow().iter().any(|peer| peer.node_id == *node))
     }
+}
+
+/// The weight of the members that have decided a height.
+fn weight_past(tips: &[(Address, Height)], set: &EpochSet, height: Height) -> u64 {
+    let ahead = tips.iter().filter(|(_, tip)| *tip >= height);
+    let signers: HashSet<Address> = ahead.map(|(signer, _)| *signer).collect();
+    let members = signers.into_iter().filter_map(|signer| set.committee.get(signer));
+    members.map(|member| member.weight).sum()
 }
 
 /// The height that a message is of.

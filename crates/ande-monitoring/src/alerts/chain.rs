@@ -336,32 +336,6 @@ pub(super) const ALERTS: &[Alert] = &[
         },
     },
     Alert {
-        name: "AndeSendQueueFull",
-        severity: Ticket,
-        expr: "rate(malachitebft_network_gossipsub_priority_queue_size_count[10m]) - ignoring (le) \
-               rate(malachitebft_network_gossipsub_priority_queue_size_bucket{le=~\"2000.*\"}[10m]) > 0.5",
-        hold: "30m",
-        summary: "{{ $labels.instance }} will soon send a peer no more votes and blocks",
-        meaning: "The network library counts the messages that wait for each peer, and sends none beyond 2,500. Those that it \
-                  gave up on a stalled link stay counted as long as the connection lasts. The peer then gets them late, by \
-                  asking.",
-        look: &["curl -s $OPS/status | jq '.peers[] | {id, endpoint, connected}'"],
-        act: &[
-            "Restart the node. If it comes back soon, a peer's link is too slow, or a stranger is connected to the consensus port.",
-        ],
-        hides: &[],
-        case: Case {
-            set: &[(
-                "malachitebft_network_gossipsub_priority_queue_size_bucket{job=\"sequencer\",instance=\"node-4\",le=\"2000.0\",moniker=\"node-4\"}",
-                "0+30x200",
-            )],
-            down: &[],
-            at: "45m",
-            fires: &[&[("job", "sequencer"), ("instance", "node-4"), ("moniker", "node-4")]],
-            also: &[],
-        },
-    },
-    Alert {
         name: "AndeFewPeers",
         severity: Ticket,
         expr: "ande_p2p_peers_count < 0.9 * (ande_consensus_active_validators - 1) \

@@ -10,6 +10,7 @@ use super::checker::Checker;
 /// Who says the same for each try or request while a fault lasts. The first is the engine library.
 const REPETITIVE: &[&str] = &[
     "arc_malachitebft",
+    "ande_consensus_bft::network",
     "ande_follow::blocks",
     "ande_follow::engine",
     "ande_http::server",
@@ -18,8 +19,6 @@ const REPETITIVE: &[&str] = &[
     "ande_sequencer::pool::admission",
     "ande_store::journal",
 ];
-/// The library's error for each message of a node without peers. The node itself says when it lacks some.
-const ALONE: &str = "NoPeersSubscribedToTopic";
 
 /// `[log]`
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -56,12 +55,7 @@ impl Checker {
                 "log.filter: \"{word}\" is no level, so the node logs nothing of its own; write error, warn, info, debug or trace"
             ));
         }
-        let log = LogConfig {
-            filter: raw.filter,
-            format: raw.format,
-            repetitive: REPETITIVE,
-            harmless: &[ALONE],
-        };
+        let log = LogConfig { filter: raw.filter, format: raw.format, repetitive: REPETITIVE };
         if let Err(error) = log.check() {
             self.problem(format!("log.filter: {error}"));
         }

@@ -1,14 +1,13 @@
 //! Settings of the validators' network.
 
-use std::{net::SocketAddr, time::Duration};
+use std::time::Duration;
 
-use ande_consensus::EngineError;
 use malachitebft_network::{
     ChannelNames, Config, DiscoveryConfig, GossipSubConfig, ProtocolNames, PubSubMaxSizePerTopic,
     PubSubProtocol, TransportProtocol,
 };
-use multiaddr::Multiaddr;
 
+use super::swarm::multiaddr;
 use crate::BftConfig;
 
 /// Nodes behind one address: several nodes of one machine or one translated network.
@@ -18,31 +17,21 @@ const CONNECTIONS: usize = 512;
 /// Twice the time in which peers tell each other what messages they have.
 const SLOW_BLOCKS: Duration = Duration::from_secs(2);
 
-/// The network of an engine that begins with these peers.
-pub(crate) fn config(engine: &BftConfig, peers: Vec<Multiaddr>) -> Result<Config, EngineError> {
-    let ip = match engine.listen {
-        SocketAddr::V4(address) => format!("/ip4/{}", address.ip()),
-        SocketAddr::V6(address) => format!("/ip6/{}", address.ip()),
-    };
-    let listen_addr = format!("{ip}/tcp/{}", engine.listen.port())
-        .parse()
-        .map_err(|_| EngineError::Start(format!("cannot listen on {}", engine.listen)))?;
+/// The protocols of an engine, and the limits of its connections.
+pub(super) fn config(engine: &BftConfig) -> Config {
     let (chain, sync) = (engine.l2_chain_id, engine.value_sync());
-    Ok(Config {
-        listen_addr,
+    Config {
+        listen_addr: multiaddr(engine.listen),
         transport: TransportProtocol::Tcp,
-        persistent_peers: peers,
+        persistent_peers: Vec::new(),
         persistent_peers_only: true,
         discovery: DiscoveryConfig {
             enabled: false,
-            persistent_peers_only: true,
             num_outbound_peers: CONNECTIONS,
             num_inbound_peers: CONNECTIONS,
             max_connections_per_ip: CONNECTIONS_PER_IP,
-            // Only peers with literal addresses would be exempt from the throttle; peers with
-            // host names would wait half a minute after a restart. Peers are pinned anyway.
+            // A peer would wait half a minute after a restart.
             ip_throttle_duration: Duration::ZERO,
-            ephemeral_connection_timeout: Duration::from_secs(60),
             ..DiscoveryConfig::default()
         },
         idle_connection_timeout: Duration::from_secs(15 * 60),
@@ -74,7 +63,7 @@ pub(crate) fn config(engine: &BftConfig, peers: Vec<Multiaddr>) -> Result<Config
             sync: format!("/ande/{chain}/status"),
             liveness: format!("/ande/{chain}/liveness"),
         },
-    })
+    }
 }
 
 /// Who publishes sends to all. What a broken link or a hostile proposer keeps from a validator must reach it
@@ -97,8 +86,7 @@ mod tests {
     #[test]
     fn networks_of_two_chains_do_not_meet() {
         let other = BftConfig { l2_chain_id: 6175, ..engine() };
-        let (ours, theirs) =
-            (config(&engine(), Vec::new()).unwrap(), config(&other, Vec::new()).unwrap());
+        let (ours, theirs) = (config(&engine()), config(&other));
         assert_ne!(ours.protocol_names.consensus, theirs.protocol_names.consensus);
         assert_ne!(ours.channel_names.consensus, theirs.channel_names.consensus);
     }
@@ -108,16 +96,5 @@ mod tests {
         assert!(gossip(SLOW_BLOCKS / 2).mesh_n_low > 1);
         let slow = gossip(SLOW_BLOCKS);
         assert!(slow.mesh_n == 0 && slow.mesh_n_high >= 3 && slow.enable_flood_publish);
-    }
-
-    #[test]
-    fn only_configured_peers_are_spoken_to() {
-        let network = config(&engine(), Vec::new()).unwrap();
-        assert!(network.persistent_peers_only && network.discovery.persistent_peers_only);
-        assert!(!network.discovery.enabled);
-        assert!(network.discovery.ip_throttle_duration.is_zero());
-        let sizes = network.pubsub_max_size_per_topic;
-        assert!(sizes.consensus.is_some() && sizes.liveness.is_some());
-        assert!(sizes.proposal_parts.is_some());
     }
 }

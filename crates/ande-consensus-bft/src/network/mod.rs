@@ -1,0 +1,92 @@
+//! The validators' network: the protocols of the engine library, over connections that this module makes.
+//!
+//! The library's own loop speaks with a stranger until that says who it is, keeps dead connections, and gives up dialling.
+//! What goes over the wire is the same.
+
+mod config;
+mod key_proofs;
+mod peers;
+mod swarm;
+#[cfg(test)]
+mod tests;
+mod traffic;
+
+use ande_consensus::PeerAddress;
+use async_trait::async_trait;
+use malachitebft_engine::{
+    network::{self as library, NetworkIdentity, NetworkMsg, NetworkRef, State},
+    util::output_port::OutputPort,
+};
+use malachitebft_metrics::SharedRegistry;
+use malachitebft_network::handle::Handle;
+use ractor::{Actor, ActorProcessingErr, SpawnErr};
+use tokio::sync::watch;
+
+use crate::{BftConfig, codec::Codec, context::Ctx};
+
+/// Events that an actor may be behind before it loses some. With the library's 128 one round of a large set could do that.
+const EVENTS: usize = 16 * ande_primitives::MAX_COMMITTEE;
+
+/// The library's actor, which encodes and decodes, with our [`traffic`] below it.
+pub(crate) struct Network(library::Network<Ctx, Codec>);
+
+impl Network {
+    /// Listens, and keeps connections with `peers` and nobody else.
+    pub(crate) async fn start(
+        engine: &BftConfig,
+        identity: &NetworkIdentity,
+        peers: watch::Receiver<Vec<PeerAddress>>,
+        registry: &SharedRegistry,
+    ) -> Result<NetworkRef<Ctx>, SpawnErr> {
+        let handle = traffic::start(config::config(engine), identity, peers, registry)
+            .map_err(SpawnErr::StartupFailed)?;
+        let network = Self(library::Network::new(Codec, tracing::Span::current()));
+        Ok(Actor::spawn(None, network, handle).await?.0)
+    }
+}
+
+#[async_trait]
+impl Actor for Network {
+    type Msg = NetworkMsg<Ctx>;
+    type State = State<Ctx>;
+    type Arguments = Handle;
+
+    async fn pre_start(
+        &self,
+        myself: NetworkRef<Ctx>,
+        handle: Handle,
+    ) -> Result<Self::State, ActorProcessingErr> {
+        let (mut events, orders) = handle.split();
+        let recv_task = tokio::spawn(async move {
+            while let Some(event) = events.recv().await
+                && myself.cast(NetworkMsg::NewEvent(event)).is_ok()
+            {}
+        });
+        Ok(State::Running {
+            listen_addrs: Vec::new(),
+            peers: Default::default(),
+            subscriptions: Box::default(),
+            output_port: OutputPort::with_capacity(EVENTS),
+            ctrl_handle: Box::new(orders),
+            recv_task,
+            inbound_requests: Default::default(),
+        })
+    }
+
+    async fn handle(
+        &self,
+        myself: NetworkRef<Ctx>,
+        message: Self::Msg,
+        state: &mut Self::State,
+    ) -> Result<(), ActorProcessingErr> {
+        self.0.handle(myself, message, state).await
+    }
+
+    async fn post_stop(
+        &self,
+        myself: NetworkRef<Ctx>,
+        state: &mut Self::State,
+    ) -> Result<(), ActorProcessingErr> {
+        self.0.post_stop(myself, state).await
+    }
+}

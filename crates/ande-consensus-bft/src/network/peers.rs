@@ -1,0 +1,164 @@
+//! Lets the listed peers in, and dials those without a connection.
+
+use std::{
+    collections::{HashMap, HashSet},
+    net::SocketAddr,
+    time::Duration,
+};
+
+use ande_consensus::PeerAddress;
+use ande_peer::Resolver;
+use futures::{StreamExt as _, future::BoxFuture, stream::FuturesUnordered};
+use libp2p::{PeerId, swarm::dial_opts::DialOpts};
+use malachitebft_network::PeerIdExt as _;
+use tokio::{
+    sync::watch,
+    time::{Instant, Interval, MissedTickBehavior},
+};
+use tracing::warn;
+
+use super::{
+    key_proofs::KeyProofs,
+    swarm::{Swarm, multiaddr},
+};
+use crate::address::{AddressError, host_and_port, peer_id};
+
+/// Time between two dials of a peer, and between two ticks of [`KeyProofs`].
+const TICK: Duration = Duration::from_secs(1);
+
+/// What there is to do.
+pub(super) enum Due {
+    NewList,
+    Tick,
+    Dial(PeerId, Result<Vec<SocketAddr>, String>),
+}
+
+struct Listed {
+    host: String,
+    port: u16,
+    /// Each goes to the next address of the host.
+    dials: usize,
+}
+
+/// See the module.
+pub(super) struct Peers {
+    list: watch::Receiver<Vec<PeerAddress>>,
+    /// All but ourselves.
+    listed: HashMap<PeerId, Listed>,
+    resolver: Resolver,
+    lookups: FuturesUnordered<BoxFuture<'static, Due>>,
+    /// The peers of these lookups.
+    looked_up: HashSet<PeerId>,
+    ticks: Interval,
+    pub key_proofs: KeyProofs,
+}
+
+impl Peers {
+    pub(super) fn new(list: watch::Receiver<Vec<PeerAddress>>, swarm: &mut Swarm) -> Self {
+        let mut ticks = tokio::time::interval_at(Instant::now() + TICK, TICK);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut peers = Self {
+            list,
+            listed: HashMap::new(),
+            resolver: Resolver::default(),
+            lookups: FuturesUnordered::new(),
+            looked_up: HashSet::new(),
+            ticks,
+            key_proofs: KeyProofs::default(),
+        };
+        peers.act(Due::NewList, swarm);
+        peers
+    }
+
+    /// Nothing is lost when the future is dropped.
+    pub(super) async fn due(&mut self) -> Due {
+        tokio::select! {
+            Ok(()) = self.list.changed() => Due::NewList,
+            _ = self.ticks.tick() => Due::Tick,
+            Some(dial) = self.lookups.next() => dial,
+        }
+    }
+
+    pub(super) fn act(&mut self, due: Due, swarm: &mut Swarm) {
+        match due {
+            Due::NewList => {
+                self.read_list(swarm);
+                self.look_up(swarm);
+            }
+            Due::Tick => {
+                self.look_up(swarm);
+                // They are dialled at the next tick, when both sides have seen the connections close.
+                for peer in self.key_proofs.tick() {
+                    warn!(%peer, "connecting again: the peer still holds a dead connection to this node");
+                    let _ = swarm.disconnect_peer_id(peer);
+                }
+            }
+            Due::Dial(peer, found) => {
+                self.looked_up.remove(&peer);
+                if let Some(listed) = self.listed.get_mut(&peer)
+                    && let Err(error) = found.and_then(|found| listed.dial(peer, found, swarm))
+                {
+                    warn!(host = listed.host, error, "the address of a peer is not found");
+                }
+            }
+        }
+    }
+
+    /// For the log.
+    pub(super) fn address(&self, peer: &PeerId) -> Option<String> {
+        self.listed.get(peer).map(|Listed { host, port, .. }| format!("{host}:{port}"))
+    }
+
+    fn read_list(&mut self, swarm: &mut Swarm) {
+        let entry = |peer: &PeerAddress| -> Result<_, AddressError> {
+            let (host, port) = host_and_port(&peer.address)?;
+            Ok((peer_id(peer.node_id)?.to_libp2p(), Listed { host, port, dials: 0 }))
+        };
+        let entry = |peer: &PeerAddress| {
+            entry(peer).inspect_err(|error| warn!(node_id = %peer.node_id, %error, "peer left out"))
+        };
+        let listed = self.list.borrow_and_update().iter().flat_map(entry).collect();
+        let before = std::mem::replace(&mut self.listed, listed);
+        self.listed.remove(swarm.local_peer_id());
+        for (peer, old) in before {
+            match self.listed.get(&peer) {
+                None => _ = swarm.behaviour_mut().listed.disallow_peer(peer),
+                Some(new) if (&new.host, new.port) == (&old.host, old.port) => {}
+                // A dial or a dead connection to the old address would be waited for.
+                Some(_) => _ = swarm.disconnect_peer_id(peer),
+            }
+        }
+        for peer in self.listed.keys() {
+            swarm.behaviour_mut().listed.allow_peer(*peer);
+        }
+    }
+
+    fn look_up(&mut self, swarm: &Swarm) {
+        for (&peer, listed) in &self.listed {
+            if !swarm.is_connected(&peer) && self.looked_up.insert(peer) {
+                let found = self.resolver.clone().look_up(listed.host.clone());
+                self.lookups.push(Box::pin(async move { Due::Dial(peer, found.await) }));
+            }
+        }
+    }
+}
+
+impl Listed {
+    fn dial(
+        &mut self,
+        peer: PeerId,
+        mut found: Vec<SocketAddr>,
+        swarm: &mut Swarm,
+    ) -> Result<(), String> {
+        // A name counts as IPv4, as in the first release.
+        found.retain(|address| address.is_ipv4() || self.host.contains(':'));
+        found.sort_unstable();
+        let place = self.dials.checked_rem(found.len()).ok_or("it has none of IPv4")?;
+        let address = multiaddr(SocketAddr::new(found[place].ip(), self.port));
+        // From the listening port, two that dial each other at once would get one connection that neither accepted.
+        let options = DialOpts::peer_id(peer).addresses(vec![address]).allocate_new_port();
+        // It is refused while the peer is connected or being dialled.
+        self.dials += usize::from(swarm.dial(options.build()).is_ok());
+        Ok(())
+    }
+}

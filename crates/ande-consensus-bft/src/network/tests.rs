@@ -1,0 +1,197 @@
+//! Our connections beside those of the library's own loop, which the first release has.
+
+use std::{net::SocketAddr, time::Duration};
+
+use ande_primitives::NodeKey;
+use bytes::Bytes;
+use malachitebft_network::{
+    Channel, Config, Event, PeerIdExt as _,
+    handle::{CtrlHandle, RecvHandle},
+};
+use malachitebft_sync::RawMessage;
+
+use super::*;
+use crate::{
+    address::{keypair, peer_id},
+    test_support::key,
+};
+
+const PATIENCE: Duration = Duration::from_secs(60);
+const DATA: Bytes = Bytes::from_static(b"data");
+
+/// A node that is not started yet.
+struct Node(BftConfig);
+
+impl Node {
+    fn new(seed: u8) -> Self {
+        let (listen, node_key) = (unused(), NodeKey::from_seed(&[seed; 32]));
+        Self(BftConfig { listen, node_key, ..crate::config::tests::config() })
+    }
+
+    fn identity(&self) -> NetworkIdentity {
+        let keys = keypair(&self.0.node_key).unwrap();
+        NetworkIdentity::new_validator("node".into(), keys, String::new(), DATA)
+    }
+
+    fn at(&self, address: impl ToString) -> PeerAddress {
+        let (node_id, signer) = (self.0.node_key.id(), key(1).address());
+        PeerAddress { node_id, signer, address: address.to_string() }
+    }
+
+    fn start(&self, peers: &watch::Sender<Vec<PeerAddress>>) -> Handle {
+        let config = config::config(&self.0);
+        traffic::start(config, &self.identity(), peers.subscribe(), SharedRegistry::global())
+            .unwrap()
+    }
+
+    /// On the library's loop, which takes `other` to be at `address`.
+    async fn start_old(&self, other: &Self, address: SocketAddr) -> Handle {
+        let other = peer_id(other.0.node_key.id()).unwrap().to_libp2p();
+        let persistent_peers = vec![swarm::multiaddr(address).with_p2p(other).unwrap()];
+        let mut config = Config { persistent_peers, ..config::config(&self.0) };
+        config.discovery.persistent_peers_only = true;
+        let registry = SharedRegistry::global().clone();
+        malachitebft_network::spawn(self.identity(), config, registry).await.unwrap()
+    }
+}
+
+fn unused() -> SocketAddr {
+    ([127, 0, 0, 1], ande_ports::reserve().unwrap()).into()
+}
+
+/// What `pick` makes of the first event that it takes.
+async fn next<T>(events: &mut RecvHandle, mut pick: impl FnMut(Event) -> Option<T>) -> T {
+    let first = async {
+        loop {
+            if let Some(picked) = pick(events.recv().await.unwrap()) {
+                return picked;
+            }
+        }
+    };
+    tokio::time::timeout(PATIENCE, first).await.unwrap()
+}
+
+/// Whether the next news of a peer is that it has come.
+async fn comes(events: &mut RecvHandle) -> bool {
+    let news = |event| match event {
+        Event::PeerConnected(_) => Some(true),
+        Event::PeerDisconnected(_) => Some(false),
+        _ => None,
+    };
+    next(events, news).await
+}
+
+/// Waits until the one peer has said who it is, proved its key and asked for statuses.
+async fn meet(events: &mut RecvHandle) {
+    let (mut is_connected, mut has_proved, mut has_asked) = (false, false, false);
+    let all = |event| {
+        match event {
+            Event::PeerConnected(_) => is_connected = true,
+            Event::ValidatorProofReceived { proof_bytes, .. } => has_proved = proof_bytes == DATA,
+            Event::PeerSubscribed(_, Channel::Sync) => has_asked = true,
+            _ => {}
+        }
+        (is_connected && has_proved && has_asked).then_some(())
+    };
+    next(events, all).await;
+}
+
+/// Nothing tells when a peer has named its topics, so this publishes until it is heard.
+async fn publish(from: &CtrlHandle, to: &mut RecvHandle, channel: Channel) {
+    let again = async {
+        loop {
+            from.publish(channel, DATA).await.unwrap();
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    let heard = next(to, |event| match event {
+        Event::ConsensusMessage(on, by, publisher, data) if on == channel => {
+            assert_eq!(publisher, Some(by));
+            Some((by, data))
+        }
+        Event::LivenessMessage(on, by, data) if on == channel => Some((by, data)),
+        _ => None,
+    });
+    tokio::select! {
+        () = again => {}
+        heard = heard => assert_eq!(heard, (from.peer_id(), DATA)),
+    }
+}
+
+/// One message of each kind.
+async fn talk(from: &mut (RecvHandle, CtrlHandle), to: &mut (RecvHandle, CtrlHandle)) {
+    for channel in Channel::consensus() {
+        publish(&from.1, &mut to.0, *channel).await;
+    }
+    from.1.broadcast(Channel::Sync, DATA).await.unwrap();
+    let status = |event| match event {
+        Event::ConsensusMessage(Channel::Sync, _, _, status) => Some(status),
+        _ => None,
+    };
+    assert_eq!(next(&mut to.0, status).await, DATA);
+
+    let sync = |event| if let Event::Sync(message) = event { Some(message) } else { None };
+    let asked = from.1.sync_request(to.1.peer_id(), DATA).await.unwrap();
+    let RawMessage::Request { request_id, body, .. } = next(&mut to.0, sync).await else {
+        panic!("no request");
+    };
+    to.1.sync_reply(request_id, body).await.unwrap();
+    let RawMessage::Response { request_id, body, .. } = next(&mut from.0, sync).await else {
+        panic!("no answer");
+    };
+    assert_eq!((request_id, body), (asked, DATA));
+}
+
+#[tokio::test]
+async fn the_first_release_is_understood_whoever_dials() {
+    for is_dialled in [true, false] {
+        let (new, old) = (Node::new(1), Node::new(2));
+        let (to_new, to_old) = match is_dialled {
+            true => (new.0.listen, unused()),
+            false => (unused(), old.0.listen),
+        };
+        let peers = watch::Sender::new(vec![old.at(format!("localhost:{}", to_old.port()))]);
+        let mut ours = new.start(&peers).split();
+        let mut theirs = old.start_old(&new, to_new).await.split();
+        meet(&mut ours.0).await;
+        meet(&mut theirs.0).await;
+        talk(&mut ours, &mut theirs).await;
+        talk(&mut theirs, &mut ours).await;
+    }
+}
+
+#[tokio::test]
+async fn only_who_is_listed_gets_past_the_handshake() {
+    let (node, stranger) = (Node::new(1), Node::new(2));
+    let peers = watch::Sender::new(Vec::new());
+    let (mut events, _orders) = node.start(&peers).split();
+    let (mut seen, _theirs) = stranger.start_old(&node, node.0.listen).await.split();
+    let first = next(&mut seen, |event| (!matches!(event, Event::Listening(_))).then_some(event));
+    assert!(matches!(first.await, Event::PeerDisconnected(_)));
+
+    peers.send_replace(vec![stranger.at(stranger.0.listen)]);
+    assert!(comes(&mut events).await);
+    peers.send_replace(Vec::new());
+    assert!(!comes(&mut events).await);
+}
+
+#[tokio::test]
+async fn a_peer_with_a_full_queue_gets_a_new_one() {
+    let (node, slow) = (Node::new(1), Node::new(2));
+    let (mut events, orders) =
+        node.start(&watch::Sender::new(vec![slow.at(slow.0.listen)])).split();
+    let (mut seen, _theirs) = slow.start(&watch::Sender::new(vec![node.at(unused())])).split();
+    assert!(comes(&mut events).await);
+    publish(&orders, &mut seen, Channel::Consensus).await;
+    // Nobody reads what it sees.
+    let flood = async {
+        loop {
+            orders.publish(Channel::Consensus, vec![0; 1_000].into()).await.unwrap();
+        }
+    };
+    tokio::select! {
+        () = flood => {}
+        has_come = comes(&mut events) => assert!(!has_come),
+    }
+    publish(&orders, &mut seen, Channel::Liveness).await;
+}

@@ -1,0 +1,293 @@
+//! The task that sends what the engine orders, and tells it what comes in.
+
+use std::collections::{HashMap, HashSet};
+
+use ande_consensus::PeerAddress;
+use futures::StreamExt as _;
+use libp2p::{
+    PeerId,
+    gossipsub::{self, PublishError},
+    identify,
+    metrics::{Metrics, Recorder as _},
+    request_response::{InboundFailure, InboundRequestId, Message, OutboundFailure},
+    swarm::{ListenError, SwarmEvent},
+};
+use malachitebft_metrics::SharedRegistry;
+use malachitebft_network::{
+    BoxError, Channel, Config, CtrlMsg, Event, NetworkIdentity, PeerIdExt as _,
+    behaviour::NetworkEvent, handle::Handle, validator_proof,
+};
+use malachitebft_sync::{self as sync, OutboundFailureReason, RawMessage, ResponseChannel};
+use tokio::sync::{mpsc, watch};
+use tracing::{Instrument as _, debug, error, warn};
+
+use super::{
+    peers::Peers,
+    swarm::{self, Swarm},
+};
+
+/// The library's, on which dashboards rely.
+const METRICS_PREFIX: &str = "malachitebft_network";
+/// Orders and events on their way between the task and the actor.
+const QUEUE: usize = 32;
+
+/// Starts the task.
+pub(super) fn start(
+    config: Config,
+    identity: &NetworkIdentity,
+    peers: watch::Receiver<Vec<PeerAddress>>,
+    registry: &SharedRegistry,
+) -> Result<Handle, BoxError> {
+    let mut swarm =
+        registry.with_prefix(METRICS_PREFIX, |it| swarm::listen(&config, identity, it))?;
+    if let Some(gossip) = swarm.behaviour_mut().protocols.gossipsub.as_mut() {
+        for channel in Channel::consensus() {
+            gossip.subscribe(&channel.to_gossipsub_topic(&config.channel_names))?;
+        }
+    }
+    let me = engine_id(swarm.local_peer_id());
+    let mut traffic = Traffic {
+        peers: Peers::new(peers, &mut swarm),
+        swarm,
+        config,
+        metrics: registry.with_prefix(METRICS_PREFIX, Metrics::new),
+        identified: HashSet::new(),
+        answers: HashMap::new(),
+    };
+    traffic.ask_for_statuses();
+    let ((order, orders), (event, events)) = (mpsc::channel(QUEUE), mpsc::channel(QUEUE));
+    let task = tokio::spawn(traffic.run(orders, event).in_current_span());
+    Ok(Handle::new(me, order, events, task))
+}
+
+struct Traffic {
+    swarm: Swarm,
+    config: Config,
+    peers: Peers,
+    metrics: Metrics,
+    /// Those that have said that they are of this chain. The engine takes these for connected.
+    identified: HashSet<PeerId>,
+    /// Where the answers to requests for blocks go.
+    answers: HashMap<InboundRequestId, ResponseChannel>,
+}
+
+impl Traffic {
+    async fn run(mut self, mut orders: mpsc::Receiver<CtrlMsg>, events: mpsc::Sender<Event>) {
+        loop {
+            tokio::select! {
+                event = self.swarm.select_next_some() => {
+                    if let Some(event) = self.on_swarm(event) && events.send(event).await.is_err() {
+                        return;
+                    }
+                }
+                order = orders.recv() => match order {
+                    None | Some(CtrlMsg::Shutdown) => return,
+                    Some(order) => self.obey(order),
+                },
+                due = self.peers.due() => self.peers.act(due, &mut self.swarm),
+            }
+        }
+    }
+
+    fn obey(&mut self, order: CtrlMsg) {
+        let (protocols, names) =
+            (&mut self.swarm.behaviour_mut().protocols, &self.config.channel_names);
+        match order {
+            CtrlMsg::Publish(channel, data) => {
+                let Some(gossip) = protocols.gossipsub.as_mut() else { return };
+                match gossip.publish(channel.to_gossipsub_topic(names), data) {
+                    // The node itself says when it lacks peers.
+                    Ok(_) | Err(PublishError::NoPeersSubscribedToTopic) => {}
+                    Err(error) => error!(%channel, %error, "a message was not published"),
+                }
+            }
+            CtrlMsg::Broadcast(channel, data) => {
+                let Some(statuses) = protocols.broadcast.as_mut() else { return };
+                statuses.broadcast(&channel.to_broadcast_topic(names), data);
+            }
+            CtrlMsg::SyncRequest(peer, request, reply) => {
+                let Some(sync) = protocols.sync.as_mut() else { return };
+                let _ = reply.send(sync.send_request(peer.to_libp2p(), request));
+            }
+            CtrlMsg::SyncReply(request, data) => {
+                if let Some((answer, sync)) =
+                    self.answers.remove(&request).zip(protocols.sync.as_mut())
+                {
+                    // Fails when the peer has gone or waits no longer.
+                    let _ = sync.send_response(answer, data);
+                }
+            }
+            CtrlMsg::SyncCancelReply(request) => _ = self.answers.remove(&request),
+            CtrlMsg::ValidatorProofVerified { peer_id, result, .. } if !result.is_valid() => {
+                self.disconnect(peer_id.to_libp2p(), "the proof of its key is wrong");
+            }
+            // For scores and lists of the library's loop.
+            _ => {}
+        }
+    }
+
+    fn on_swarm(&mut self, event: SwarmEvent<NetworkEvent>) -> Option<Event> {
+        self.metrics.record(&event);
+        match event {
+            SwarmEvent::Behaviour(event) => return self.on_protocol(event),
+            SwarmEvent::NewListenAddr { address, .. } => return Some(Event::Listening(address)),
+            SwarmEvent::ConnectionEstablished { peer_id, num_established, .. } => {
+                match num_established.get() {
+                    1 => self.peers.key_proofs.expect(peer_id),
+                    _ => self.ask_for_statuses(),
+                }
+            }
+            SwarmEvent::ConnectionClosed { peer_id, num_established, cause, .. } => {
+                if let Some(cause) = cause {
+                    warn!(address = self.peers.address(&peer_id), %cause, "a connection has ended");
+                }
+                if num_established == 0 {
+                    self.peers.key_proofs.forget(&peer_id);
+                    self.identified.remove(&peer_id);
+                    // Also of one that never said who it is: the engine may have its status.
+                    return Some(Event::PeerDisconnected(engine_id(&peer_id)));
+                }
+                self.ask_for_statuses();
+            }
+            SwarmEvent::OutgoingConnectionError { peer_id: Some(peer), error, .. } => {
+                warn!(address = self.peers.address(&peer), %error, "a peer cannot be reached");
+            }
+            SwarmEvent::IncomingConnectionError {
+                error: ListenError::Denied { .. },
+                peer_id: Some(peer),
+                send_back_addr,
+                ..
+            } => {
+                // Lines that repeat are shown once, and a stranger has any number of ports and identities.
+                let from = send_back_addr.iter().next().map(|host| host.to_string());
+                warn!(
+                    from,
+                    "refused a node that is not among the peers, or has too many connections"
+                );
+                debug!(%peer, "refused");
+            }
+            _ => {}
+        }
+        None
+    }
+
+    fn on_protocol(&mut self, event: NetworkEvent) -> Option<Event> {
+        match event {
+            NetworkEvent::GossipSub(event) => self.on_gossip(event),
+            NetworkEvent::Broadcast(event) => self.on_status(event),
+            NetworkEvent::Sync(event) => self.on_sync(event),
+            NetworkEvent::Identify(event) => self.on_identity(*event),
+            NetworkEvent::ValidatorProof(validator_proof::Event::ProofReceived {
+                peer,
+                proof_bytes,
+            }) => {
+                self.peers.key_proofs.forget(&peer);
+                Some(Event::ValidatorProofReceived { peer_id: engine_id(&peer), proof_bytes })
+            }
+            NetworkEvent::Ping(event) => {
+                self.metrics.record(&event);
+                None
+            }
+            NetworkEvent::ValidatorProof(_) | NetworkEvent::Discovery(_) => None,
+        }
+    }
+
+    fn on_identity(&mut self, event: identify::Event) -> Option<Event> {
+        self.metrics.record(&event);
+        let identify::Event::Received { peer_id: peer, info, .. } = event else { return None };
+        if info.protocol_version != self.config.protocol_names.consensus {
+            self.disconnect(peer, "it is of another chain");
+            return None;
+        }
+        let is_new = self.swarm.is_connected(&peer) && self.identified.insert(peer);
+        is_new.then(|| Event::PeerConnected(engine_id(&peer)))
+    }
+
+    fn on_gossip(&mut self, event: gossipsub::Event) -> Option<Event> {
+        self.metrics.record(&event);
+        match event {
+            gossipsub::Event::Message { propagation_source, message, .. } => {
+                let (from, data) = (engine_id(&propagation_source), message.data.into());
+                let publisher = message.source.as_ref().map(engine_id);
+                let names = &self.config.channel_names;
+                Some(match Channel::from_gossipsub_topic_hash(&message.topic, names)? {
+                    Channel::Liveness => Event::LivenessMessage(Channel::Liveness, from, data),
+                    channel => Event::ConsensusMessage(channel, from, publisher, data),
+                })
+            }
+            // Messages that were given up on a stalled link count as waiting until the peer has no connection.
+            gossipsub::Event::SlowPeer { peer_id, failed_messages } => {
+                if failed_messages.priority > 0 {
+                    self.disconnect(peer_id, "too many messages wait for it");
+                }
+                None
+            }
+            _ => None,
+        }
+    }
+
+    fn on_status(&self, event: libp2p_scatter::Event) -> Option<Event> {
+        use libp2p_scatter::Event::{Received, Subscribed, Unsubscribed};
+        let (Subscribed(peer, topic) | Unsubscribed(peer, topic) | Received(peer, topic, _)) =
+            event;
+        let (peer, channel) = (engine_id(&peer), Channel::Sync);
+        (topic == channel.to_broadcast_topic(&self.config.channel_names)).then(|| match event {
+            Subscribed(..) => Event::PeerSubscribed(peer, channel),
+            Unsubscribed(..) => Event::PeerUnsubscribed(peer, channel),
+            Received(.., status) => Event::ConsensusMessage(channel, peer, Some(peer), status),
+        })
+    }
+
+    fn on_sync(&mut self, event: sync::Event) -> Option<Event> {
+        match event {
+            sync::Event::Message { peer, message, .. } => {
+                let peer = engine_id(&peer);
+                Some(Event::Sync(match message {
+                    Message::Request { request_id, request, channel } => {
+                        self.answers.insert(request_id, channel);
+                        RawMessage::Request { request_id, peer, body: request.0 }
+                    }
+                    Message::Response { request_id, response } => {
+                        RawMessage::Response { request_id, peer, body: response.0 }
+                    }
+                }))
+            }
+            sync::Event::OutboundFailure { request_id, peer, error, .. } => {
+                let reason = match error {
+                    OutboundFailure::DialFailure => OutboundFailureReason::DialFailure,
+                    OutboundFailure::ConnectionClosed => OutboundFailureReason::ConnectionClosed,
+                    OutboundFailure::Timeout => OutboundFailureReason::Timeout,
+                    OutboundFailure::UnsupportedProtocols => {
+                        OutboundFailureReason::UnsupportedProtocols
+                    }
+                    OutboundFailure::Io(_) => OutboundFailureReason::Io,
+                };
+                Some(Event::SyncRequestFailed { request_id, peer: engine_id(&peer), reason })
+            }
+            sync::Event::InboundFailure { request_id, peer, error, .. } => {
+                self.answers.remove(&request_id);
+                matches!(error, InboundFailure::ConnectionClosed)
+                    .then(|| Event::SyncInboundRequestFailed { request_id, peer: engine_id(&peer) })
+            }
+            sync::Event::ResponseSent { .. } => None,
+        }
+    }
+
+    /// The protocol does so by itself only on the first connection to a peer, which may be one that ends.
+    fn ask_for_statuses(&mut self) {
+        if let Some(statuses) = self.swarm.behaviour_mut().protocols.broadcast.as_mut() {
+            statuses.subscribe(Channel::Sync.to_broadcast_topic(&self.config.channel_names));
+        }
+    }
+
+    /// The peer is dialled again.
+    fn disconnect(&mut self, peer: PeerId, reason: &str) {
+        warn!(address = self.peers.address(&peer), reason, "disconnecting a peer");
+        // Fails when it has gone.
+        let _ = self.swarm.disconnect_peer_id(peer);
+    }
+}
+
+fn engine_id(peer: &PeerId) -> sync::PeerId {
+    sync::PeerId::from_libp2p(peer)
+}
