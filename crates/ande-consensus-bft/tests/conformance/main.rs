@@ -94,8 +94,9 @@ impl EngineFactory for AfterPowerCut {
     fn engine(&self, member: &Member) -> Box<dyn OrderingEngine> {
         let path = member.dir.join("engine.wal");
         if let Ok(log) = std::fs::read(&path) {
-            std::fs::write(&path, [&log[..], &[0; 600]].concat()).unwrap();
-            assert!(recover_log(&member.dir).unwrap());
+            // Half an entry, then zeros.
+            std::fs::write(&path, [&log[..], &log[12..52], &[0; 600]].concat()).unwrap();
+            assert!(recover_log(&member.dir, None).unwrap().is_some());
             assert_eq!(std::fs::read(&path).unwrap(), log, "the votes are kept");
         }
         Bft.engine(member)

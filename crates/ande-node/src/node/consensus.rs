@@ -35,7 +35,7 @@ pub(super) fn engine(
 }
 
 /// Runs the engine when the node has [caught up](catching_up), and its sign guard has closed what it must.
-/// `has_forgotten` says that the engine's log is missing.
+/// `has_forgotten` says that the engine's log lacks what the signer is bound to.
 ///
 /// # Errors
 /// The HTTP client cannot be set up.

@@ -23,7 +23,7 @@ mod surface;
 
 use std::{sync::Arc, time::Duration};
 
-use ande_consensus::{ConsensusSigner, EngineError, EnginePhase, NoSigner, Transfer, View};
+use ande_consensus::{ConsensusSigner, EnginePhase, NoSigner, Transfer, View};
 use ande_execution::Payload;
 use ande_l1::L1View;
 use ande_peer::{PeerClient, PeerTimeouts};
@@ -86,13 +86,18 @@ pub(crate) async fn run(config: NodeConfig, sockets: &Sockets) -> Result<(), Nod
         "starting"
     );
     let listeners = Listeners::bind(&config, sockets)?;
-    let Shutdown { draining, stop } = shutdown.clone();
+    let Shutdown { asked, stop, .. } = shutdown.clone();
     let outcome = tokio::select! {
         outcome = assemble(config, keys, listeners, shutdown) => outcome,
         // Stopped before the services were up: nothing is half-done. After a failure the supervisor must see one.
         () = async { stop.cancelled().await; tokio::time::sleep(STOP_LIMIT).await } => {
-            if draining.is_stopping() { Ok(()) } else { Err(NodeError::Service("a service")) }
+            if asked.is_cancelled() { Ok(()) } else { Err(NodeError::Service("a service")) }
         }
+    };
+    let outcome = match outcome {
+        // A fresh process would know nothing of the signal. The next start begins the era.
+        Err(NodeError::NewEra(_)) if asked.is_cancelled() => Ok(()),
+        outcome => outcome,
     };
     match &outcome {
         Ok(()) => info!("stopped"),
@@ -109,7 +114,7 @@ async fn assemble(
     listeners: Listeners,
     shutdown: Shutdown,
 ) -> Result<(), NodeError> {
-    let Shutdown { draining, stop } = shutdown;
+    let Shutdown { draining, stop, .. } = shutdown;
     let configured = config.clone();
     let config = contract_start::begin(config, &stop).await?;
     let is_held = is_held(&config.data_dir);
@@ -154,13 +159,6 @@ async fn assemble(
     consensus::start(&node, &chain, engine, is_successor, has_forgotten, &mut services)?;
 
     let outcome = services.supervise().await;
-    if let (Err(NodeError::Engine(EngineError::Stopped(_))), Some(signer)) =
-        (&outcome, &node.signer)
-    {
-        // Its log may be cut where it was damaged.
-        let nobody = std::future::ready(Ok(None));
-        sign_guard::close_forgotten_height(signer, &node.store, nobody).await?;
-    }
     // What was committed is on disk before the process ends; what is not would be replayed.
     chain.execution.close().await;
     if matches!(view.borrow().phase, EnginePhase::Halted(_)) {

@@ -12,6 +12,8 @@ use super::listeners::Sockets;
 /// Told in two steps: leave the load balancer, then stop.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shutdown {
+    /// Cancelled by the first signal.
+    pub(super) asked: CancellationToken,
     /// Told when the node should no longer get new clients.
     pub(super) draining: Draining,
     /// Cancelled when everything must stop.
@@ -33,6 +35,7 @@ impl Shutdown {
                 _ = interrupt.recv() => {}
             }
             info!(drain_ms = drain.as_millis() as u64, "stopping; a second signal stops at once");
+            this.asked.cancel();
             this.draining.stop();
             tokio::select! {
                 () = tokio::time::sleep(drain) => {}

@@ -2,6 +2,7 @@
 
 use std::{path::Path, sync::Arc, time::Duration};
 
+use ande_consensus_bft::recover_log;
 use ande_l1::L1View;
 use ande_primitives::{Domain, EpochSet, Height, ValidatorKey};
 use ande_store::{GuardedSigner, HighWater, Store};
@@ -13,24 +14,27 @@ use crate::{data_dir::remove_dir, error::NodeError};
 /// A settlement chain that cannot be read after so long is not waited for. One failed request says little.
 const OUTAGE: Duration = Duration::from_secs(10);
 
-/// Removes a log of the engine that does not go with what was signed last.
+/// Removes a log of the engine that does not go with what was signed last. Tells whether the log lacks what the signer is
+/// bound to.
 pub(super) async fn fit_log(
     dir: &Path,
-    signed: Option<HighWater>,
+    signer: &GuardedSigner,
     store: &Store,
-) -> Result<(), NodeError> {
-    let (Some(high), next) = (signed, store.latest().next()) else { return Ok(()) };
+) -> Result<bool, NodeError> {
+    let logged = recover_log(dir, signer.last_vote()).map_err(NodeError::EngineLog)?;
+    let (Some(high), next) = (signer.high_water(), store.latest().next()) else { return Ok(false) };
     // The engine would take the signatures of the ended era out of it instead of making new ones.
     let is_ended = high.height == next && high.era < store.era_of(next);
     if is_ended {
         store.drop_candidates(next).await?;
     }
-    // It is from a backup, and does not know what this node is bound to.
-    let is_old = high.height > next && high.era >= store.era_of(high.height);
+    // It is lost, or it or the chain is from a backup.
+    let is_beyond = high.height > next || high.height == next && logged != Some(next);
+    let is_old = is_beyond && high.era >= store.era_of(high.height);
     if is_ended || is_old {
         remove_dir(dir).map_err(|source| NodeError::Rewind { source })?;
     }
-    Ok(())
+    Ok(is_old)
 }
 
 /// The engine's log is lost, and with it which block this node is bound to. Two thirds of the votes
@@ -215,11 +219,17 @@ mod tests {
         let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
         let signer = GuardedSigner::open(key, domain(), &dir.path().join("guard")).unwrap();
         let log = dir.path().join(ENGINE_DIR);
-        std::fs::create_dir(&log).unwrap();
-        for (height, stays) in [(1, true), (2, false)] {
-            signer.sign_vote(&vote(height, 0)).await.unwrap();
-            fit_log(&log, signer.high_water(), &store).await.unwrap();
-            assert_eq!(log.exists(), stays);
+        for (voted, logged, is_lost) in
+            [(1, 1_u64, false), (1, 0, true), (2, 1, true), (2, 2, true)]
+        {
+            std::fs::create_dir_all(&log).unwrap();
+            let header = [&[0; 4][..], &logged.to_be_bytes()].concat();
+            std::fs::write(log.join("engine.wal"), header).unwrap();
+            signer.sign_vote(&vote(voted, 0)).await.unwrap();
+            for _ in 0..2 {
+                assert_eq!(fit_log(&log, &signer, &store).await.unwrap(), is_lost);
+                assert_eq!(log.exists(), !is_lost, "{voted} {logged}");
+            }
         }
     }
 

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use alloy_primitives::B256;
-use ande_consensus_bft::recover_log;
 use ande_primitives::Era;
 use ande_store::{GuardedSigner, Store};
 
@@ -24,7 +23,7 @@ pub(super) struct Storage {
     pub(super) era: Era,
     /// None for a follower.
     pub(super) signer: Option<Arc<GuardedSigner>>,
-    /// Whether the engine's log is missing, which says what the signer is bound to.
+    /// Whether the engine's log lacks what the signer is bound to.
     pub(super) has_forgotten: bool,
 }
 
@@ -41,10 +40,10 @@ impl Storage {
         let store = eras::open_store(config, identity(config, genesis_hash)).await?;
         let open = |key| open_guard(key, config.domain(), &config.keys.guard, &store);
         let signer = keys.validator.as_ref().map(open).transpose()?;
-        let signed = signer.as_ref().and_then(GuardedSigner::high_water);
-        let engine_dir = config.data_dir.join(ENGINE_DIR);
-        fit_log(&engine_dir, signed, &store).await?;
-        let has_forgotten = !recover_log(&engine_dir).map_err(NodeError::EngineLog)?;
+        let has_forgotten = match &signer {
+            Some(signer) => fit_log(&config.data_dir.join(ENGINE_DIR), signer, &store).await?,
+            None => false,
+        };
         Ok(Self { era: store.era(), store, signer: signer.map(Arc::new), has_forgotten })
     }
 }

@@ -155,6 +155,13 @@ impl Rules {
         self.votes.last_key_value().map(|(slot, _)| *slot)
     }
 
+    /// Height and signature of the highest prevote or precommit.
+    pub(crate) fn last_vote(&self) -> Option<(Height, Signature)> {
+        let (slot, signed) =
+            self.votes.iter().rfind(|(slot, _)| slot.kind != VoteKind::Proposal)?;
+        Some((slot.height, signed.signature))
+    }
+
     pub(crate) fn judge_vote(&self, vote: &Vote, digest: B256) -> Decision {
         let slot = HighWater::from(vote);
         if let Some(signed) = self.votes.get(&slot) {

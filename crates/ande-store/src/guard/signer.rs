@@ -81,6 +81,12 @@ impl GuardedSigner {
         self.guard.lock().rules.high_water()
     }
 
+    /// Height and signature of the highest prevote or precommit that the guard has.
+    #[must_use]
+    pub fn last_vote(&self) -> Option<(Height, Signature)> {
+        self.guard.lock().rules.last_vote()
+    }
+
     /// Closes all votes of an era up to and including a height, for ever. Durable on return.
     ///
     /// # Errors

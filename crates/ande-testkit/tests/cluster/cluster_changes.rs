@@ -8,6 +8,7 @@ use std::{
 use ande_devnet::{BANK_KEY, Mode, cli_binary, wait_until};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
+use rustix::process::Signal;
 use serde_json::Value;
 
 use crate::{
@@ -123,6 +124,17 @@ async fn one_node_becomes_three_and_their_leader_leaves() -> Result<()> {
             cluster.wait_height(1, without + 2, LIMIT).await?;
             cluster.restart(0)?;
             cluster.wait_height(0, without + 3, LIMIT).await?;
+
+            // Who is told to stop does not start again for a change that comes while it drains.
+            cluster.stop(0).await?;
+            let drain = [("ANDE_SHUTDOWN__DRAIN_MS".to_owned(), "600000".to_owned())];
+            cluster.processes().start_node_with(0, &drain)?;
+            cluster.wait_height(0, cluster.height().await, LIMIT).await?;
+            let leaving = cluster.processes().node_mut(0)?.process().wrap_err("not started")?;
+            leaving.signal(Signal::TERM)?;
+            taken(cluster, 1, &["add", &urls[0]]).await?;
+            let leaving = cluster.processes().node_mut(0)?.process().wrap_err("not started")?;
+            ensure!(leaving.wait(LIMIT).await?.success(), "it has failed");
             load.finish().await.map(drop)
         })
         .await
