@@ -62,8 +62,8 @@ pub struct RawRpc {
     pub l1_stale_after_ms: u64,
     /// Small reads of the state that run at the same time.
     pub state_reads: usize,
-    /// Calls, estimates, traces and log searches that run at the same time, each of which may keep
-    /// a core busy; one per core, at least 2, when not set.
+    /// Calls, estimates, traces, log searches and reads of whole blocks that run at the same time, each of which
+    /// may keep a core busy; one per core, at least 2, when not set.
     pub heavy_reads: usize,
     /// Most gas of a call or an estimate.
     pub call_gas: u64,

@@ -17,7 +17,7 @@ use ande_primitives::{Commit, Height, Transactions};
 use lru::LruCache;
 use parking_lot::Mutex;
 
-use super::Reference;
+use super::{Reference, blocking};
 use crate::{RpcError, context::Context};
 
 /// Blocks with more transactions are converted off the async threads.
@@ -207,10 +207,7 @@ impl Context {
         }
         let receipts = self.receipts_if_any(height.0).await?;
         let sender = move |index: usize| Some(receipts.as_ref()?.receipts.get(index)?.sender);
-        tokio::task::spawn_blocking(move || eth_block(&body, true, sender))
-            .await
-            .unwrap_or(Err(RpcError::Internal("the block cannot be converted")))
-            .map(Some)
+        blocking(&self.heavy_reads, move || eth_block(&body, true, sender)).await.map(Some)
     }
 }
 
