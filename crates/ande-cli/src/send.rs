@@ -15,6 +15,8 @@ use crate::signed::Signed;
 
 /// How many nonces are tried. A node that posts batches with the same key takes one now and then.
 const NONCES: usize = 10;
+/// Gas beyond the estimate, for two new slots that a transaction writes because another one came first.
+const SPARE_GAS: u64 = 50_000;
 
 /// A transaction, as a command.
 #[derive(Debug, Serialize)]
@@ -75,6 +77,10 @@ pub(crate) async fn send_for_receipt<P: Provider, D: CallDecoder>(
     let call = call.from(payer.address());
     // Simulated first, so that a refusal costs nothing and has its reason.
     call.call_raw().await.map_err(refused)?;
+    let mut request = call.as_ref().clone();
+    if request.gas.is_none() {
+        request.gas = Some(call.estimate_gas().await.map_err(refused)? + SPARE_GAS);
+    }
     let chain = call.provider.root();
     let wallet = ProviderBuilder::default()
         .with_gas_estimation()
@@ -83,7 +89,7 @@ pub(crate) async fn send_for_receipt<P: Provider, D: CallDecoder>(
         .wallet(payer.clone())
         .connect_provider(chain.clone());
     for _ in 0..NONCES {
-        let filled = wallet.fill(call.as_ref().clone()).await;
+        let filled = wallet.fill(request.clone()).await;
         let SendableTx::Envelope(transaction) = filled.map_err(|error| refused(error.into()))?
         else {
             bail!("the transaction cannot be signed");

@@ -25,6 +25,9 @@ use crate::{
     send::cast_line,
 };
 
+/// Enough for a withdrawal of any number. An estimate is for the next one, which somebody else may take.
+const WITHDRAWAL_GAS: u64 = 1_000_000;
+
 #[derive(Debug, Args)]
 pub(super) struct TransferArgs {
     /// Ether, such as 0.5
@@ -132,13 +135,14 @@ impl TransferArgs {
             self.amount <= held,
             "the bridge holds only {held} wei: it pays out what was deposited"
         );
+        let limit = ["--gas-limit".to_owned(), WITHDRAWAL_GAS.to_string()];
         let cast = cast_line(
             *gate.address(),
             "withdraw(address)",
-            &words(to, self.amount),
+            &[&words(to, self.amount)[..], &limit].concat(),
             &self.sender.endpoints.node,
         );
-        let call = gate.withdraw(to).value(self.amount).clear_decoder();
+        let call = gate.withdraw(to).value(self.amount).gas(WITHDRAWAL_GAS).clear_decoder();
         let mut done = self
             .sender
             .message(call, key.as_ref(), cast, |sent: AndeGate::Sent| sent.number)

@@ -136,6 +136,7 @@ async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
         ("deposit 1 --to $CONSENSUS --key my.key", "a contract on this chain only"),
         ("deposit 1", "say who pays"),
         ("withdraw 1 --to $ME --dry-run", "'withdraw(address)'"),
+        ("withdraw 1 --to $ME --dry-run", "--gas-limit 1000000"),
         ("status --deposit 1 --json", r#""delivered": true"#),
     ] {
         let said = ande_bridge(command).await?;
