@@ -136,11 +136,12 @@ impl EvmReader {
 }
 
 /// The hashes of the code that blocks call.
-fn system_code(database: &mut Overlay) -> Result<Vec<Option<B256>>, ReadError> {
+fn system_code(database: &mut Overlay) -> Result<Vec<B256>, ReadError> {
     let code = |(address, _)| {
         let account = database.basic(address);
         let account = account.map_err(|error| ReadError::State(error.to_string()))?;
-        Ok(account.map(|account| account.code_hash))
+        // A call leaves an empty account where none was.
+        Ok(account.unwrap_or_default().code_hash)
     };
     system_contracts().into_iter().map(code).collect()
 }

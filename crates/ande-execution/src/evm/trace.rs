@@ -114,6 +114,10 @@ impl Tracer {
         let done = evm.transact(tx.clone());
         let (mut inspector, budget) = evm.into_inner().inspector;
         let done = done.map_err(|error| words::evm_error(error, &tx, &block))?;
+        // The library gives the first call the whole limit of gas, and would leave the rest out of what it used.
+        if let DebugInspector::FlatCallTracer(calls) = &mut inspector {
+            calls.set_transaction_gas_used(done.result.tx_gas_used());
+        }
         let trace = inspector
             .get_result(context, &tx, &block, &done, database)
             .map_err(|error| CallError::Invalid(error.to_string()))?;

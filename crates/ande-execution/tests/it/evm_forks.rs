@@ -148,6 +148,23 @@ async fn a_system_contract_that_cannot_be_read_says_nothing_against_a_block() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn simulated_blocks_call_the_system_contracts_that_a_chain_has() {
+    use alloy_eips::{eip2935::HISTORY_STORAGE_ADDRESS, eip4788::BEACON_ROOTS_ADDRESS};
+    let elsewhere = Address::repeat_byte(9).to_string();
+    let genesis = genesis_with_forks(&[("prague", 1)]);
+    let genesis = genesis.replace(&HISTORY_STORAGE_ADDRESS.to_string(), &elsewhere);
+    let node = Node::with(EvmGenesis::from_json(&genesis).unwrap());
+    let blocks = [10, 20].map(|time| {
+        let call =
+            serde_json::json!({ "to": BEACON_ROOTS_ADDRESS, "input": B256::with_last_byte(time) });
+        serde_json::json!({ "blockOverrides": { "time": U256::from(time) }, "calls": [call] })
+    });
+    let payload = serde_json::from_value(serde_json::json!({ "blockStateCalls": blocks })).unwrap();
+    let simulated = node.reader().simulate(0, payload, 0).unwrap();
+    assert_eq!(simulated.iter().map(|it| it.calls[0].status).collect::<Vec<_>>(), [true, true]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn blocks_of_other_rules_are_not_taken() {
     let osaka = [("prague", 1), ("osaka", 1)];
     let block = Node::with(forked(&osaka)).build(Vec::new()).await;

@@ -165,6 +165,9 @@ async fn transactions_are_traced_in_paritys_form() {
     assert_eq!(traces[0]["action"]["callType"], "call");
     assert_eq!(traces[0]["action"]["to"], json!(LOGGER));
     assert_eq!(traces[0]["blockNumber"], 2);
+    let receipt =
+        node.call("eth_getTransactionReceipt", json!([traces[0]["transactionHash"]])).await;
+    assert_eq!(traces[0]["result"]["gasUsed"], receipt.unwrap()["gasUsed"]);
     assert_eq!(traces[1]["error"], "Reverted");
     let hash = alloy_primitives::keccak256(&failing);
     let one = node.call_ops("trace_transaction", json!([hash])).await.unwrap();
