@@ -182,7 +182,7 @@ fn run(cli: Cli) -> Result<()> {
     };
     // Futures are large where they are not optimised.
     let runtime = runtime.worker_threads(2).thread_stack_size(16 << 20).enable_all().build()?;
-    runtime.block_on(async {
+    let done = runtime.block_on(async {
         match cli.command {
             Command::Keys(command) => command.run(output),
             Command::Validator { chain, command } => command.run(&chain, output).await,
@@ -215,7 +215,10 @@ fn run(cli: Cli) -> Result<()> {
                 output.text(&String::from_utf8_lossy(&text))
             }
         }
-    })
+    });
+    // A name server that does not answer would keep the process.
+    runtime.shutdown_timeout(std::time::Duration::from_secs(1));
+    done
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use alloy::{
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator, AndeToken, RunningChainCoordinator};
 use ande_node::config::Mode;
 use ande_primitives::QuorumFraction;
-use eyre::{Context as _, Result, ensure};
+use eyre::{Result, ensure};
 
 use crate::{account::Account, keys::NodeKeys};
 
@@ -91,7 +91,8 @@ pub async fn deploy(bank: &Account, plan: &DeployPlan) -> Result<Contracts> {
         bank.address()
     );
     if done == CONSENSUS_STEP {
-        AndeConsensus::deploy(provider.clone()).await.wrap_err("deploy AndeConsensus")?;
+        let request = AndeConsensus::deploy_builder(provider).into_transaction_request();
+        bank.send("deploy AndeConsensus", request).await?;
     }
     let contract = AndeConsensus::new(consensus, provider.clone());
     if done <= CONFIGURE_STEP {
@@ -111,16 +112,13 @@ pub async fn deploy(bank: &Account, plan: &DeployPlan) -> Result<Contracts> {
         bank.send("configure", contract.configure(config).into_transaction_request()).await?;
     }
     if done <= COORDINATOR_STEP {
-        let (provider, first) = (provider.clone(), plan.first_height);
-        if first > 1 {
-            RunningChainCoordinator::deploy(provider, consensus, first, plan.first_era)
-                .await
-                .wrap_err("deploy RunningChainCoordinator")?;
-        } else {
-            AndeSequencerCoordinator::deploy(provider, consensus)
-                .await
-                .wrap_err("deploy AndeSequencerCoordinator")?;
-        }
+        let deployment = match plan.first_height {
+            0 | 1 => AndeSequencerCoordinator::deploy_builder(provider, consensus),
+            first => {
+                RunningChainCoordinator::deploy_builder(provider, consensus, first, plan.first_era)
+            }
+        };
+        bank.send("deploy the coordinator", deployment.into_transaction_request()).await?;
     }
     if done < STEPS {
         let call = contract.setCoordinator(coordinator);

@@ -6,7 +6,7 @@ use reqwest::{Client, ClientBuilder, Response};
 use url::{Host, Url};
 
 /// Longest wait of a command for an endpoint of Ethereum's JSON-RPC.
-const RPC_ANSWER: Duration = Duration::from_secs(60);
+pub const RPC_ANSWER: Duration = Duration::from_secs(60);
 
 /// Makes clients that speak TLS possible, with ring: the usual provider is a second library in C. Whoever makes a client
 /// calls this first; again it does nothing.
@@ -25,6 +25,11 @@ pub fn builder<'a>(urls: impl IntoIterator<Item = &'a Url>, connect: Duration) -
     // After a redirect it would tell the key that is in the path.
     let builder = Client::builder().connect_timeout(connect).referer(false);
     if urls.into_iter().all(is_loopback) { builder.no_proxy() } else { builder }
+}
+
+/// The same with a time limit for each answer.
+pub fn within<'a>(urls: impl IntoIterator<Item = &'a Url>, answer: Duration) -> ClientBuilder {
+    builder(urls, answer).timeout(answer)
 }
 
 /// A client for the provider of a command, which by default would wait for ever.

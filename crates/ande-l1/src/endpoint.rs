@@ -174,7 +174,9 @@ impl Endpoint {
             RpcError::ErrorResp(payload) => match payload.as_revert_data() {
                 Some(data) => L1Error::Reverted(Reverted::decode(data)),
                 // Some endpoints report a revert without data as an ordinary error.
-                None if payload.code == 3 => L1Error::Reverted(Reverted::decode(Bytes::new())),
+                None if payload.code == 3 || payload.message == "execution reverted" => {
+                    L1Error::Reverted(Reverted::decode(Bytes::new()))
+                }
                 None => {
                     L1Error::Rpc { method, code: payload.code, message: bounded(&payload.message) }
                 }
@@ -216,6 +218,21 @@ pub(crate) fn bounded(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_revert_without_data_is_one_with_any_code() {
+        let error =
+            r#"{"jsonrpc":"2.0","id":0,"error":{"code":-32000,"message":"execution reverted"}}"#;
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap()).parse().unwrap();
+        tokio::spawn(
+            axum::serve(listener, axum::routing::post(async move || error).into_make_service())
+                .into_future(),
+        );
+        let endpoint = Endpoint::new(&url, Duration::from_secs(60)).unwrap();
+        let answer: Result<U64, _> = endpoint.send("eth_call", ()).await;
+        assert!(matches!(answer, Err(L1Error::Reverted(_))), "{answer:?}");
+    }
 
     #[test]
     fn secrets_of_endpoints_are_not_shown() {

@@ -45,7 +45,7 @@ pub(crate) struct Follower {
 
 impl FollowerOptions {
     pub(crate) async fn make(self) -> Result<Follower> {
-        let http = ande_http_client::builder([&self.node], TIMEOUT).timeout(TIMEOUT).build()?;
+        let http = ande_http_client::within([&self.node], TIMEOUT).build()?;
         let status = ask_one(&http, self.node.as_str())
             .await
             .map_err(|error| eyre!("{} does not say what it is: {error}", self.node))?;

@@ -29,8 +29,7 @@ pub(crate) struct TxArgs {
 
 impl TxArgs {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
-        let client =
-            ande_http_client::builder([&self.node], self.timeout).timeout(self.timeout).build()?;
+        let client = ande_http_client::within([&self.node], self.timeout).build()?;
         let url = self.node.join(&format!("/tx/{}", self.hash))?;
         let answer = client.get(url).send().await;
         let answer =

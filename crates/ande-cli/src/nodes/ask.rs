@@ -68,9 +68,7 @@ impl NodeArgs {
 
     async fn ask_any(&self, chain: &ChainArgs, config: Option<NodeConfig>) -> Result<Vec<Asked>> {
         if !self.nodes.is_empty() {
-            let named = ande_http_client::builder(&self.nodes, self.timeout)
-                .timeout(self.timeout)
-                .build()?;
+            let named = ande_http_client::within(&self.nodes, self.timeout).build()?;
             return Ok(ask_all(&named, self.nodes.iter().map(Url::to_string)).await);
         }
         let http = self.client_for_strangers()?;

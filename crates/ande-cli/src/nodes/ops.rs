@@ -50,7 +50,7 @@ impl OpsArgs {
 impl OpsEndpoint {
     /// Of a node anywhere.
     pub(crate) fn named(url: Url) -> Result<Self> {
-        Ok(Self { http: ande_http_client::builder([&url], ANSWER).timeout(ANSWER).build()?, url })
+        Ok(Self { http: ande_http_client::within([&url], ANSWER).build()?, url })
     }
 
     /// Of the node on this machine.

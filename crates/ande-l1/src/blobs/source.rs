@@ -37,8 +37,7 @@ impl BlobSource {
     /// # Errors
     /// When no HTTP client can be made.
     pub fn new(client: L1Client, beacons: Vec<Url>, timeout: Duration) -> Result<Self, L1Error> {
-        let http = ande_http_client::builder(&beacons, timeout)
-            .timeout(timeout)
+        let http = ande_http_client::within(&beacons, timeout)
             .redirect(reqwest::redirect::Policy::none())
             .build()
             .map_err(|error| L1Error::Blobs(format!("no HTTP client: {}", error.without_url())))?;

@@ -62,6 +62,6 @@ pub(super) fn local_provider(config: &NodeConfig) -> Result<RootProvider> {
 
 /// Members reach each other without the proxy of the environment.
 pub(super) fn provider_of(member: Url) -> Result<RootProvider> {
-    let http = crate::nodes::direct_client(Duration::from_secs(60))?;
+    let http = crate::nodes::direct_client(ande_http_client::RPC_ANSWER)?;
     Ok(ProviderBuilder::default().connect_reqwest(http, member))
 }

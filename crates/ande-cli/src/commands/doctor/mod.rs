@@ -69,12 +69,8 @@ impl DoctorArgs {
             files::stored_chain(config, genesis, findings).await;
         }
         // With a proxy where the node uses one.
-        let client_for = |urls| {
-            ande_http_client::builder(urls, self.timeout)
-                .timeout(self.timeout)
-                .build()
-                .unwrap_or_default()
-        };
+        let client_for =
+            |urls| ande_http_client::within(urls, self.timeout).build().unwrap_or_default();
         let direct = direct_client(self.timeout).unwrap_or_default();
         let status = network::running(&direct, config, &keys).await;
         let running = status.is_some();
