@@ -61,30 +61,39 @@ pub(crate) fn has_nextest() -> bool {
 /// Installs the packages of missing programs where that is possible without asking anybody.
 ///
 /// # Errors
-/// Elsewhere on Debian: the one line that installs them. On other systems what needs a missing
-/// program is left out or fails by itself, so they are only named.
+/// Elsewhere on Debian: the one line that installs them. What a system has no package for is
+/// only named: what needs it is left out or fails by itself.
 fn install(tools: &[Tool]) -> Result<()> {
     let missing: Vec<&Tool> = tools.iter().filter(|(program, _)| !installed(program)).collect();
     if missing.is_empty() {
         return Ok(());
     }
-    let packages: Vec<&str> = missing.iter().map(|(_, package)| *package).collect();
-    let line = format!("apt-get install -y --no-install-recommends {}", packages.join(" "));
-    if !installed("apt-get") {
-        let programs: Vec<&str> = missing.iter().map(|(program, _)| *program).collect();
+    let is_root = succeeds("sh", &["-c", "test $(id -u) = 0"]);
+    if is_root && installed("apt-get") {
+        step("read the lists of packages", Command::new("apt-get").args(["update", "-q"]))?;
+    }
+    let (offered, others): (Vec<Tool>, Vec<Tool>) = missing
+        .into_iter()
+        .partition(|(_, package)| succeeds("apt-get", &["install", "-s", package]));
+    if !others.is_empty() {
+        let programs: Vec<&str> = others.iter().map(|(program, _)| *program).collect();
         println!(
             "    not installed, what needs them is left out or fails: {}",
             programs.join(", ")
         );
+    }
+    if offered.is_empty() {
         return Ok(());
     }
-    if !succeeds("sh", &["-c", "test $(id -u) = 0"]) {
+    let packages: Vec<&str> = offered.iter().map(|(_, package)| *package).collect();
+    let line = format!("apt-get install -y --no-install-recommends {}", packages.join(" "));
+    if !is_root {
         bail!("programs are missing; install them with\n\n    sudo {line}\n\nand run this again");
     }
     step(
         &format!("install {}", packages.join(", ")),
         Command::new("sh")
-            .args(["-c", &format!("apt-get update -q && {line} -q")])
+            .args(["-c", &format!("{line} -q")])
             .env("DEBIAN_FRONTEND", "noninteractive"),
     )
 }
