@@ -36,7 +36,7 @@ pub(super) fn config(engine: &BftConfig) -> Config {
         },
         idle_connection_timeout: Duration::from_secs(15 * 60),
         pubsub_protocol: PubSubProtocol::GossipSub,
-        gossipsub: gossip(engine.block_time),
+        gossipsub: mesh(engine.block_time),
         pubsub_max_size: 4 << 20,
         // What the codec would refuse is not even buffered.
         pubsub_max_size_per_topic: PubSubMaxSizePerTopic {
@@ -69,7 +69,7 @@ pub(super) fn config(engine: &BftConfig) -> Config {
 /// Who publishes sends to all. What a broken link or a hostile proposer keeps from a validator must reach it
 /// before its own turn. With slow blocks it can ask for that; with fast ones a mesh passes everything on, which
 /// brings each message up to seven times.
-fn gossip(block_time: Duration) -> GossipSubConfig {
+fn mesh(block_time: Duration) -> GossipSubConfig {
     let mesh = GossipSubConfig { enable_flood_publish: true, ..GossipSubConfig::default() };
     if block_time < SLOW_BLOCKS {
         return mesh;
@@ -93,8 +93,8 @@ mod tests {
 
     #[test]
     fn only_fast_blocks_have_a_mesh() {
-        assert!(gossip(SLOW_BLOCKS / 2).mesh_n_low > 1);
-        let slow = gossip(SLOW_BLOCKS);
+        assert!(mesh(SLOW_BLOCKS / 2).mesh_n_low > 1);
+        let slow = mesh(SLOW_BLOCKS);
         assert!(slow.mesh_n == 0 && slow.mesh_n_high >= 3 && slow.enable_flood_publish);
     }
 }

@@ -1,9 +1,10 @@
 //! The validators' network: the protocols of the engine library, over connections that this module makes.
 //!
 //! The library's own loop speaks with a stranger until that says who it is, keeps dead connections, and gives up dialling.
-//! What goes over the wire is the same.
+//! What goes over the wire is the same, also with our own settings of [`gossip`].
 
 mod config;
+mod gossip;
 mod key_proofs;
 mod peers;
 mod swarm;

@@ -13,9 +13,11 @@ use libp2p::{
 };
 use malachitebft_metrics::Registry;
 use malachitebft_network::{
-    BoxError, Config, NetworkIdentity,
+    BoxError, Config, NetworkIdentity, PubSubProtocol,
     behaviour::{self as library, NetworkEvent},
 };
+
+use super::gossip::gossip;
 
 pub(super) type Swarm = libp2p::Swarm<Behaviour>;
 
@@ -24,7 +26,9 @@ pub(super) type Swarm = libp2p::Swarm<Behaviour>;
 pub(super) struct Behaviour {
     /// Comes first, so that no protocol learns of a connection that it refuses.
     pub listed: allow_block_list::Behaviour<AllowedPeers>,
+    /// All but gossip.
     pub protocols: library::Behaviour,
+    pub gossip: library::GossipsubBehaviour,
 }
 
 /// A swarm that listens, and lets nobody in yet.
@@ -33,7 +37,9 @@ pub(super) fn listen(
     identity: &NetworkIdentity,
     registry: &mut Registry,
 ) -> Result<Swarm, BoxError> {
-    let mut protocols = library::Behaviour::new_with_metrics(config, identity, registry)?;
+    let without_gossip = Config { pubsub_protocol: PubSubProtocol::Broadcast, ..config.clone() };
+    let mut protocols = library::Behaviour::new_with_metrics(&without_gossip, identity, registry)?;
+    let gossip = gossip(config, &identity.keypair, registry)?;
     let proof = identity.validator.as_ref().and_then(|validator| validator.proof_bytes.clone());
     if let Some((proofs, proof)) = protocols.validator_proof.as_mut().zip(proof) {
         proofs.set_proof(proof);
@@ -46,7 +52,7 @@ pub(super) fn listen(
         .with_tokio()
         .with_other_transport(|_| transport)?
         .with_bandwidth_metrics(registry)
-        .with_behaviour(|_| Behaviour { listed: Default::default(), protocols })?
+        .with_behaviour(|_| Behaviour { listed: Default::default(), protocols, gossip })?
         .with_swarm_config(|it| it.with_idle_connection_timeout(config.idle_connection_timeout))
         .build();
     swarm.listen_on(config.listen_addr.clone())?;

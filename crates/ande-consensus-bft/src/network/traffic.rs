@@ -23,7 +23,7 @@ use tracing::{Instrument as _, debug, error, warn};
 
 use super::{
     peers::Peers,
-    swarm::{self, Swarm},
+    swarm::{self, Behaviour, Swarm},
 };
 
 /// The library's, on which dashboards rely.
@@ -40,11 +40,6 @@ pub(super) fn start(
 ) -> Result<Handle, BoxError> {
     let mut swarm =
         registry.with_prefix(METRICS_PREFIX, |it| swarm::listen(&config, identity, it))?;
-    if let Some(gossip) = swarm.behaviour_mut().protocols.gossipsub.as_mut() {
-        for channel in Channel::consensus() {
-            gossip.subscribe(&channel.to_gossipsub_topic(&config.channel_names))?;
-        }
-    }
     let me = engine_id(swarm.local_peer_id());
     let mut traffic = Traffic {
         peers: Peers::new(peers, &mut swarm),
@@ -90,11 +85,10 @@ impl Traffic {
     }
 
     fn obey(&mut self, order: CtrlMsg) {
-        let (protocols, names) =
-            (&mut self.swarm.behaviour_mut().protocols, &self.config.channel_names);
+        let Behaviour { protocols, gossip, .. } = self.swarm.behaviour_mut();
+        let names = &self.config.channel_names;
         match order {
             CtrlMsg::Publish(channel, data) => {
-                let Some(gossip) = protocols.gossipsub.as_mut() else { return };
                 match gossip.publish(channel.to_gossipsub_topic(names), data) {
                     // The node itself says when it lacks peers.
                     Ok(_) | Err(PublishError::NoPeersSubscribedToTopic) => {}
