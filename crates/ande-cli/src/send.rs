@@ -8,6 +8,7 @@ use alloy::{
     signers::local::PrivateKeySigner,
 };
 use ande_contracts::Reverted;
+use ande_l1::SPARE_GAS;
 use eyre::{Report, Result, bail, ensure};
 use serde::Serialize;
 
@@ -15,8 +16,6 @@ use crate::signed::Signed;
 
 /// How many nonces are tried. A node that posts batches with the same key takes one now and then.
 const NONCES: usize = 10;
-/// Gas beyond the estimate, for two new slots that a transaction writes because another one came first.
-const SPARE_GAS: u64 = 50_000;
 
 /// A transaction, as a command.
 #[derive(Debug, Serialize)]

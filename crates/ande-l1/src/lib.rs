@@ -67,8 +67,8 @@ pub use timing::{Timing, TimingError, check_timing};
 pub use tip::{BatchTip, read_tip};
 pub use trace::inner_calls;
 pub use tx::{
-    Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, TxConfig, TxError, TxManager,
-    TxOutcome, TxRequest, TxStatus, TxTurn, classify_refusal,
+    Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, SPARE_GAS, TxConfig, TxError,
+    TxManager, TxOutcome, TxRequest, TxStatus, TxTurn, classify_refusal,
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};
 pub use view::{ForcedView, L1View};

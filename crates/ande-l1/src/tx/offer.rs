@@ -7,7 +7,7 @@ use ande_store::{L1TxRow, L1TxState, StoreError};
 use tracing::{info, warn};
 
 use super::{
-    Fees, TxError, TxManager, TxRequest,
+    Fees, SPARE_GAS, TxError, TxManager, TxRequest,
     draft::{Draft, same_call},
     fees::calldata_floor,
     manager::Slot,
@@ -107,8 +107,7 @@ impl TxManager {
             None => {
                 let call = self.call(request);
                 match self.inner.client.estimate_gas(&call).await {
-                    // A fifth more: the state may change before the transaction runs.
-                    Ok(gas) => gas.saturating_add(gas / 5),
+                    Ok(gas) => gas.saturating_add(SPARE_GAS.max(gas / 5)),
                     Err(L1Error::Reverted(reverted)) => {
                         return Err(TxError::WouldRevert(reverted));
                     }

@@ -7,6 +7,10 @@ use ande_contracts::Reverted;
 
 use crate::BlobBundle;
 
+/// Gas beyond an estimate, for what a transaction has to do because another one came first. By `contracts/GAS.md` it is
+/// enough to launch the chain, to open an epoch with a changed set, and to take one of fifty seats.
+pub const SPARE_GAS: u64 = 300_000;
+
 /// A call to a contract.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TxRequest {

@@ -117,6 +117,28 @@ async fn a_transaction_is_journaled_mined_and_final() {
 }
 
 #[tokio::test]
+async fn a_transaction_may_cost_much_more_than_was_estimated() {
+    use alloy::{primitives::keccak256, sol_types::SolValue as _};
+    let setup = Setup::new().await;
+    let manager = setup.manager(quick());
+    let first = manager.send("new slot", &setup.approve(1)).await.unwrap();
+    setup.l1.automine(false).await;
+    let spend_it = async {
+        setup.broadcast("old slot").await;
+        let of_owner = keccak256((setup.sender.key.address(), U256::from(1)).abi_encode());
+        let slot = keccak256((setup.l1.consensus, of_owner).abi_encode());
+        setup
+            .l1
+            .rpc("anvil_setStorageAt", (setup.l1.token, slot, alloy::primitives::B256::ZERO))
+            .await;
+        setup.l1.mine(1).await;
+    };
+    let request = setup.approve(2);
+    let second = tokio::join!(manager.send("old slot", &request), spend_it).0.unwrap();
+    assert_eq!((second.status, second.gas_used), (TxStatus::Succeeded, first.gas_used));
+}
+
+#[tokio::test]
 async fn depth_is_waited_for() {
     let setup = Setup::new().await;
     let manager = setup.manager(TxConfig { confirmations: 3, ..quick() });

@@ -28,7 +28,7 @@ use crate::{
     config_file::ConfigFile,
     deployment::signer,
     output::{Output, note},
-    send::refused,
+    send::{refused, send_for_receipt},
 };
 
 #[derive(Debug, Args)]
@@ -295,7 +295,7 @@ impl Settle {
         account.send("approve the stake", call.into_transaction_request()).await?;
         let endpoint = member.endpoint.as_str().trim_end_matches('/').to_owned();
         let call = consensus.registerValidator(member.node_id.0, endpoint, stake);
-        account.send("registerValidator", call.into_transaction_request()).await.map(|_| ())
+        send_for_receipt(call, &signer(&key)).await.map(drop)
     }
 
     /// Names the contracts in the configuration of this node, unless they are there.

@@ -152,7 +152,7 @@ async fn variables(cluster: &TestCluster) -> Result<BTreeMap<&'static str, Strin
         ("CONSENSUS", addresses.consensus.to_string()),
         ("COORDINATOR", addresses.coordinator.to_string()),
         ("PEER_ID", keccak256(validator.address()).to_string()),
-        ("FEE", "0.0002ether".into()),
+        ("FEE", "100000000000000".into()),
         ("KEY", secret(&deployer)),
         ("OWNER", BANK_KEY.into()),
         ("TIME", (now() + 86_400).to_string()),
