@@ -13,6 +13,7 @@ use tokio::{
     sync::OwnedSemaphorePermit,
     time::Sleep,
 };
+use tokio_util::sync::CancellationToken;
 
 use crate::{Hangup, Unsent, header_timeout::Arrivals};
 
@@ -21,6 +22,11 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Bytes of answers above which a client must take some before it is heard again.
 const BACKLOG: usize = 1 << 20;
+
+/// The frame with which the library of WebSockets ends a session: code 1000, after which web3.js does not connect again.
+const NORMAL_CLOSURE: [u8; 4] = [0x88, 2, 0x03, 0xe8];
+/// The same with 1012.
+const SERVICE_RESTART: [u8; 4] = [0x88, 2, 0x03, 0xf4];
 
 /// A connection that counts as open until it is dropped, also after an upgrade.
 ///
@@ -33,6 +39,8 @@ pub(crate) struct Connection<S> {
     pub(crate) arrivals: Arrivals,
     pub(crate) unsent: Unsent,
     pub(crate) hangup: Hangup,
+    /// That of the server.
+    shutdown: CancellationToken,
     /// While an answer waits for the client to take it: until when.
     blocked: Option<Pin<Box<Sleep>>>,
     /// Who wanted to read meanwhile.
@@ -42,10 +50,27 @@ pub(crate) struct Connection<S> {
 }
 
 impl<S> Connection<S> {
-    pub(crate) fn new(stream: S, slot: OwnedSemaphorePermit, open: Gauge, unsent: Unsent) -> Self {
+    pub(crate) fn new(
+        stream: S,
+        slot: OwnedSemaphorePermit,
+        open: Gauge,
+        unsent: Unsent,
+        shutdown: CancellationToken,
+    ) -> Self {
         open.inc();
         let (arrivals, hangup, blocked, reader, failure) = Default::default();
-        Self { stream, open, _slot: slot, arrivals, unsent, hangup, blocked, reader, failure }
+        Self {
+            stream,
+            open,
+            _slot: slot,
+            arrivals,
+            unsent,
+            hangup,
+            shutdown,
+            blocked,
+            reader,
+            failure,
+        }
     }
 
     /// Notes whether a write had to wait, and fails it when that takes too long.
@@ -113,6 +138,9 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Connection<S> {
         cx: &mut Context<'_>,
         buf: &[u8],
     ) -> Poll<io::Result<usize>> {
+        let is_sent_away = buf == NORMAL_CLOSURE
+            && (self.shutdown.is_cancelled() || self.hangup.is_wanted(cx.waker()));
+        let buf = if is_sent_away { &SERVICE_RESTART } else { buf };
         let written = Pin::new(&mut self.stream).poll_write(cx, buf);
         self.wrote(cx, written)
     }
@@ -156,7 +184,16 @@ mod tests {
     fn connect(buffer: usize) -> (DuplexStream, Connection<DuplexStream>) {
         let (client, server) = tokio::io::duplex(buffer);
         let slot = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
-        (client, Connection::new(server, slot, Gauge::default(), AnswerBudget::new(0).client()))
+        (
+            client,
+            Connection::new(
+                server,
+                slot,
+                Gauge::default(),
+                AnswerBudget::new(0).client(),
+                CancellationToken::new(),
+            ),
+        )
     }
 
     #[tokio::test]

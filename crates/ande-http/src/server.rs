@@ -100,7 +100,13 @@ impl<A: Answer> Server<A> {
             };
             // Answers are small and complete; waiting for more to send costs 40 ms.
             let _ = stream.set_nodelay(true);
-            let connection = Connection::new(stream, slot, self.open.clone(), self.budget.client());
+            let connection = Connection::new(
+                stream,
+                slot,
+                self.open.clone(),
+                self.budget.client(),
+                self.shutdown.clone(),
+            );
             tasks.spawn(self.clone().serve(connection));
         }
     }

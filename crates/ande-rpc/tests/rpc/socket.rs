@@ -118,10 +118,10 @@ async fn sessions_count_as_connections_and_end_with_the_node() {
     socket.call("eth_chainId", json!([])).await;
     assert_eq!(node.metrics.rpc_connections.get(), 1);
     node.stop.cancel();
-    let (opcode, _) = tokio::time::timeout(Duration::from_secs(30), async {
+    let code = tokio::time::timeout(Duration::from_secs(30), async {
         loop {
             match socket.frame().await {
-                Ok((8, payload)) => return (8, payload),
+                Ok((8, payload)) => return payload,
                 Ok(_) => {}
                 Err(error) => panic!("closed without a close frame: {error}"),
             }
@@ -129,7 +129,7 @@ async fn sessions_count_as_connections_and_end_with_the_node() {
     })
     .await
     .unwrap();
-    assert_eq!(opcode, 8);
+    assert_eq!(code, 1012_u16.to_be_bytes(), "clients connect again");
     drop(socket);
     tokio::time::timeout(Duration::from_secs(30), &mut node.public).await.unwrap().unwrap();
     let metrics = node.metrics.clone();
