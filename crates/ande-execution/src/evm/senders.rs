@@ -65,7 +65,7 @@ pub(crate) fn all_of(
     all.map_err(|(hash, reason)| format!("transaction {hash}: {reason}"))
 }
 
-fn decode(hash: B256, raw: Bytes, sender: Option<Address>) -> Result<Candidate, String> {
+pub(super) fn decode(hash: B256, raw: Bytes, sender: Option<Address>) -> Result<Candidate, String> {
     if !is_allowed_length(raw.len()) {
         return Err(format!("a transaction cannot have {} bytes", raw.len()));
     }

@@ -2,7 +2,7 @@
 
 use alloy_consensus::Header;
 use alloy_evm::{Evm as _, EvmFactory as _, IntoTxEnv as _, eth::EthEvmFactory};
-use alloy_primitives::Bytes;
+use alloy_primitives::{Bytes, keccak256};
 use alloy_rpc_types_trace::geth::{GethDebugTracingOptions, GethTrace, TraceResult};
 use revm::context::TxEnv;
 use revm_inspectors::tracing::{DebugInspector, TraceLimits, TransactionContext};
@@ -11,7 +11,7 @@ use super::{
     CallError, CallRequest, EvmReader,
     call::Message,
     overlay::{Overlay, commit, prepare_block},
-    senders::{Candidate, NoSenders, candidates},
+    senders::{Candidate, decode},
     trace_budget::{Budget, MAX_TRACE_BYTES},
     words,
 };
@@ -56,16 +56,17 @@ impl EvmReader {
             return Err(CallError::Invalid("transaction not found".into()));
         }
         let last = only.map_or(transactions.len(), |index| index + 1);
-        let all = candidates(&transactions[..last].iter().cloned().collect(), &NoSenders);
         let block_hash = header.hash_slow();
         let env = self.chain.spec(header.timestamp).env(header);
         let mut database = Overlay::new(self.chain.database(self.chain.state(before)?));
         prepare_block(&self.chain, header, &mut database)?;
         let mut tracer = Tracer::new(options)?;
         let mut traces = Vec::new();
-        for (index, candidate) in all.into_iter().enumerate() {
-            let Candidate { hash, tx, .. } =
-                candidate.map_err(|(hash, reason)| words::not_repeatable(&hash, &reason))?;
+        for (index, raw) in transactions[..last].iter().enumerate() {
+            // On this thread: blocks wait for the pool of all cores.
+            let hash = keccak256(raw);
+            let Candidate { tx, .. } = decode(hash, raw.clone(), None)
+                .map_err(|reason| words::not_repeatable(&hash, &reason))?;
             let tx: TxEnv = (&tx).into_tx_env();
             if only.is_some_and(|only| only != index) {
                 let mut evm = EthEvmFactory::default().create_evm(&mut database, env.clone());
