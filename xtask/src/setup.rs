@@ -72,9 +72,11 @@ fn install(tools: &[Tool]) -> Result<()> {
     if is_root && installed("apt-get") {
         step("read the lists of packages", Command::new("apt-get").args(["update", "-q"]))?;
     }
-    let (offered, others): (Vec<Tool>, Vec<Tool>) = missing
-        .into_iter()
-        .partition(|(_, package)| succeeds("apt-get", &["install", "-s", package]));
+    let offers = |package: &str| succeeds("apt-get", &["install", "-s", package]);
+    // Every list of packages has this one.
+    let has_no_lists = installed("apt-get") && !offers("hello");
+    let (offered, others): (Vec<Tool>, Vec<Tool>) =
+        missing.into_iter().partition(|(_, package)| has_no_lists || offers(package));
     if !others.is_empty() {
         let programs: Vec<&str> = others.iter().map(|(program, _)| *program).collect();
         println!(
@@ -88,7 +90,9 @@ fn install(tools: &[Tool]) -> Result<()> {
     let packages: Vec<&str> = offered.iter().map(|(_, package)| *package).collect();
     let line = format!("apt-get install -y --no-install-recommends {}", packages.join(" "));
     if !is_root {
-        bail!("programs are missing; install them with\n\n    sudo {line}\n\nand run this again");
+        bail!(
+            "programs are missing; install them with\n\n    sudo apt-get update && sudo {line}\n\nand run this again"
+        );
     }
     step(
         &format!("install {}", packages.join(", ")),

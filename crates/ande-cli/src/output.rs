@@ -62,11 +62,11 @@ fn visible(c: char) -> char {
 }
 
 /// What the user should know beside the answer, without the keys of endpoints.
-#[allow(clippy::print_stderr, reason = "notes belong on standard error")]
 pub(crate) fn note(text: &str) {
     // It may quote an endpoint.
     let lines: Vec<String> = ande_node::without_secrets(text).lines().map(printable).collect();
-    eprintln!("ande: {}", lines.join("\n"));
+    // The work goes on when nobody reads.
+    let _ = writeln!(std::io::stderr(), "ande: {}", lines.join("\n"));
 }
 
 /// Columns of text, each as wide as its widest cell; the last one is not padded.

@@ -1,6 +1,7 @@
 //! Command line of the node and its exit codes.
 
 use std::{
+    io::Write as _,
     path::PathBuf,
     process::ExitCode,
     sync::atomic::{AtomicUsize, Ordering},
@@ -185,16 +186,14 @@ fn check_only(config: &NodeConfig) -> Result<(), NodeError> {
     Ok(())
 }
 
-/// Prints what an operator should know before there is a log.
-#[allow(clippy::print_stderr, reason = "logging is not installed yet")]
+/// Prints what an operator should know while there may be no log. A full disk changes neither start nor exit code.
 fn say(remarks: &[String]) {
     for remark in remarks {
-        eprintln!("ande-node: {remark}");
+        let _ = writeln!(std::io::stderr(), "ande-node: {remark}");
     }
 }
 
 /// Prints an error with its causes, once.
-#[allow(clippy::print_stderr, reason = "logging may not be installed yet")]
 fn report(error: &NodeError) {
-    eprintln!("ande-node: {}", crate::without_secrets(&with_causes(error)));
+    say(&[crate::without_secrets(&with_causes(error))]);
 }

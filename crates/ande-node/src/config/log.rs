@@ -46,6 +46,8 @@ impl Checker {
         if raw.filter.trim().is_empty() {
             raw.filter = RawLog::default().filter;
         }
+        // The library would take a space for part of a name, and log nothing of the rest.
+        raw.filter = raw.filter.split(',').map(str::trim).collect::<Vec<_>>().join(",");
         let words = || raw.filter.split(',').filter(|word| !word.is_empty() && !word.contains('='));
         if !words().any(|word| word.parse::<LevelFilter>().is_ok())
             && !raw.filter.split(',').any(|directive| directive.starts_with("ande"))
@@ -68,6 +70,14 @@ mod tests {
     use std::path::Path;
 
     use super::*;
+
+    #[test]
+    fn a_filter_may_have_spaces() {
+        let mut raw = crate::config::usable();
+        raw.log.filter = "ande_l1=debug, info ".into();
+        let config = crate::config::NodeConfig::check(raw, Path::new("."), None).unwrap();
+        assert_eq!(config.log.filter, "ande_l1=debug,info");
+    }
 
     #[test]
     fn the_modules_that_repeat_themselves_exist() {
