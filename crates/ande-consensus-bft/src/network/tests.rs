@@ -4,8 +4,11 @@ use std::{net::SocketAddr, time::Duration};
 
 use ande_primitives::NodeKey;
 use bytes::Bytes;
+use futures::StreamExt as _;
+use libp2p::{gossipsub, swarm::SwarmEvent};
 use malachitebft_network::{
     Channel, Config, Event, PeerIdExt as _,
+    behaviour::{Behaviour, NetworkEvent::GossipSub},
     handle::{CtrlHandle, RecvHandle},
 };
 use malachitebft_sync::RawMessage;
@@ -158,6 +161,46 @@ async fn the_first_release_is_understood_whoever_dials() {
         talk(&mut ours, &mut theirs).await;
         talk(&mut theirs, &mut ours).await;
     }
+}
+
+/// With other ids it would ask for every message again, and wait for it for ever.
+#[tokio::test]
+async fn a_message_has_the_id_that_the_first_release_gives_it() {
+    let nodes = [Node::new(1), Node::new(2)];
+    let (configs, mut registry) =
+        (nodes.each_ref().map(|it| config::config(&it.0)), Default::default());
+    let [mut new, mut old] =
+        [0, 1].map(|at| swarm::listen(&configs[at], &nodes[at].identity(), &mut registry).unwrap());
+    let mut library =
+        Behaviour::new_with_metrics(&configs[1], &nodes[1].identity(), &mut registry).unwrap();
+    std::mem::swap(&mut old.behaviour_mut().gossip, library.gossipsub.as_mut().unwrap());
+    new.behaviour_mut().listed.allow_peer(*old.local_peer_id());
+    old.behaviour_mut().listed.allow_peer(*new.local_peer_id());
+    old.dial(configs[0].listen_addr.clone()).unwrap();
+    let mut sent = Vec::new();
+    let heard = async {
+        loop {
+            let event = tokio::select! {
+                event = old.select_next_some() => event,
+                event = new.select_next_some() => event,
+            };
+            match event {
+                SwarmEvent::Behaviour(GossipSub(gossipsub::Event::Subscribed {
+                    topic, ..
+                })) => {
+                    sent.push(old.behaviour_mut().gossip.publish(topic, DATA).unwrap());
+                }
+                SwarmEvent::Behaviour(GossipSub(gossipsub::Event::Message {
+                    message_id, ..
+                })) => {
+                    return message_id;
+                }
+                _ => {}
+            }
+        }
+    };
+    let heard = tokio::time::timeout(PATIENCE, heard).await.unwrap();
+    assert!(sent.contains(&heard));
 }
 
 #[tokio::test]
