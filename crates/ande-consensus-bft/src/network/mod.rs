@@ -3,6 +3,7 @@
 //! The library's own loop speaks with a stranger until that says who it is, keeps dead connections, and gives up dialling.
 //! What goes over the wire is the same, also with our own settings of [`gossip`].
 
+mod census;
 mod config;
 mod gossip;
 mod key_proofs;

@@ -1,6 +1,10 @@
 //! Our connections beside those of the library's own loop, which the first release has.
 
-use std::{net::SocketAddr, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::SocketAddr,
+    time::{Duration, Instant},
+};
 
 use ande_primitives::NodeKey;
 use bytes::Bytes;
@@ -28,12 +32,39 @@ struct Node(BftConfig);
 impl Node {
     fn new(seed: u8) -> Self {
         let (listen, node_key) = (unused(), NodeKey::from_seed(&[seed; 32]));
-        Self(BftConfig { listen, node_key, ..crate::config::tests::config() })
+        // Fast blocks have a mesh.
+        Self(BftConfig {
+            listen,
+            node_key,
+            block_time: Duration::from_millis(200),
+            ..crate::config::tests::config()
+        })
     }
 
     fn identity(&self) -> NetworkIdentity {
         let keys = keypair(&self.0.node_key).unwrap();
         NetworkIdentity::new_validator("node".into(), keys, String::new(), DATA)
+    }
+
+    /// Its metrics have its port for a name.
+    fn registry(&self) -> SharedRegistry {
+        SharedRegistry::global().with_moniker(self.0.listen.port().to_string())
+    }
+
+    /// Its series of the network's own metrics, with the names of their labels, and their values.
+    fn metrics(&self) -> BTreeMap<String, String> {
+        let (text, own) =
+            (crate::export_metrics(), format!("moniker=\"{}\"", self.0.listen.port()));
+        let is_of_loop = |line: &&str| {
+            let mut of_protocols = ["libp2p", "gossipsub", "broadcast"].iter();
+            line.contains(&own) && !of_protocols.any(|it| line.contains(&format!("network_{it}")))
+        };
+        let series = |line: &str| {
+            let (series, value) = line.rsplit_once(' ').unwrap();
+            let names = series.split(['{', ',']).map(|part| part.split('=').next().unwrap());
+            (Vec::from_iter(names.collect::<BTreeSet<_>>()).join(" "), value.to_owned())
+        };
+        text.lines().filter(is_of_loop).map(series).collect()
     }
 
     fn at(&self, address: impl ToString) -> PeerAddress {
@@ -43,8 +74,7 @@ impl Node {
 
     fn start(&self, peers: &watch::Sender<Vec<PeerAddress>>) -> Handle {
         let config = config::config(&self.0);
-        traffic::start(config, &self.identity(), peers.subscribe(), SharedRegistry::global())
-            .unwrap()
+        traffic::start(config, &self.identity(), peers.subscribe(), &self.registry()).unwrap()
     }
 
     /// On the library's loop, which takes `other` to be at `address`.
@@ -53,8 +83,7 @@ impl Node {
         let persistent_peers = vec![swarm::multiaddr(address).with_p2p(other).unwrap()];
         let mut config = Config { persistent_peers, ..config::config(&self.0) };
         config.discovery.persistent_peers_only = true;
-        let registry = SharedRegistry::global().clone();
-        malachitebft_network::spawn(self.identity(), config, registry).await.unwrap()
+        malachitebft_network::spawn(self.identity(), config, self.registry()).await.unwrap()
     }
 }
 
@@ -160,6 +189,25 @@ async fn the_first_release_is_understood_whoever_dials() {
         meet(&mut theirs.0).await;
         talk(&mut ours, &mut theirs).await;
         talk(&mut theirs, &mut ours).await;
+
+        // Of two that are connected only the history differs, and who has dialled whom.
+        let is_alike = || {
+            let [mut ours, mut theirs] = [new.metrics(), old.metrics()];
+            let has_all = ours.keys().eq(theirs.keys());
+            for metrics in [&mut ours, &mut theirs] {
+                metrics.retain(|series, _| !series.contains("bound") && !series.contains("total"));
+            }
+            (
+                has_all && ours == theirs && ours.keys().any(|it| it.contains("mesh_membership")),
+                ours,
+                theirs,
+            )
+        };
+        let deadline = Instant::now() + PATIENCE;
+        while let (false, ours, theirs) = is_alike() {
+            assert!(Instant::now() < deadline, "{ours:#?} {theirs:#?}");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! The task that sends what the engine orders, and tells it what comes in.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 use ande_consensus::PeerAddress;
 use futures::StreamExt as _;
@@ -22,12 +22,11 @@ use tokio::sync::{mpsc, watch};
 use tracing::{Instrument as _, debug, error, warn};
 
 use super::{
-    peers::Peers,
+    census::{Census, METRICS_PREFIX},
+    peers::{Due, Peers},
     swarm::{self, Behaviour, Swarm},
 };
 
-/// The library's, on which dashboards rely.
-const METRICS_PREFIX: &str = "malachitebft_network";
 /// Orders and events on their way between the task and the actor.
 const QUEUE: usize = 32;
 
@@ -44,9 +43,9 @@ pub(super) fn start(
     let mut traffic = Traffic {
         peers: Peers::new(peers, &mut swarm),
         swarm,
+        census: Census::new(&config, identity, registry),
         config,
         metrics: registry.with_prefix(METRICS_PREFIX, Metrics::new),
-        identified: HashSet::new(),
         answers: HashMap::new(),
     };
     traffic.ask_for_statuses();
@@ -60,8 +59,7 @@ struct Traffic {
     config: Config,
     peers: Peers,
     metrics: Metrics,
-    /// Those that have said that they are of this chain. The engine takes these for connected.
-    identified: HashSet<PeerId>,
+    census: Census,
     /// Where the answers to requests for blocks go.
     answers: HashMap<InboundRequestId, ResponseChannel>,
 }
@@ -79,7 +77,12 @@ impl Traffic {
                     None | Some(CtrlMsg::Shutdown) => return,
                     Some(order) => self.obey(order),
                 },
-                due = self.peers.due() => self.peers.act(due, &mut self.swarm),
+                due = self.peers.due() => {
+                    if matches!(due, Due::Tick) {
+                        self.census.show(&self.swarm.behaviour().gossip, &self.config.channel_names);
+                    }
+                    self.peers.act(due, &mut self.swarm);
+                }
             }
         }
     }
@@ -115,13 +118,20 @@ impl Traffic {
             CtrlMsg::ValidatorProofVerified { peer_id, result, .. } if !result.is_valid() => {
                 self.disconnect(peer_id.to_libp2p(), "the proof of its key is wrong");
             }
-            // For scores and lists of the library's loop.
+            CtrlMsg::ValidatorProofVerified { peer_id, public_key: Some(key), .. }
+                if self.swarm.is_connected(&peer_id.to_libp2p()) =>
+            {
+                self.census.keys.insert(peer_id.to_libp2p(), key);
+            }
+            CtrlMsg::UpdateValidatorSet(validators) => self.census.validators = validators,
+            // Nobody here asks for the state of the library's loop, or changes its list.
             _ => {}
         }
     }
 
     fn on_swarm(&mut self, event: SwarmEvent<NetworkEvent>) -> Option<Event> {
         self.metrics.record(&event);
+        self.census.note(&event);
         match event {
             SwarmEvent::Behaviour(event) => return self.on_protocol(event),
             SwarmEvent::NewListenAddr { address, .. } => return Some(Event::Listening(address)),
@@ -137,7 +147,6 @@ impl Traffic {
                 }
                 if num_established == 0 {
                     self.peers.key_proofs.forget(&peer_id);
-                    self.identified.remove(&peer_id);
                     // Also of one that never said who it is: the engine may have its status.
                     return Some(Event::PeerDisconnected(engine_id(&peer_id)));
                 }
@@ -193,7 +202,8 @@ impl Traffic {
             self.disconnect(peer, "it is of another chain");
             return None;
         }
-        let is_new = self.swarm.is_connected(&peer) && self.identified.insert(peer);
+        let is_new =
+            self.swarm.is_connected(&peer) && self.census.identify(peer, &info.agent_version);
         is_new.then(|| Event::PeerConnected(engine_id(&peer)))
     }
 
