@@ -15,6 +15,8 @@ const PASSABLE: u32 = u64::BITS;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct RoundTimeouts {
     base: LinearTimeouts,
+    /// How long the proposer of the first round was waited for before the height started.
+    waited: Duration,
     passed: u64,
 }
 
@@ -23,6 +25,7 @@ impl RoundTimeouts {
     /// while the height is open gets its next round.
     pub(crate) fn new(
         base: LinearTimeouts,
+        waited: Duration,
         proposers: usize,
         is_gone: impl Fn(Round) -> bool,
     ) -> Self {
@@ -30,7 +33,7 @@ impl RoundTimeouts {
         let passed = (0..rounds)
             .filter(|round| is_gone(Round(*round)))
             .fold(0, |passed, round| passed | 1 << round);
-        Self { base, passed }
+        Self { base, waited, passed }
     }
 
     /// How long a round waits for its proposer.
@@ -50,6 +53,9 @@ impl Timeouts<Ctx> for RoundTimeouts {
         let is_passed = timeout.round.as_u32().is_some_and(|round| self.is_passed(Round(round)));
         match timeout.kind {
             TimeoutKind::Propose | TimeoutKind::Precommit if is_passed => Duration::ZERO,
+            TimeoutKind::Propose if timeout.round.as_u32() == Some(0) => {
+                self.base.duration_for(timeout).saturating_sub(self.waited)
+            }
             _ => self.base.duration_for(timeout),
         }
     }
@@ -64,7 +70,7 @@ mod tests {
     #[test]
     fn who_is_gone_is_not_waited_for_once() {
         let base = LinearTimeouts::default();
-        let timeouts = RoundTimeouts::new(base, 3, |round| round.0 % 3 == 1);
+        let timeouts = RoundTimeouts::new(base, Duration::ZERO, 3, |round| round.0 % 3 == 1);
         for (round, is_passed) in [(0, false), (1, true), (2, false), (4, false), (100, false)] {
             let round = EngineRound::new(round);
             for timeout in [Timeout::propose(round), Timeout::precommit(round)] {
@@ -74,5 +80,13 @@ mod tests {
             let votes = Timeout::prevote(round);
             assert_eq!(timeouts.duration_for(votes), base.duration_for(votes));
         }
+    }
+
+    #[test]
+    fn what_was_waited_before_the_height_counts_in_its_first_round() {
+        let (base, waited) = (LinearTimeouts::default(), Duration::from_millis(200));
+        let timeouts = RoundTimeouts::new(base, waited, 3, |_| false);
+        assert_eq!(timeouts.proposer_wait(Round(0)), base.propose - waited);
+        assert_eq!(timeouts.proposer_wait(Round(1)), base.propose + base.propose_delta);
     }
 }

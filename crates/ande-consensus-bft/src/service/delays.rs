@@ -61,6 +61,12 @@ impl Delays {
     }
 }
 
+/// How much sooner than the proposer a validator may be ready: one that has caught up makes no pause between blocks. Had
+/// it started the height, it would wait for the whole timeout if the proposer left meanwhile.
+pub(super) fn head_start(config: &BftConfig) -> Duration {
+    config.block_time.min(config.propose_timeout / 2)
+}
+
 /// Pause between two signs of life of a proposer at work, where a majority decides.
 pub(super) fn call_interval(config: &BftConfig) -> Duration {
     granted(config) / 2

@@ -4,6 +4,9 @@
 //! same time and start the height when they hear it. They pass a proposer over, without a timeout,
 //! when its connection has closed, or when it is silent for much longer than proposers lately were.
 //!
+//! A validator that does not know how long proposers take listens for a while too, and then starts the height with
+//! what is left of the timeout.
+//!
 //! Where a majority decides they go on listening until its block is there, and the proposer says again
 //! and again that it is at work.
 
@@ -19,7 +22,7 @@ use tracing::debug;
 
 use super::{
     Service,
-    delays::Delays,
+    delays::{Delays, head_start},
     state::{Report, StartPort},
 };
 use crate::{BftConfig, timeouts::RoundTimeouts, wire::Pass};
@@ -202,13 +205,14 @@ impl Service {
             && self.bears_silence()
     }
 
-    /// Whether the proposer is not given up yet. If so, a report comes when it may be.
+    /// Whether we still listen for the proposer. If so, a report comes when that may end.
     fn bears_silence(&mut self) -> bool {
         let Proposers { awaited: Some(awaited), delays, .. } = &self.state.proposers else {
             return false;
         };
         let config = &self.shared.config;
-        let patience = delays.patience(config, awaited.quorum);
+        let at_first = awaited.heard.is_none().then(|| head_start(config));
+        let patience = delays.patience(config, awaited.quorum).or(at_first);
         let left = patience.and_then(|patience| awaited.left(patience, config));
         let (Some(left), false) = (left, self.is_gone(awaited.proposer)) else { return false };
         let height = awaited.height;
@@ -256,7 +260,9 @@ impl Service {
         let there = committee.members().iter().filter(|member| !self.is_gone(member.signer));
         let weight = there.map(|member| member.weight).sum();
         let decides = start.set.quorum.is_reached(weight, committee.total_weight());
-        RoundTimeouts::new(config.timeouts(), committee.proposers().len(), |round| {
+        let unheard = awaited.filter(|it| it.heard.is_none());
+        let waited = unheard.map_or(Duration::ZERO, |it| it.silence().min(head_start(config)));
+        RoundTimeouts::new(config.timeouts(), waited, committee.proposers().len(), |round| {
             let is_passed = round.0 < passed || decides && self.is_gone(start.proposer(round));
             if round == Round(0) { is_silent || is_passed && !has_block } else { is_passed }
         })

@@ -116,6 +116,33 @@ async fn a_height_goes_on_from_a_log_that_ends_with_zeros() {
     cluster.check();
 }
 
+/// As in a rolling restart: who has just caught up is ready before the block is due, and the proposer leaves before that.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_node_that_has_just_caught_up_waits_for_nobody_who_leaves() {
+    let (block_time, propose_timeout) = (Duration::from_secs(3), Duration::from_secs(40));
+    let options =
+        Options { block_time, propose_timeout, rotation_interval: 1_000, ..Options::four() };
+    let mut cluster = Cluster::new(factory(), options);
+    let proposer = cluster.scheduled(1);
+    let stay = [1, 2, 3].map(|step| (proposer + step) % 4);
+    let [first, second, late] = stay;
+    [proposer, first, second].into_iter().for_each(|index| cluster.start(index));
+    cluster.wait_height(&[proposer, first, second], 2).await;
+    cluster.start(late);
+    let tip = cluster.chain(first).tip().0;
+    let is_ready = |cluster: &Cluster| {
+        let view = cluster.view(late);
+        view.height.0 > tip && view.peers.len() == 3
+    };
+    cluster.wait_for("the late node to be ready for the next block", is_ready).await;
+    cluster.stop(proposer).await.unwrap();
+    tokio::time::timeout(propose_timeout / 2, cluster.wait_height(&stay, tip + 2))
+        .await
+        .expect("nobody waits for who has left");
+    cluster.stop_all().await;
+    cluster.check();
+}
+
 /// Two nodes without a vote tell all but the proposer that they have decided the next heights.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_resting_proposer_keeps_its_turn_when_peers_lie_about_their_heights() {
