@@ -10,22 +10,10 @@ use figment::{
 
 use super::{
     ConfigError, RawConfig,
+    foreign_variables::is_foreign,
     l2_variables::{self, L2Variables},
 };
 use crate::text_file::read_text;
-
-/// Variables with the prefix that are not configuration.
-const NOT_CONFIG: [&str; 8] = [
-    "config",
-    "failpoint",
-    "git_sha",
-    "target_cache",
-    // Where `ande` finds keys and passwords.
-    "owner_key_file",
-    "owner_keystore",
-    "password_file",
-    "keystore_password",
-];
 
 /// Sections that had another name once, and that name, which goes on working.
 pub(super) const OLDER_NAMES: [(&str, &str); 1] = [("execution_client", "engine")];
@@ -40,9 +28,8 @@ pub(super) fn layers(
         return Err(ConfigError::Missing(file.into()));
     }
     let text = read_text(file).map_err(|source| ConfigError::Read { file: file.into(), source })?;
-    let environment = Env::prefixed("ANDE_").ignore(&NOT_CONFIG);
     let environment =
-        environment.filter(|key| !is_service_link(key.as_str()) && !is_empty(key.as_str()));
+        Env::prefixed("ANDE_").filter(|key| !is_foreign(key.as_str()) && !is_empty(key.as_str()));
     let environment = environment.split("__");
     let retyped = retyped(environment.metadata(), environment.iter());
     let mut layers = Figment::from(Serialized::defaults(RawConfig::default()))
@@ -69,13 +56,6 @@ pub fn is_variable(name: &str) -> bool {
 /// A variable that is set to nothing says nothing: scripts make one of each `${NAME}` that is not set.
 fn is_empty(key: &str) -> bool {
     std::env::var_os(format!("ANDE_{key}")).is_some_and(|value| value.is_empty())
-}
-
-/// Whether Kubernetes or docker wrote the variable, for a service or a container called `ande`:
-/// `ANDE_PORT`, `ANDE_PORT_8545_TCP_ADDR`, `ANDE_SERVICE_HOST` and so on.
-fn is_service_link(key: &str) -> bool {
-    let key = key.to_ascii_lowercase();
-    key == "port" || ["port_", "service_", "env_"].iter().any(|start| key.starts_with(start))
 }
 
 /// A variable with a value of the type that its key takes.
@@ -264,15 +244,6 @@ mod tests {
             ("engine.url".to_owned(), Value::from("5")),
         ];
         assert_eq!(values, wanted);
-    }
-
-    #[test]
-    fn variables_of_kubernetes_and_docker_are_none_of_ours() {
-        for key in ["PORT", "PORT_8545_TCP_ADDR", "SERVICE_HOST", "SERVICE_PORT_RPC", "ENV_HOME"] {
-            assert!(is_service_link(key), "{key}");
-        }
-        let ours = ["NAME", "P2P__LISTEN", "RPC__LISTEN"];
-        assert!(ours.iter().all(|key| !is_service_link(key)));
     }
 
     #[test]

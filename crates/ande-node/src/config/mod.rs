@@ -16,6 +16,7 @@ mod evm;
 mod execution_client;
 mod explain;
 mod follow;
+mod foreign_variables;
 mod keys;
 mod l1;
 mod l2_variables;
