@@ -80,6 +80,12 @@ impl Gaps {
         self.0.sort_unstable();
     }
 
+    /// How many there are.
+    #[must_use]
+    pub const fn count(&self) -> usize {
+        self.0.len()
+    }
+
     /// The middle one.
     #[must_use]
     pub fn median(&self) -> Duration {
@@ -93,7 +99,7 @@ impl core::fmt::Display for Gaps {
         write!(
             f,
             "{} gaps: min {} ms, median {} ms, max {} ms",
-            self.0.len(),
+            self.count(),
             ms(self.0.first()),
             self.median().as_millis(),
             ms(self.0.last()),

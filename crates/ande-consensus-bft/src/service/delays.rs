@@ -40,7 +40,7 @@ impl Delays {
     /// long that only the timeout tells who is gone.
     pub(super) fn patience(&self, config: &BftConfig, quorum: QuorumFraction) -> Option<Duration> {
         let known = self.0.len();
-        let most = config.propose_timeout / 2;
+        let most = longest_wait(config);
         let (granted, needed, forgiven) = if quorum.is_majority() {
             (granted(config), 1, known / AWAY)
         } else {
@@ -64,7 +64,12 @@ impl Delays {
 /// How much sooner than the proposer a validator may be ready: one that has caught up makes no pause between blocks. Had
 /// it started the height, it would wait for the whole timeout if the proposer left meanwhile.
 pub(super) fn head_start(config: &BftConfig) -> Duration {
-    config.block_time.min(config.propose_timeout / 2)
+    config.block_time.min(longest_wait(config))
+}
+
+/// No silence is borne for longer before the height starts.
+fn longest_wait(config: &BftConfig) -> Duration {
+    config.propose_timeout / 2
 }
 
 /// Pause between two signs of life of a proposer at work, where a majority decides.

@@ -7,7 +7,8 @@ use eyre::{ContextCompat as _, Result, ensure};
 
 use crate::restarts::PATIENT_TIMEOUT;
 
-const OUTAGES: usize = 10;
+/// Fewest and most.
+const OUTAGES: [usize; 2] = [10, 30];
 /// The outages go on until so many have hit a proposer between two blocks.
 const BETWEEN_BLOCKS: usize = 3;
 const TPS: u32 = 50;
@@ -20,10 +21,12 @@ async fn proposer_killed_ten_times_under_load_loses_and_forks_nothing() -> Resul
     TestCluster::start(plan).await?.observed(async |cluster| {
         let load = cluster.load(TPS).await?;
         let watch = cluster.watch_height()?;
-        let (mut gaps, mut between_blocks) = (Gaps::default(), 0);
+        let mut gaps = Gaps::default();
         let mut outages = Vec::new();
-        while outages.len() < OUTAGES || between_blocks < BETWEEN_BLOCKS {
+        let [fewest, most] = OUTAGES;
+        while outages.len() < fewest || gaps.count() < BETWEEN_BLOCKS {
             let outage = outages.len() + 1;
+            ensure!(outage <= most, "{most} kills hit too few proposers between blocks: {gaps}");
             let victim = cluster.proposer().await?;
             let before = watch.height();
             let killed = Instant::now();
@@ -48,7 +51,6 @@ async fn proposer_killed_ten_times_under_load_loses_and_forks_nothing() -> Resul
             // One that dies in the middle of its turn may cost the timeout.
             if !in_turn {
                 gaps.push(gap);
-                between_blocks += 1;
             }
             outages.push((cluster.cluster().nodes()[victim].address(), before, top));
         }
