@@ -62,8 +62,8 @@ pub const REPLAY: [&str; 2] = ["replay-after-execute", "replay-after-commit"];
 
 /// Where `corrupt` makes a node faulty: a wrong balance, a validator that contradicts itself, a
 /// proposer that leaves the forced transactions out, a validator that takes them for messages of the
-/// bridge, one that votes down all proposers that weigh less than itself, or one that proposes the block of
-/// its second turn in its first.
+/// bridge and raises no alarm, one that votes down all proposers that weigh less than itself,
+/// or one that proposes the block of its second turn in its first.
 pub const FAULTS: [&str; 6] = [
     "execute-balance",
     "sign-twice",

@@ -15,7 +15,7 @@ use crate::{
     Coordinators, L1Block, L1Client, L1Error, L1View,
     beginning::read_beginning,
     eras::{EraSearch, keep_consumed},
-    forced::read_forced,
+    forced::{FORCED_PAGE, read_forced},
     log_span::is_throttled,
     read_set, read_tip,
     view::ForcedView,
@@ -26,8 +26,7 @@ const SETS_CHECKED_AT_START: u64 = 3;
 /// Sets read in one look. Those of an old chain take hours: longer than endpoints keep the state of a block, and meanwhile
 /// the node needs the rest of the view to get its first blocks.
 const SETS_PER_LOOK: u64 = 16;
-/// Entries of the forced queue stored together, and read in one look at the chain.
-const FORCED_PAGE: u64 = 32;
+/// Entries of the forced queue read in one look at the chain.
 const FORCED_PER_LOOK: u64 = 128;
 /// Time after which a look reads no further entry: the view stands still meanwhile, and posting with it.
 const FORCED_TIME: Duration = Duration::from_secs(10);

@@ -16,6 +16,9 @@ use ande_primitives::{Canonical as _, ForcedTransaction};
 
 use crate::{Coordinators, L1Block, L1Client, L1Error};
 
+/// Entries that are read and held together.
+pub const FORCED_PAGE: u64 = 32;
+
 /// Reads the entries `from..to` at `block`, which must be final. `previous` is the accumulator
 /// before `from`. The bytes are in events; the accumulator of the contract proves that they are the
 /// queued ones, in order, whoever answered. So many as `from..to` are read and held at once, fewer when
@@ -23,7 +26,7 @@ use crate::{Coordinators, L1Block, L1Client, L1Error};
 ///
 /// # Errors
 /// When the chain cannot be asked, or what it answers is not the queue.
-pub(crate) async fn read_forced(
+pub async fn read_forced(
     client: &L1Client,
     coordinators: &Coordinators,
     Range { start: from, end: to }: Range<u64>,

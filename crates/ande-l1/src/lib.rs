@@ -58,6 +58,7 @@ pub use coordinators::Coordinators;
 pub use deployment::{ContractConfig, ContractRelease, read_config};
 pub use endpoint::{Answer, EndpointStatus, Params, Standing};
 pub use error::{DeploymentError, L1Error, unless_refused};
+pub use forced::{FORCED_PAGE, read_forced};
 pub use forks::{AnnouncedFork, ContractForks, ForkContract};
 pub use log_span::LogSpan;
 pub use pace::Pace;

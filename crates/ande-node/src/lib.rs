@@ -6,6 +6,7 @@ pub mod config;
 mod contract_start;
 mod data_dir;
 mod data_layer;
+mod deposits;
 mod draft_dir;
 mod eras;
 mod error;
@@ -32,6 +33,7 @@ mod text_file;
 pub use ande_rpc::ERROR_CODES;
 pub use cli::{exit_codes, main, without_empty_variables};
 pub use cluster::{CLUSTER_ADDRESS, ClusterChange, known_clusters};
+pub use deposits::DepositCheck;
 pub use draft_dir::DataDirError;
 pub use error::{EXIT_CODES, NodeError};
 pub use fallback::{Agreement, agreement, last_named_height, propose_fallback, sign_fallback};
@@ -46,7 +48,7 @@ pub use phases::{ERA_ROOM, present};
 pub use probe::{
     check_celestia, check_client, check_client_secret, check_settlement, genesis_hash, remarks,
 };
-pub use restore::{Rebuilt, Restored, rebuild, restore};
+pub use restore::{Progress, Rebuilt, Restored, rebuild, restore};
 pub use secrets::without_secrets;
 pub use snapshot::{
     Exported, FormatError, Imported, Refusal, SnapshotError, export_snapshot, export_state,

@@ -15,6 +15,7 @@ use crate::{
     contract_start::begin_unguarded,
     data_dir::identity,
     data_layer,
+    deposits::{DepositCheck, check_deposits},
     draft_dir::{check_vacant, draft_of, publish},
     error::NodeError,
     execution::{self, Genesis},
@@ -46,6 +47,27 @@ pub struct Rebuilt {
     pub state_root: B256,
 }
 
+/// How far the work is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Progress {
+    /// Batches are read and executed.
+    Batches {
+        /// So many are.
+        done: u64,
+        /// Of so many.
+        all: u64,
+        /// Height of the last block.
+        height: u64,
+    },
+    /// The forced queue is read.
+    Entries {
+        /// So many are.
+        done: u64,
+        /// Of so many.
+        all: u64,
+    },
+}
+
 /// What a data directory was made of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Restored {
@@ -56,7 +78,7 @@ pub struct Restored {
     pub later_batches: u64,
 }
 
-/// Makes the data directory of a configuration as [`rebuild`] does. After an interruption the next
+/// Makes the data directory of a configuration as [`rebuild`] does, and leaves the deposits to the node. After an interruption the next
 /// call goes on where this one was. Of a chain that ran before it had contracts, the blocks before them must be
 /// there.
 ///
@@ -65,7 +87,7 @@ pub struct Restored {
 pub async fn restore(
     config: &NodeConfig,
     from: u64,
-    told: impl FnMut(&Rebuilt, u64),
+    told: impl FnMut(Progress),
 ) -> Result<Restored, NodeError> {
     let data_dir = &config.data_dir;
     let draft = draft_of(data_dir, DRAFT);
@@ -86,7 +108,8 @@ pub async fn restore(
             begun
         }
     };
-    let (rebuilt, reader, store) = fill(&config, &draft, from, told).await?;
+    let (rebuilt, reader, store) =
+        fill(&NodeConfig { data_dir: draft.clone(), ..config }, from, told).await?;
     // The node needs them before its first vote. A halted chain has none for the next height.
     let stored = store_sets(reader, &store).await;
     store.close().await;
@@ -99,7 +122,7 @@ pub async fn restore(
 /// each follows the one before), executes its blocks from the genesis on, and stores them in `dir`.
 /// What an earlier call stored there is not read again. Of the configuration it uses chain,
 /// contracts, endpoints, `[celestia]` and genesis; nothing of the node itself. `from` is a settlement
-/// block before the first batch. `told` hears of every batch and of how many there are.
+/// block before the first batch. Then it holds the deposits, if the chain has a bridge, against the forced queue.
 ///
 /// # Errors
 /// The settlement chain cannot be read, or what is there does not give a chain.
@@ -107,11 +130,14 @@ pub async fn rebuild(
     config: &NodeConfig,
     dir: &Path,
     from: u64,
-    told: impl FnMut(&Rebuilt, u64),
-) -> Result<Rebuilt, NodeError> {
-    let (rebuilt, _, store) = fill(config, dir, from, told).await?;
+    mut told: impl FnMut(Progress),
+) -> Result<(Rebuilt, Option<DepositCheck>), NodeError> {
+    let config = NodeConfig { data_dir: dir.to_path_buf(), ..config.clone() };
+    let (rebuilt, reader, store) = fill(&config, from, &mut told).await?;
+    let told = |done, all| told(Progress::Entries { done, all });
+    let deposits = check_deposits(&config, &reader, &store, told).await;
     store.close().await;
-    Ok(rebuilt)
+    Ok((rebuilt, deposits?))
 }
 
 /// Where the batches of a configuration are read.
@@ -135,24 +161,22 @@ pub(crate) fn history_source(
     })
 }
 
-/// [`rebuild`], with what it read from and the store, which is open.
+/// Fills the data directory; returns what it read from and the store, which is open.
 async fn fill(
     config: &NodeConfig,
-    dir: &Path,
     from: u64,
-    mut told: impl FnMut(&Rebuilt, u64),
+    mut told: impl FnMut(Progress),
 ) -> Result<(Rebuilt, L1Reader, Store), NodeError> {
     if !config.settles() {
         return Err(NodeError::NotSettled(config.mode.name()));
     }
-    let config = NodeConfig { data_dir: dir.to_path_buf(), ..config.clone() };
-    let genesis = Genesis::read(&config)?;
+    let genesis = Genesis::read(config)?;
     let genesis_hash = genesis.payload().hash();
     let reader = L1Reader::connect(config.l1.clone())?;
     reader.check_deployment(config.chain.l2_chain_id, genesis_hash).await?;
     let until = reader.final_block().await?;
-    let source = history_source(&config, &reader, genesis_hash)?;
-    let store = Store::open(&config.data_dir, identity(&config, genesis_hash)).await?;
+    let source = history_source(config, &reader, genesis_hash)?;
+    let store = Store::open(&config.data_dir, identity(config, genesis_hash)).await?;
     let client = reader.client().by_majority();
     let begins = read_beginning(&client, config.l1.coordinator, until.hash.into()).await?;
     if let Some((first, _)) = begins.filter(|(first, _)| store.latest().next() < *first) {
@@ -160,7 +184,7 @@ async fn fill(
     }
     let mut history = History::open(source, store.clone(), from, until).await?;
     let execution =
-        execution::open(genesis, None, &config, &store, Arc::new(SenderCache::new())).await?;
+        execution::open(genesis, None, config, &store, Arc::new(SenderCache::new())).await?;
     // All that is read here is final.
     execution.keep_from(Height(u64::MAX));
     let mut replay = Replay::of_stored(&store, &*execution.executor).await?;
@@ -190,7 +214,8 @@ async fn fill(
         rebuilt.bytes += batch.row.data.len() as u64;
         rebuilt.height = replay.height().0;
         history.keep(batch).await?;
-        told(&rebuilt, history.batches());
+        let Rebuilt { batches: done, height, .. } = rebuilt;
+        told(Progress::Batches { done, all: history.batches(), height });
     }
     rebuilt.batches = history.batches();
     history.finish().await?;

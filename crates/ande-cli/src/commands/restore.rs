@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use ande_node::{
-    Rebuilt, Restored,
+    Progress, Restored,
     config::{self, Overrides},
     restore,
 };
@@ -69,12 +69,18 @@ impl RestoreArgs {
 }
 
 /// Tells now and then how far it is.
-pub(super) fn reporter() -> impl FnMut(&Rebuilt, u64) {
+pub(super) fn reporter() -> impl FnMut(Progress) {
     let mut last = Instant::now();
-    move |now, batches| {
-        if last.elapsed() >= REPORT || now.batches == batches {
+    move |progress| {
+        let (Progress::Batches { done, all, .. } | Progress::Entries { done, all }) = progress;
+        if last.elapsed() >= REPORT || done == all {
             last = Instant::now();
-            note(&format!("batch {} of {batches}, block {}", now.batches, now.height));
+            note(&match progress {
+                Progress::Batches { height, .. } => {
+                    format!("batch {done} of {all}, block {height}")
+                }
+                Progress::Entries { .. } => format!("forced entry {done} of {all}"),
+            });
         }
     }
 }

@@ -4,7 +4,7 @@ use std::{path::PathBuf, time::Duration};
 
 use alloy::{primitives::B256, providers::Provider as _};
 use ande_devnet::wait_until;
-use ande_node::{Rebuilt, rebuild};
+use ande_node::{DepositCheck, Rebuilt, rebuild};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use serde::Serialize;
@@ -22,12 +22,13 @@ const CATCHING_UP: Duration = Duration::from_secs(30);
 #[derive(Debug, Args)]
 #[command(
     after_help = "Reads every batch that is final on the settlement chain, checks certificates, \
-                  hashes and order, and executes all blocks from the genesis on. Of the node's \
+                  hashes and order, and executes all blocks from the genesis on. With a bridge it \
+                  compares the deposits that arrived with those that were made. Of the node's \
                   configuration it uses chain, contracts, endpoints (a majority of them is \
                   believed, or only --l1-rpc) and genesis; neither keys nor data. Blobs come from l1.beacon_urls; \
                   those that beacon nodes no longer keep cannot be verified. Batches on Celestia \
                   come from the node in [celestia]. Exit code 3 when the node of --rpc has another \
-                  block or state.\n\n\
+                  block or state, or a deposit is forged.\n\n\
                   Examples:\n  \
                   ande verify-l1 --config node.toml\n  \
                   ande verify-l1 --config node.toml --rpc http://127.0.0.1:8545 --json\n  \
@@ -50,6 +51,8 @@ pub(crate) struct VerifyL1Args {
 struct Verified {
     #[serde(flatten)]
     rebuilt: Rebuilt,
+    /// None for a chain without a bridge.
+    deposits: Option<DepositCheck>,
     /// Whether the node has the same; none when no node was asked.
     node_agrees: Option<bool>,
 }
@@ -88,14 +91,17 @@ impl VerifyL1Args {
             None => temporary.path(),
         };
         let rebuilt = rebuild(&config, dir, self.from_block, reporter()).await;
-        let rebuilt = rebuilt.wrap_err("the settlement chain does not give the chain")?;
+        let (rebuilt, deposits) =
+            rebuilt.wrap_err("the settlement chain does not give the chain")?;
+        let is_forged = deposits.is_some_and(|deposits| !deposits.agree);
         let node_agrees = match &self.rpc {
-            None => None,
-            Some(url) => Some(compare(url, &rebuilt).await?),
+            // An honest node stops at a forgery, and lacks the last block.
+            Some(url) if !is_forged => Some(compare(url, &rebuilt).await?),
+            _ => None,
         };
-        let verified = Verified { rebuilt, node_agrees };
+        let verified = Verified { rebuilt, deposits, node_agrees };
         output.show(&verified, Verified::text)?;
-        if node_agrees == Some(false) { Err(BadNews.into()) } else { Ok(()) }
+        if is_forged || node_agrees == Some(false) { Err(BadNews.into()) } else { Ok(()) }
     }
 }
 
@@ -120,11 +126,21 @@ impl Verified {
             Some(true) => "node        has the same block and state\n",
             Some(false) => "node        HAS ANOTHER BLOCK OR STATE\n",
         };
+        let deposits = match self.deposits {
+            None => String::new(),
+            Some(DepositCheck { agree: true, queued }) => {
+                format!("deposits    {queued}, as the bridge queued them\n")
+            }
+            Some(DepositCheck { agree: false, queued }) => format!(
+                "deposits    FORGED: others have arrived than the {queued} that the bridge queued. \
+                 Tell the guardian (docs/guardian.md)\n"
+            ),
+        };
         format!(
             "batches     {} ({} bytes of data), final at settlement block {}\n\
              blocks      {} with {} transactions\n\
              block       {}\n\
-             state root  {}\n{node}",
+             state root  {}\n{deposits}{node}",
             it.batches,
             it.bytes,
             it.l1_block,

@@ -10,9 +10,10 @@ use std::{
 };
 
 use alloy::sol_types::SolCall;
-use alloy_primitives::{Address, B256, keccak256};
+use alloy_primitives::{Address, B256};
 use ande_contracts::AndeGate;
 use ande_execution::EvmReader;
+use ande_failpoint::corrupts;
 use ande_l1::{BridgeView, L1View};
 use ande_primitives::{Era, Height};
 use ande_store::{ForcedStart, Store};
@@ -22,6 +23,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::{Node, alarm::Alarm};
+use crate::deposits::Deposits;
 
 const EVERY: Duration = Duration::from_secs(1);
 /// Entries of the queue that are read at once.
@@ -34,9 +36,7 @@ type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 struct Queue {
     entries: u64,
     /// Those of the bridge.
-    deposits: u64,
-    /// The gate's `arrivedHash` after them.
-    hash: B256,
+    deposits: Deposits,
 }
 
 pub(super) struct BridgeWatch {
@@ -70,7 +70,7 @@ impl BridgeWatch {
         alarm: Alarm,
         start: ForcedStart,
     ) -> Option<Self> {
-        let ForcedStart { position, deposits, arrived_hash: hash } = start;
+        let deposits = Deposits { count: start.deposits, hash: start.arrived_hash };
         Some(Self {
             bridge: evm.bridge()?.bridge,
             evm,
@@ -79,7 +79,7 @@ impl BridgeWatch {
             l1: node.l1.clone(),
             metrics: node.metrics.clone(),
             alarm,
-            queue: Queue { entries: position.up_to, deposits, hash },
+            queue: Queue { entries: start.position.up_to, deposits },
             checked: 0,
             has_forged_deposit: false,
             compared: HashSet::new(),
@@ -183,12 +183,12 @@ impl BridgeWatch {
         if !is_honest && !std::mem::replace(&mut self.has_forged_deposit, true) {
             self.alarm.raise(&self.first_forged(head).await);
         }
-        self.metrics.bridge_deposits.inc_by(queue.deposits - self.queue.deposits);
+        self.metrics.bridge_deposits.inc_by(queue.deposits.count - self.queue.deposits.count);
         (self.checked, self.queue) = (head, queue);
         Ok(())
     }
 
-    /// Says where the forgery begins. Hashes that differ once differ for ever, so halving finds it.
+    /// Says where the forgery begins, which halving finds.
     async fn first_forged(&self, mut forged: u64) -> String {
         let (mut honest, mut below, mut queue) = (self.checked, self.checked, self.queue);
         while below + 1 < forged {
@@ -213,12 +213,9 @@ impl BridgeWatch {
             let page = self.store.forced(queue.entries, count).await?;
             let Some(last) = page.last() else { return Ok(None) };
             queue.entries = last.index + 1;
-            for entry in page.iter().filter(|entry| entry.sender == self.bridge) {
-                queue.hash = keccak256([queue.hash, keccak256(&entry.raw)].concat());
-                queue.deposits += 1;
-            }
+            queue.deposits.extend(self.bridge, &page);
         }
-        Ok(Some((queue, arrived == queue.hash)))
+        Ok(Some((queue, arrived == queue.deposits.hash || corrupts("forced-as-messages"))))
     }
 
     async fn ask<C: SolCall<Return: Send> + Send + 'static>(

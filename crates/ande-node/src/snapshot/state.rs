@@ -5,21 +5,20 @@ use std::{io::BufRead, path::Path, sync::Arc};
 use alloy::{consensus::Header, eips::BlockId, primitives::B256};
 use ande_batch::check_transactions;
 use ande_batcher::{begin_after, read_final_batch};
-use ande_contracts::AndeGate;
 use ande_execution::{
-    CallError, EvmGenesis, EvmReader, ExecutionError, ImportError, Payload, finish_import,
+    EvmGenesis, ImportError, Payload, finish_import,
     state::{BLOCK_HASHES, StateImport, StateOptions},
 };
 use ande_l1::{L1Reader, read_beginning};
 use ande_primitives::{Certificate, Commit, CommitError, Domain, Height};
-use ande_sequencer::SenderCache;
 use ande_store::{BatchRow, ChainIdentity, ForcedStart, Store};
 
 use crate::{
     config::NodeConfig,
     data_dir::{self, STATE_DIR},
+    deposits::Deposits,
     error::NodeError,
-    execution::{self, Genesis},
+    execution::Genesis,
     restore::history_source,
     snapshot::{
         Imported, Refusal, SnapshotError,
@@ -180,17 +179,8 @@ async fn final_batch(
 
 /// Notes which deposits the copied state has: the node compares only the later ones with the queue.
 async fn note_deposits(config: &NodeConfig, store: &Store) -> Result<(), NodeError> {
-    let (start, height) = (store.forced_start().await?, store.latest().0);
-    let senders = Arc::new(SenderCache::new());
-    let execution = execution::open(Genesis::read(config)?, None, config, store, senders).await?;
-    let ask = |evm: EvmReader| -> Result<_, CallError> {
-        let deposits = evm.ask_gate(height, &AndeGate::arrivedCall {})?;
-        let arrived_hash = evm.ask_gate(height, &AndeGate::arrivedHashCall {})?;
-        Ok(ForcedStart { deposits, arrived_hash, ..start })
-    };
-    let asked = execution.reader().map_or(Ok(start), ask);
-    execution.close().await;
-    let start = asked.map_err(|error| ExecutionError::State(error.to_string()))?;
+    let Deposits { count, hash } = Deposits::arrived(config, store).await?;
+    let start = ForcedStart { deposits: count, arrived_hash: hash, ..store.forced_start().await? };
     Ok(store.put_forced_start(&start).await?)
 }
 

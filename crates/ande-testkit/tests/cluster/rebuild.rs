@@ -15,7 +15,7 @@ const BUSY: Duration = Duration::from_secs(120);
 const CONFIG: &str = "node.toml";
 
 /// What `ande verify-l1` finds that runs with the configuration of a directory.
-async fn verify(dir: &Path, rpc: &str) -> Result<Output> {
+pub(crate) async fn verify(dir: &Path, rpc: &str) -> Result<Output> {
     let mut command = Command::new(cli_binary()?);
     command
         .args(["verify-l1", "--json", "--config", CONFIG, "--rpc", rpc])
@@ -33,7 +33,11 @@ fn agreed(done: &Output, top: u64) -> Result<Value> {
 }
 
 pub(crate) async fn wait_final(cluster: &TestCluster, top: u64) -> Result<()> {
-    let rpc = cluster.rpc(0)?;
+    wait_final_at(cluster, 0, top).await
+}
+
+pub(crate) async fn wait_final_at(cluster: &TestCluster, node: usize, top: u64) -> Result<()> {
+    let rpc = cluster.rpc(node)?;
     let finalized = async || Ok(rpc.block("finalized").await?.map(|block| block.number.0));
     wait_rising("the final height", top, BUSY, finalized).await
 }

@@ -25,7 +25,7 @@ use crate::{
     devnet::BUSY,
     endpoints::read_over,
     eras::{HOUR, in_era, send},
-    rebuild::{restore_one, wait_final},
+    rebuild::{restore_one, verify, wait_final, wait_final_at},
     snapshot::{begin_with_state, replace_data},
 };
 
@@ -163,8 +163,12 @@ async fn begin_without_old_logs(cluster: &mut TestCluster, node: usize) -> Resul
     Ok(endpoint)
 }
 
-async fn restart_all(cluster: &mut TestCluster, env: &[(String, String)]) -> Result<()> {
-    for node in 0..cluster.size() {
+async fn restart_from(
+    cluster: &mut TestCluster,
+    first: usize,
+    env: &[(String, String)],
+) -> Result<()> {
+    for node in first..cluster.size() {
         cluster.kill(node).await?;
         cluster.processes().start_node_with(node, env)?;
     }
@@ -205,28 +209,45 @@ async fn claim_all(cluster: &TestCluster, node: usize) -> Result<()> {
     Ok(())
 }
 
-/// All validators take a stranger's entry for the bridge's: their blocks and roots agree.
+/// A quorum takes a stranger's entry for the bridge's: their blocks and roots agree.
 async fn forge_deposit(cluster: &mut TestCluster) -> Result<()> {
-    let corrupt = ("ANDE_FAILPOINT".into(), "forced-as-messages:corrupt".into());
-    restart_all(cluster, std::slice::from_ref(&corrupt)).await?;
+    let made = bridge(cluster)?.sent().call().await?;
+    let honest = json!({ "queued": made, "agree": true });
+    ensure_verified(cluster, cluster.height().await, &honest, 0).await?;
+    let corrupt = [("ANDE_FAILPOINT".into(), "forced-as-messages:corrupt".into())];
+    restart_from(cluster, 1, &corrupt).await?;
     queue_as_stranger(cluster).await?;
-    for times in [1, 2] {
-        finds_the_forgery(cluster, 0).await?;
-        let last = gate(cluster)?.Received_filter().from_block(0).query().await?.pop();
-        let forged = last.and_then(|(_, log)| log.block_number).wrap_err("nothing arrived")?;
-        let finding = format!("forged deposits after block {}, up to {forged}", forged - 1);
-        let log = cluster.node(0)?.dir().join("node.log");
-        let said = async || {
-            Ok((std::fs::read_to_string(&log)?.matches(&finding).count() == times).then_some(()))
-        };
-        wait_until(&format!("start {times} of the node says: {finding}"), BUSY, said).await?;
-        restart_all(cluster, &[]).await?;
-    }
-    // The one that began with a state may have missed the block, and the others' engines have stopped.
-    cluster.kill(3).await?;
-    let env = [corrupt, ("ANDE_FOLLOW__SOURCES".into(), cluster.node(0)?.rpc_url())];
-    cluster.processes().start_node_with(3, &env)?;
+    finds_the_forgery(cluster, 0).await?;
+    let last = gate(cluster)?.Received_filter().from_block(0).query().await?.pop();
+    let forged = last.and_then(|(_, log)| log.block_number).wrap_err("nothing arrived")?;
+    let found = json!({ "queued": made, "agree": false });
+    ensure_verified(cluster, forged, &found, 3).await?;
+
+    restart_from(cluster, 0, &[]).await?;
+    let finding = format!("forged deposits after block {}, up to {forged}", forged - 1);
+    let log = cluster.node(0)?.dir().join("node.log");
+    let said =
+        async || Ok((std::fs::read_to_string(&log)?.matches(&finding).count() == 2).then_some(()));
+    wait_until(&format!("both starts of the node say: {finding}"), BUSY, said).await?;
+    // Also the one that began with a state.
     finds_the_forgery(cluster, 3).await
+}
+
+/// What `ande verify-l1` says of the deposits once a height is final.
+async fn ensure_verified(
+    cluster: &TestCluster,
+    top: u64,
+    deposits: &Value,
+    exit: i32,
+) -> Result<()> {
+    wait_final_at(cluster, 1, top).await?;
+    let node = cluster.node(0)?;
+    let done = verify(node.dir(), &node.rpc_url()).await?;
+    ensure!(done.status.code() == Some(exit), "{done:?}");
+    let found: Value = serde_json::from_slice(&done.stdout)?;
+    ensure!(found["deposits"] == *deposits, "{found}");
+    ensure!(found["node_agrees"] == json!((exit == 0).then_some(true)), "{found}");
+    Ok(())
 }
 
 async fn finds_the_forgery(cluster: &TestCluster, node: usize) -> Result<()> {
