@@ -4,19 +4,24 @@ use std::{panic::resume_unwind, sync::Arc, thread};
 
 use alloy::{
     eips::{
-        eip4844::{Blob, BlobTransactionSidecar},
+        eip4844::{Blob, BlobTransactionSidecar, kzg_to_versioned_hash},
         eip7594::{
             BlobTransactionSidecarEip7594, BlobTransactionSidecarVariant, CELLS_PER_EXT_BLOB,
         },
     },
     primitives::{B256, FixedBytes},
 };
+use ande_kzg::KzgError;
 use serde::{Deserialize, Serialize};
-
-use super::kzg::{self, KzgError, versioned_hash};
 
 /// Bytes of a commitment or a proof.
 const POINT: usize = 48;
+
+/// What a transaction and the contract know a blob by.
+#[must_use]
+pub fn versioned_hash(commitment: &FixedBytes<POINT>) -> B256 {
+    kzg_to_versioned_hash(commitment.as_slice())
+}
 
 /// How blobs are proved to the settlement chain's pools.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,16 +86,15 @@ impl core::fmt::Debug for BlobBundle {
 }
 
 impl BlobBundle {
-    /// Computes commitments and proofs: 0.1 s of a core a blob, and 0.3 s more for
-    /// [`BlobForm::Eip7594`]. It uses all cores, with the caller's priority. Blocks.
+    /// Computes commitments and proofs on all cores, with the caller's priority. Blocks.
     ///
     /// # Errors
     /// [`KzgError::Malformed`] when an element of a blob is none.
     pub fn compute(blobs: Vec<Blob>, form: BlobForm) -> Result<Self, KzgError> {
         let prove = |blob| {
-            let (commitment, proof) = kzg::commit_and_prove(blob)?;
+            let (commitment, proof) = ande_kzg::commit_and_prove(blob)?;
             let cells =
-                if form == BlobForm::Eip7594 { kzg::cell_proofs(blob)? } else { Vec::new() };
+                if form == BlobForm::Eip7594 { ande_kzg::cell_proofs(blob)? } else { Vec::new() };
             Ok((CommitmentAndProof { commitment, proof }, cells))
         };
         let cores = thread::available_parallelism().map_or(1, usize::from);
@@ -115,15 +119,15 @@ impl BlobBundle {
     pub fn verify(blobs: &[Blob], proofs: &[CommitmentAndProof]) -> Result<(), KzgError> {
         let commitments: Vec<_> = proofs.iter().map(|entry| entry.commitment).collect();
         let proofs: Vec<_> = proofs.iter().map(|entry| entry.proof).collect();
-        kzg::verify(blobs, &commitments, &proofs)
+        ande_kzg::verify(blobs, &commitments, &proofs)
     }
 
-    /// Versioned hash of a blob, computed: 0.05 s of a core. Blocks.
+    /// Versioned hash of a blob, computed. Blocks.
     ///
     /// # Errors
     /// [`KzgError::Malformed`] when an element of the blob is none.
     pub fn hash_of(blob: &Blob) -> Result<B256, KzgError> {
-        Ok(versioned_hash(&kzg::commit(blob)?))
+        Ok(versioned_hash(&ande_kzg::commit(blob)?))
     }
 
     /// Commitments and proofs, in order.

@@ -1,17 +1,23 @@
 //! Polynomial commitments of blobs.
 //!
-//! The public setup of Ethereum is loaded with the first use, which takes 0.1 s of a core. What proofs
-//! of cells need besides takes two seconds more, so it is loaded with the first of those. Everything
-//! here computes for a long time: call it where blocking is allowed.
+//! Checking, committing and proving cells each make their tables of Ethereum's public setup with the first use, which takes up
+//! to seconds. Everything here computes for a long time: call it where blocking is allowed.
+
+mod prover;
+mod setup_table;
 
 use std::sync::LazyLock;
 
-use alloy::{
-    eips::eip4844::{Blob, kzg_to_versioned_hash},
-    primitives::{B256, FixedBytes},
-};
-use eip4844::{Context, VerifierError};
+use alloy_primitives::FixedBytes;
+use eip4844::{Context, VerifierError, constants::BYTES_PER_BLOB};
 use rust_eth_kzg::{DASContext, TrustedSetup, UsePrecomp};
+
+pub use self::prover::{commit, commit_and_prove};
+
+/// 4,096 elements of 32 bytes.
+pub type Blob = FixedBytes<BYTES_PER_BLOB>;
+/// A commitment or a proof.
+pub type Point = FixedBytes<48>;
 
 static BLOBS: LazyLock<Context> = LazyLock::new(Context::default);
 /// Tables of this width take 12 MiB and save a quarter of the time; those of width 8 would take 96 and save half.
@@ -46,30 +52,11 @@ impl From<eip4844::Error> for KzgError {
     }
 }
 
-/// What a transaction and the contract know a blob by.
-#[must_use]
-pub fn versioned_hash(commitment: &FixedBytes<48>) -> B256 {
-    kzg_to_versioned_hash(commitment.as_slice())
-}
-
-/// Commitment of a blob.
-pub(super) fn commit(blob: &Blob) -> Result<FixedBytes<48>, KzgError> {
-    Ok(BLOBS.blob_to_kzg_commitment(&blob.0)?.into())
-}
-
-/// Commitment of a blob and its proof.
-pub(super) fn commit_and_prove(blob: &Blob) -> Result<(FixedBytes<48>, FixedBytes<48>), KzgError> {
-    let commitment = commit(blob)?;
-    let proof = BLOBS.compute_blob_kzg_proof(&blob.0, &commitment.0)?;
-    Ok((commitment, proof.into()))
-}
-
 /// Checks the proofs of several blobs at once.
-pub(super) fn verify(
-    blobs: &[Blob],
-    commitments: &[FixedBytes<48>],
-    proofs: &[FixedBytes<48>],
-) -> Result<(), KzgError> {
+///
+/// # Errors
+/// When a commitment is not that of its blob.
+pub fn verify(blobs: &[Blob], commitments: &[Point], proofs: &[Point]) -> Result<(), KzgError> {
     if commitments.len() != blobs.len() || proofs.len() != blobs.len() {
         let got = commitments.len().max(proofs.len());
         return Err(KzgError::Count { got, blobs: blobs.len() });
@@ -81,7 +68,10 @@ pub(super) fn verify(
 }
 
 /// Proofs of all cells of a blob, as EIP-7594 transactions carry them.
-pub(super) fn cell_proofs(blob: &Blob) -> Result<Vec<FixedBytes<48>>, KzgError> {
+///
+/// # Errors
+/// As [`commit`].
+pub fn cell_proofs(blob: &Blob) -> Result<Vec<Point>, KzgError> {
     let proved = CELLS.compute_cells_and_kzg_proofs(&blob.0);
     let (_, proofs) = proved.map_err(|error| KzgError::Malformed(format!("{error:?}")))?;
     Ok(proofs.into_iter().map(Into::into).collect())
