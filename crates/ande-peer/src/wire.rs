@@ -3,7 +3,7 @@
 use alloy_primitives::B256;
 use ande_primitives::{NodeId, NodeKey, NodeSignature};
 use axum::http::HeaderMap;
-use sha2::{Digest as _, Sha256};
+use ring::digest::{SHA256, digest};
 
 /// Header with the sender's node id, 32 bytes in hex.
 pub const HEADER_PEER: &str = "x-ande-peer";
@@ -122,7 +122,7 @@ pub fn answer_message(responder: NodeId, request: B256, status: u16, content: B2
 /// SHA-256.
 #[must_use]
 pub fn content_digest(bytes: &[u8]) -> B256 {
-    B256::from(<[u8; 32]>::from(Sha256::digest(bytes)))
+    B256::from_slice(digest(&SHA256, bytes).as_ref())
 }
 
 /// Reads exactly `N` bytes of hex from a header, with or without `0x`.
