@@ -5,7 +5,7 @@
 //! to several nodes, they wait behind gaps on each; sent only when they could be in a block, they would get there one at
 //! a time.
 
-use std::ops::RangeInclusive;
+use std::{ops::RangeInclusive, time::Duration};
 
 use alloy_primitives::{
     B256, Bytes,
@@ -19,6 +19,8 @@ const LOOKED_AT: RangeInclusive<usize> = 128..=1_000;
 const MAX_BYTES: usize = 1 << 20;
 /// The same for all peers together. Every node sends again when a block is late, while the next proposer needs its link.
 const MAX_SENT_BYTES: usize = 8 * MAX_BYTES;
+/// Time after which a look no longer waits for blocks.
+const STALLED: Duration = Duration::from_secs(3);
 
 /// What the last look has seen.
 #[derive(Debug, Default)]
@@ -30,6 +32,12 @@ pub(crate) struct Regossip {
 }
 
 impl Regossip {
+    /// Whether to look again, after this time and so many blocks. The first may have been built before the last look; and
+    /// blocks that are late because all are busy would only get later.
+    pub(crate) fn is_due(block_time: Duration, time: Duration, blocks: u64) -> bool {
+        time >= block_time * 3 / 2 && (blocks >= 2 || time >= STALLED)
+    }
+
     /// Looks again, after a block should have come, and returns what to send. `may_follow` says which of the later
     /// transactions of a sender may be among it.
     pub(crate) fn look(
@@ -107,6 +115,15 @@ mod tests {
             pool.insert(transaction(sender, nonce), Duration::ZERO).unwrap();
         }
         pool
+    }
+
+    #[test]
+    fn a_look_waits_for_two_blocks_but_not_for_ever() {
+        let is_due = |(block_time, time, blocks)| {
+            Regossip::is_due(Duration::from_millis(block_time), Duration::from_millis(time), blocks)
+        };
+        assert_eq!([(100, 1_000, 2), (100, 3_000, 0), (2_000, 3_000, 1)].map(is_due), [true; 3]);
+        assert_eq!([(100, 2_000, 1), (4_000, 5_000, 2)].map(is_due), [false; 2]);
     }
 
     #[test]

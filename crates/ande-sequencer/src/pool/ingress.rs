@@ -58,6 +58,7 @@ impl Ingress {
     /// taken by now are sent again: the others may have restarted or been unreachable.
     pub async fn regossip(self: Arc<Self>, block_time: Duration, shutdown: CancellationToken) {
         let (mut regossip, mut since) = (Regossip::default(), Instant::now());
+        let mut seen = self.pool.store.latest();
         loop {
             tokio::select! {
                 () = shutdown.cancelled() => return,
@@ -66,13 +67,14 @@ impl Ingress {
             for raw in self.pool.due_for_gossip() {
                 self.gossip.push(raw, false);
             }
-            if since.elapsed() < block_time * 3 / 2 {
+            let latest = self.pool.store.latest();
+            if !Regossip::is_due(block_time, since.elapsed(), latest.0.saturating_sub(seen.0)) {
                 continue;
             }
             for raw in for_peers(self.pool.due_again(&mut regossip), self.gossip.peers()) {
                 self.gossip.push(raw, false);
             }
-            since = Instant::now();
+            (since, seen) = (Instant::now(), latest);
         }
     }
 }
