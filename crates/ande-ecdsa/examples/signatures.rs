@@ -1,34 +1,39 @@
-//! Time per signature: recovered one by one, and in lists of several sizes.
+//! Time per signature: recovered one by one, and in lists of several sizes, recovered and confirmed by hints.
 //!
 //!     cargo run --release --package ande-ecdsa --example signatures
 
 use std::time::{Duration, Instant};
 
 use alloy_primitives::{Address, Signature, keccak256};
-use ande_ecdsa::{Signed, recover_all};
+use ande_ecdsa::{Hint, Signed, confirm_all, recover_all, recover_with_hints};
 use secp256k1::{Message, SECP256K1, SecretKey};
 
 /// The fastest of so many runs counts.
 const RUNS: usize = 9;
 
 fn main() -> Result<(), secp256k1::Error> {
-    let list = (1..=1024).map(signed).collect::<Result<Vec<Signed>, _>>()?;
-    let one_by_one = || list.iter().map(Signed::recover).collect::<Vec<Option<Address>>>();
-    let (signers, sizes) = (one_by_one(), [1, 2, 8, 16, 64, 512]);
-    let mut least = sizes.map(|_| Duration::MAX);
-    for _ in 0..RUNS {
-        for (size, least) in sizes.into_iter().zip(&mut least) {
+    let list = (1..=768).map(signed).collect::<Result<Vec<Signed>, _>>()?;
+    let signers: Vec<Address> = list.iter().filter_map(Signed::recover).collect();
+    let hinted = list.iter().zip(recover_with_hints(&list));
+    let hinted: Vec<_> = hinted.filter_map(|(signed, found)| Some((*signed, found?.1?))).collect();
+    let micros = |find: &dyn Fn() -> Vec<Address>| {
+        let run = |_| {
             let start = Instant::now();
-            let found = match size {
-                1 => one_by_one(),
-                _ => list.chunks(size).flat_map(recover_all).collect(),
-            };
-            *least = start.elapsed().min(*least);
-            assert_eq!(found, signers);
+            assert_eq!(find(), signers);
+            start.elapsed()
+        };
+        (0..RUNS).map(run).fold(Duration::MAX, Duration::min).as_secs_f64() * 1e6
+            / list.len() as f64
+    };
+    for size in [1, 2, 8, 16, 32, 64, 128, 256] {
+        let recovered = micros(&|| list.chunks(size).flat_map(recover_all).flatten().collect());
+        print!("{size:4} at once: recovered {recovered:5.1} us");
+        if Hint::is_supported() && size >= Hint::FEWEST {
+            let confirmed =
+                micros(&|| hinted.chunks(size).filter_map(confirm_all).flatten().collect());
+            print!(", confirmed {confirmed:5.1} us");
         }
-    }
-    for (size, least) in sizes.into_iter().zip(least) {
-        println!("{size:4} at once {:5.1} us", least.as_secs_f64() * 1e6 / list.len() as f64);
+        println!();
     }
     Ok(())
 }

@@ -10,6 +10,9 @@ use super::{
     simd::Simd,
 };
 
+/// Both coordinates of one point, as they are in a lane.
+pub(crate) type Point = [Limbs; 2];
+
 /// Points by their coordinates.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Affine<S: Simd> {
@@ -30,18 +33,43 @@ impl<S: Simd> Affine<S> {
     /// there is one.
     #[inline(always)]
     pub(crate) fn with_x(x: Element<S>, odd: __mmask8) -> (Self, __mmask8) {
-        let square = x.square() * x + Element::splat(x.simd(), U256::from(7));
-        let y = square.root();
-        let on_curve = (y.square() - square).is_zero();
-        (Self { x, y: y.negated().or(y.is_odd() ^ odd, y) }, on_curve)
+        let y = Self::square_of_y(x).root();
+        let points = Self { x, y: y.negated().or(y.is_odd() ^ odd, y) };
+        (points, points.on_curve())
     }
 
-    /// Of both coordinates for each lane; the opposite points in the lanes of the mask.
     #[inline(always)]
-    pub(crate) fn gathered(simd: S, points: [[Limbs; 2]; LANES], negative: __mmask8) -> Self {
-        let x = Element::from_lanes(simd, points.map(|[x, _]| x));
-        let y = Element::from_lanes(simd, points.map(|[_, y]| y));
-        Self { x, y: y.negated().or(negative, y) }
+    fn square_of_y(x: Element<S>) -> Element<S> {
+        x.square() * x + Element::splat(x.simd(), U256::from(7))
+    }
+
+    /// The lanes whose coordinates are those of a point.
+    #[inline(always)]
+    pub(crate) fn on_curve(self) -> __mmask8 {
+        (self.y.square() - Self::square_of_y(self.x)).is_zero()
+    }
+
+    #[inline(always)]
+    pub(crate) fn from_lanes(simd: S, points: [&Point; LANES]) -> Self {
+        let x = Element::from_lanes(simd, points.map(|[x, _]| *x));
+        Self { x, y: Element::from_lanes(simd, points.map(|[_, y]| *y)) }
+    }
+
+    #[inline(always)]
+    pub(crate) fn lane(&self, lane: usize) -> Point {
+        [self.x.lane(lane), self.y.lane(lane)]
+    }
+
+    #[inline(always)]
+    pub(crate) fn set_lane(&mut self, lane: usize, [x, y]: &Point) {
+        self.x.set_lane(lane, x);
+        self.y.set_lane(lane, y);
+    }
+
+    /// The opposite points in the lanes of the mask.
+    #[inline(always)]
+    pub(crate) fn signed(self, negative: __mmask8) -> Self {
+        Self { y: self.y.negated().or(negative, self.y), ..self }
     }
 
     /// These points in the lanes of the mask, the others elsewhere.

@@ -14,8 +14,9 @@ use super::LANES;
 
 /// Bits of a digit of a half.
 pub(crate) const HALF_BITS: usize = 5;
-/// Digits of a half. It has at most half of both short vectors, and both once more to be odd: below 2¹²⁹.
-pub(crate) const HALF_DIGITS: usize = 130 / HALF_BITS;
+/// Bits of a half. It has at most half of both short vectors, and both once more to be odd.
+pub(crate) const SHORT_BITS: usize = 129;
+pub(crate) const HALF_DIGITS: usize = SHORT_BITS.div_ceil(HALF_BITS);
 /// Digits of a factor that are bytes.
 pub(crate) const BYTES: usize = 32;
 
@@ -57,16 +58,28 @@ impl Odd {
         Self { size: if is_negative { -factor } else { factor }, is_negative }
     }
 
-    /// Writes it into a lane that has no digits yet, lowest first. It has no more bits than they.
-    pub(crate) fn put<const BITS: usize>(self, digits: &mut [Digit], lane: usize) {
+    /// So many digits, lowest first: the size of each as in [`Digit`], and whether it is negative. It has no more bits than they.
+    pub(crate) fn digits<const BITS: usize>(
+        self,
+        count: usize,
+    ) -> impl Iterator<Item = (u8, bool)> {
         // With these bits as 1 and -1 in place of 1 and 0.
-        let bits: U256 = U256::from_limbs(Number::from(self.size).to_words()) >> 1
-            | U256::ONE << (BITS * digits.len() - 1);
-        for (place, digit) in digits.iter_mut().enumerate() {
-            let here = (bits >> (BITS * place)).byte(0);
+        let mut bits: U256 = U256::from_limbs(Number::from(self.size).to_words()) >> 1
+            | U256::ONE << (BITS * count - 1);
+        (0..count).map(move |_| {
+            let here = bits.byte(0);
+            bits >>= BITS;
             let is_low = here >> (BITS - 1) & 1 == 0;
-            digit.sizes[lane] = (if is_low { !here } else { here }) & ((1 << (BITS - 1)) - 1);
-            digit.negative |= __mmask8::from(is_low != self.is_negative) << lane;
+            let size = (if is_low { !here } else { here }) & ((1 << (BITS - 1)) - 1);
+            (size, is_low != self.is_negative)
+        })
+    }
+
+    /// Writes its digits into a lane that has none yet.
+    pub(crate) fn put<const BITS: usize>(self, digits: &mut [Digit], lane: usize) {
+        for ((size, is_negative), digit) in self.digits::<BITS>(digits.len()).zip(digits) {
+            digit.sizes[lane] = size;
+            digit.negative |= __mmask8::from(is_negative) << lane;
         }
     }
 }

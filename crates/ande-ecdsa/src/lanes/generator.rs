@@ -9,9 +9,9 @@ use k256::{
 };
 
 use super::{
-    curve::Affine,
+    curve::{Affine, Point},
     factors::{BYTES, Digit},
-    field::{Limbs, limbs},
+    field::limbs,
     simd::Simd,
 };
 
@@ -19,7 +19,7 @@ use super::{
 const SIZES: usize = 128;
 
 /// 1, 3 and so on to 255 times each power of 256, times the generator: both coordinates. 330 kB.
-pub(crate) struct Generator(Vec<[Limbs; 2]>);
+pub(crate) struct Generator(Vec<Point>);
 
 /// Made when first needed, in a few milliseconds.
 pub(crate) fn table() -> &'static Generator {
@@ -51,7 +51,7 @@ impl Generator {
     /// The generator times a digit at this place.
     #[inline(always)]
     pub(crate) fn choose<S: Simd>(&self, simd: S, place: usize, digit: Digit) -> Affine<S> {
-        let points = digit.sizes.map(|size| self.0[place * SIZES + usize::from(size)]);
-        Affine::gathered(simd, points, digit.negative)
+        let points = digit.sizes.map(|size| &self.0[place * SIZES + usize::from(size)]);
+        Affine::from_lanes(simd, points).signed(digit.negative)
     }
 }

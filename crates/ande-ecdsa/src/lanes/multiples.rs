@@ -38,10 +38,10 @@ impl<S: Simd> Multiples<S> {
     /// The point at this place times a digit.
     #[inline(always)]
     pub(crate) fn choose(&self, point: usize, digit: Digit) -> Affine<S> {
-        let lanes = std::array::from_fn(|lane| {
-            let Affine { x, y } = &self.all[usize::from(digit.sizes[lane]) * self.points + point];
-            [x.lane(lane), y.lane(lane)]
-        });
-        Affine::gathered(self.all[point].x.simd(), lanes, digit.negative)
+        let mut chosen = self.all[point];
+        for (lane, size) in digit.sizes.into_iter().enumerate() {
+            chosen.set_lane(lane, &self.all[usize::from(size) * self.points + point].lane(lane));
+        }
+        chosen.signed(digit.negative)
     }
 }

@@ -64,6 +64,14 @@ impl<S: Simd> Element<S> {
         std::array::from_fn(|limb| limbs[limb][lane])
     }
 
+    #[inline(always)]
+    pub(crate) fn set_lane(&mut self, lane: usize, number: &Limbs) {
+        let limbs: &mut [[u64; LANES]; LIMBS] = pulp::bytemuck::cast_mut(&mut self.limbs);
+        for (lanes, limb) in limbs.iter_mut().zip(number) {
+            lanes[lane] = *limb;
+        }
+    }
+
     /// With lanes exchanged that are so far apart: 1, 2 or 4.
     #[inline(always)]
     pub(crate) fn exchanged(self, distance: usize) -> Self {
