@@ -6,6 +6,7 @@ use alloy_consensus::{
 };
 use alloy_eips::eip2718::{Decodable2718 as _, Encodable2718 as _};
 use alloy_primitives::{Address, B256, Bytes};
+use ande_ecdsa::{AT_ONCE, Signed, recover_all};
 use ande_primitives::Transactions;
 use rayon::prelude::*;
 
@@ -46,7 +47,11 @@ pub(crate) fn candidates(
     source: &dyn SenderSource,
 ) -> Vec<Result<Candidate, (B256, String)>> {
     let hashes = transactions.hashes();
-    let senders = source.senders(hashes);
+    let mut senders = source.senders(hashes);
+    if transactions.len() >= PARALLEL_FROM && senders.contains(&None) {
+        let lists = transactions.par_chunks(AT_ONCE).zip(senders.par_chunks_mut(AT_ONCE));
+        lists.for_each(|(raws, senders)| recover_missing(raws, senders));
+    }
     let one = |((raw, hash), sender): ((&Bytes, &B256), Option<Address>)| {
         decode(*hash, raw.clone(), sender).map_err(|reason| (*hash, reason))
     };
@@ -54,6 +59,19 @@ pub(crate) fn candidates(
         transactions.iter().zip(hashes).zip(senders).map(one).collect()
     } else {
         transactions.par_iter().zip(hashes).zip(senders).map(one).collect()
+    }
+}
+
+/// Several times as fast as one by one. [`decode`] says what is wrong with those that stay unknown.
+fn recover_missing(raws: &[Bytes], senders: &mut [Option<Address>]) {
+    let missing = raws.iter().zip(senders).filter(|(_, sender)| sender.is_none());
+    let missing = missing.filter_map(|(raw, sender)| {
+        let tx = TxEnvelope::decode_2718_exact(raw).ok()?;
+        Some((Signed { digest: tx.signature_hash(), signature: *tx.signature() }, sender))
+    });
+    let (signed, senders): (Vec<_>, Vec<_>) = missing.unzip();
+    for (sender, found) in senders.into_iter().zip(recover_all(&signed)) {
+        *sender = found;
     }
 }
 
