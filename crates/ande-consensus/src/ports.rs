@@ -73,7 +73,7 @@ pub trait TransactionIngress: Send + Sync + 'static {
     async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError>;
 
     /// Checks and takes transactions that another validator acknowledged to its clients; one
-    /// outcome for each, in order.
+    /// outcome for each, in order. They are as gossip carries them: a hint may stand in front.
     async fn submit_from(&self, peer: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>>;
 
     /// A transaction that is in the pool and in no block.

@@ -45,6 +45,9 @@ pub struct Hello {
     /// Whether it understands blocks that travel in shares. The first release does not.
     #[serde(default)]
     pub takes_shares: bool,
+    /// Whether it wants hints to their signers in front of transactions. The first release would refuse those.
+    #[serde(default)]
+    pub takes_hints: bool,
     /// Era of its latest block. The first release does not say it.
     #[serde(default)]
     pub era: Era,
@@ -89,7 +92,7 @@ pub fn is_plain_name(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
 }
 
-/// Signed transactions in EIP-2718 form.
+/// Signed transactions in EIP-2718 form; for a node that [takes hints](Hello::takes_hints) each may have one in front.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TransactionList(pub Vec<Bytes>);
 

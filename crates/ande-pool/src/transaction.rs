@@ -6,7 +6,7 @@ use alloy_eips::{
     eip7825::MAX_TX_GAS_LIMIT_OSAKA,
 };
 use alloy_primitives::{Address, B256, Bytes, U256};
-use ande_ecdsa::Signed;
+use ande_ecdsa::{Hint, Signed};
 use ande_forks::Fork;
 use ande_keccak::hash_encoded;
 use ande_primitives::MAX_TRANSACTION_BYTES;
@@ -35,6 +35,7 @@ pub struct PooledTransaction {
     cost: U256,
     /// Accounts that it may delegate, each once.
     pub(crate) authorities: Box<[Address]>,
+    hint: Option<Box<Hint>>,
 }
 
 /// A transaction that is right in every way that needs no signature recovery.
@@ -159,6 +160,18 @@ impl PooledTransaction {
         Ok(())
     }
 
+    /// What spares other nodes most of the recovery of its signer.
+    #[must_use]
+    pub fn hint(&self) -> Option<&Hint> {
+        self.hint.as_deref()
+    }
+
+    /// The same with this [`hint`](Self::hint).
+    #[must_use]
+    pub fn with_hint(self, hint: Option<Hint>) -> Self {
+        Self { hint: hint.map(Box::new), ..self }
+    }
+
     /// Size in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
@@ -231,6 +244,7 @@ impl UnrecoveredTransaction {
             intrinsic_gas: needed,
             floor_gas: floor_gas(&tx),
             authorities: authorities(&tx, chain)?,
+            hint: None,
             // A 64-bit and a 128-bit number: only the sum can overflow.
             cost: (U256::from(gas) * U256::from(max_fee_per_gas)).saturating_add(tx.value()),
         };

@@ -178,6 +178,8 @@ metrics! {
         "Peers with an open consensus connection";
     gossip_dropped: Counter = "ande_gossip_dropped_total", "transactions",
         "Copies of transactions that did not get to a peer: its queue was full, or it did not take them. Those that stay in the pool are sent again";
+    gossip_confirmed: Counter = "ande_gossip_confirmed_total", "transactions",
+        "Transactions of peers whose signers were confirmed by hints, which takes less time than recovering them. Hints come only under load";
 
     // Leadership in the operators' words.
     leader_is_leader: Gauge = "l2_leader_is_leader", "flag",

@@ -164,6 +164,14 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
+                    "Signers confirmed by hints",
+                    "ops",
+                    &[q(
+                        "rate(ande_gossip_confirmed_total{instance=~\"$instance\"}[$__rate_interval])",
+                        "{{instance}}",
+                    )],
+                ),
+                lines(
                     "Pool",
                     "none",
                     &[

@@ -58,6 +58,7 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
     let gossip = Gossip::spawn(
         node.peer_client.clone(),
         node.directory.targets(),
+        node.directory.book(),
         metrics,
         node.stop.clone(),
     );

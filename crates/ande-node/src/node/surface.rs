@@ -124,6 +124,7 @@ fn hello(node: &Node) -> Hello {
         forks: ForkSchedule::default(),
         forced: 0,
         votes_from: Height(0),
+        takes_hints: ande_ecdsa::Hint::is_supported(),
         takes_shares: node.signer.is_some(),
         time_ms: 0,
         clock_differs: false,

@@ -62,6 +62,7 @@ impl PeerHandler for Node {
             forks: Default::default(),
             forced: 0,
             votes_from: Height(0),
+            takes_hints: false,
             takes_shares: false,
             time_ms: 1,
             clock_differs: false,

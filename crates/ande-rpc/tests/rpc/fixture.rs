@@ -298,6 +298,7 @@ pub(crate) fn hello(id: u8, name: &str, height: u64) -> Hello {
         forks: Default::default(),
         forced: 0,
         votes_from: Height(0),
+        takes_hints: false,
         takes_shares: false,
         time_ms: 0,
         clock_differs: false,

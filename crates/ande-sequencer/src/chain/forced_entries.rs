@@ -16,7 +16,7 @@ use ande_primitives::{
 use parking_lot::Mutex;
 
 use super::{Chain, pace::QUICK_GAS, unavailable};
-use crate::pool::Busy;
+use crate::pool::{Arrived, Busy};
 
 /// How long blocks that leave out a due entry are refused at one position in the queue. Some honest
 /// proposer had its turn by then: if its block did not get through, too many validators do not know
@@ -239,8 +239,8 @@ impl Chain {
         fork: Fork,
     ) -> Result<ForcedPlan, String> {
         let pool = &self.parts.pool;
-        let raws = entries.iter().map(|entry| (keccak256(&entry.raw), entry.raw.clone())).collect();
-        let recovered = pool.recovery.recover(raws).await;
+        let arrived = entries.iter().map(|it| Arrived::new(keccak256(&it.raw), it.raw.clone()));
+        let recovered = pool.recovery.recover(arrived.collect()).await;
         let recovered = recovered.map_err(|_: Busy| "signatures cannot be recovered now")?;
         let mut forced = ForcedPlan::default();
         for (entry, transaction) in entries.into_iter().zip(recovered) {

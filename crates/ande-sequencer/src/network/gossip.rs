@@ -3,28 +3,40 @@
 //! Under more load than the validators can take, thousands wait for a peer. Whoever has nothing else
 //! waiting must not wait behind them: the next block has a place for him, if its proposer knows.
 
-use std::{collections::HashMap, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+    time::Duration,
+};
 
 use alloy_primitives::Bytes;
-use ande_peer::{PeerClient, PeerTarget};
+use ande_peer::{Hello, PeerClient, PeerTarget};
 use ande_primitives::NodeId;
 use ande_telemetry::{Counter, Metrics};
 use tokio::{
     sync::{Semaphore, mpsc, watch},
-    time::Instant,
+    task::JoinHandle,
+    time::{Instant, sleep_until, timeout_at},
 };
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
-use super::gossip_queue::{self, QUEUE};
+use super::{
+    gossip_queue::{self, QUEUE},
+    hinted,
+};
 
-/// Requests to one peer at the same time, so that its disk does not set the pace.
+/// Requests to one peer at the same time, so that the way there does not set the pace.
 const IN_FLIGHT: usize = 4;
 /// Time between two requests that are not full: a request costs as much as dozens of transactions, so a
 /// busy node sends few. One that is not busy sends at once.
 const GATHER: Duration = Duration::from_millis(50);
 /// With many peers so much for each: otherwise every request would have one transaction.
 const GATHER_PER_PEER: Duration = Duration::from_millis(2);
+/// The same at most while a peer has not answered a request with [`MANY`] transactions: the next ones would wait there, and
+/// cost it less in one list.
+const GATHER_UNANSWERED: Duration = Duration::from_millis(250);
+const MANY: usize = 32;
 /// Transactions waiting for a peer from which on the next ones of their senders overtake.
 const BUSY: usize = 64;
 /// Pause after a failed request.
@@ -45,6 +57,7 @@ pub struct Gossip {
 struct Link {
     client: Arc<PeerClient>,
     peers: watch::Receiver<Vec<PeerTarget>>,
+    book: watch::Receiver<BTreeMap<NodeId, Hello>>,
     dropped: Counter,
 }
 
@@ -59,17 +72,18 @@ struct Pushed {
 }
 
 impl Gossip {
-    /// Starts the workers; they follow the peer list and end with `shutdown`.
+    /// Starts the workers; they follow the peer list and end with `shutdown`. The `book` says who takes hints.
     #[must_use]
     pub fn spawn(
         client: Arc<PeerClient>,
         peers: watch::Receiver<Vec<PeerTarget>>,
+        book: watch::Receiver<BTreeMap<NodeId, Hello>>,
         metrics: &Metrics,
         shutdown: CancellationToken,
     ) -> Self {
         let ((queue, incoming), dropped) = (mpsc::channel(QUEUE), metrics.gossip_dropped.clone());
         tokio::spawn(dispatch(
-            Link { client, peers: peers.clone(), dropped: dropped.clone() },
+            Link { client, peers: peers.clone(), book, dropped: dropped.clone() },
             incoming,
             shutdown,
         ));
@@ -166,12 +180,13 @@ async fn send_all(
     mut incoming: gossip_queue::Receiver,
     stop: CancellationToken,
 ) {
-    let (slots, mut due) = (Arc::new(Semaphore::new(IN_FLIGHT)), Instant::now());
+    let (slots, mut last) = (Arc::new(Semaphore::new(IN_FLIGHT)), None);
     loop {
+        let peers = link.peers.borrow().len();
         // First a free slot: while there is none, the next batch grows.
         let next = async {
             let slot = slots.clone().acquire_owned().await;
-            (slot, incoming.gather(due).await)
+            (slot, incoming.gather(due(last, peers)).await)
         };
         let (slot, batch) = tokio::select! {
             () = stop.cancelled() => return,
@@ -180,15 +195,33 @@ async fn send_all(
         if batch.is_empty() {
             return;
         }
-        due = Instant::now() + gather_time(link.peers.borrow().len());
+        let transactions = batch.len();
+        let takes_hints = link.book.borrow().get(&target.node_id).is_some_and(|it| it.takes_hints);
+        let batch = hinted::for_peer(batch, takes_hints);
         let (link, target, stop) = (link.clone(), target.clone(), stop.clone());
-        tokio::spawn(async move {
+        let answer = tokio::spawn(async move {
             tokio::select! {
                 () = stop.cancelled() => {}
                 () = send(&link, &target, &batch) => {}
             }
             drop(slot);
         });
+        last = Some(Request { sent: Instant::now(), transactions, answer });
+    }
+}
+
+struct Request {
+    sent: Instant,
+    transactions: usize,
+    answer: JoinHandle<()>,
+}
+
+/// Resolves when a batch that is not full follows the `last` one.
+async fn due(last: Option<Request>, peers: usize) {
+    let Some(Request { sent, transactions, answer }) = last else { return };
+    sleep_until(sent + gather_time(peers)).await;
+    if transactions >= MANY {
+        let _ = timeout_at(sent + GATHER_UNANSWERED, answer).await;
     }
 }
 
@@ -205,9 +238,7 @@ async fn send(link: &Link, target: &PeerTarget, batch: &[Bytes]) {
 
 #[cfg(test)]
 mod tests {
-    use ande_peer::{
-        CheckpointRequest, Hello, PeerAuth, PeerHandler, PeerRefusal, PeerTimeouts, router,
-    };
+    use ande_peer::{CheckpointRequest, PeerAuth, PeerHandler, PeerRefusal, PeerTimeouts, router};
     use ande_primitives::{Height, NodeKey, Signature};
     use async_trait::async_trait;
     use tokio::sync::Notify;
@@ -224,6 +255,27 @@ mod tests {
         assert_eq!([3, 25, 99, 255].map(requests), [60, 500, 500, 500]);
     }
 
+    #[tokio::test]
+    async fn only_a_long_list_without_an_answer_holds_the_next_one_back() {
+        let is_prompt = async |transactions, answer| {
+            let sent = Instant::now();
+            // Timers end in their order, however busy the machine is.
+            let between = sleep_until(sent + (GATHER + GATHER_UNANSWERED) / 2);
+            let due = due(Some(Request { sent, transactions, answer }), 3);
+            tokio::select! {
+                biased;
+                () = due => true,
+                () = between => false,
+            }
+        };
+        let never = || tokio::spawn(std::future::pending());
+        assert!(is_prompt(MANY - 1, never()).await);
+        assert!(is_prompt(MANY, tokio::spawn(async {})).await);
+        let sent = Instant::now();
+        due(Some(Request { sent, transactions: MANY, answer: never() }), 3).await;
+        assert!(sent.elapsed() >= GATHER_UNANSWERED);
+    }
+
     /// A validator that never gets done with a list, unless it is only the next one of a sender.
     #[derive(Default)]
     struct Busy(Notify);
@@ -235,6 +287,7 @@ mod tests {
                 forks: Default::default(),
                 forced: 0,
                 votes_from: Height(0),
+                takes_hints: false,
                 takes_shares: false,
                 time_ms: 0,
                 clock_differs: false,
@@ -276,7 +329,13 @@ mod tests {
         let client = Arc::new(PeerClient::new(key, CHAIN, PeerTimeouts::default()).unwrap());
         let ((_targeting, targets), metrics) =
             (watch::channel(vec![target.unwrap()]), Metrics::new());
-        let gossip = Gossip::spawn(client, targets, &metrics, CancellationToken::new());
+        let gossip = Gossip::spawn(
+            client,
+            targets,
+            watch::channel([].into()).1,
+            &metrics,
+            CancellationToken::new(),
+        );
         (0..3).for_each(|_| gossip.push(NEXT, false));
         let counted = async {
             while metrics.gossip_dropped.get() != 3 {
@@ -301,8 +360,13 @@ mod tests {
         let timeouts = PeerTimeouts { request: 2 * DEADLINE, ..PeerTimeouts::default() };
         let client = PeerClient::new(client, CHAIN, timeouts).unwrap();
         let (_targeting, targets) = watch::channel(vec![target]);
-        let gossip =
-            Gossip::spawn(Arc::new(client), targets, &Metrics::new(), CancellationToken::new());
+        let gossip = Gossip::spawn(
+            Arc::new(client),
+            targets,
+            watch::channel([].into()).1,
+            &Metrics::new(),
+            CancellationToken::new(),
+        );
         // More than all requests at the same time can carry.
         for number in 0..(IN_FLIGHT + 1) * BATCH {
             gossip.push(Bytes::copy_from_slice(&number.to_be_bytes()), false);

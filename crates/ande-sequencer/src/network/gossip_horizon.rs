@@ -8,6 +8,8 @@
 use alloy_primitives::{B256, Bytes};
 use ande_pool::{Pool, Prospect};
 
+use super::hinted;
+
 /// Blocks that a node looks ahead.
 const BLOCKS: usize = 8;
 /// Transactions that it looks ahead at least: a burst is passed on before the first block shows how
@@ -68,7 +70,7 @@ impl GossipHorizon {
         postponed.retain(|hash| {
             let is_due = near.len() < AT_ONCE && durable(hash) && self.covers(pool, hash);
             let Some(transaction) = pool.get(hash) else { return false };
-            near.extend(is_due.then(|| transaction.raw().clone()));
+            near.extend(is_due.then(|| hinted::join(&transaction)));
             !is_due
         });
         self.postponed = postponed;

@@ -6,7 +6,7 @@ use std::sync::{
 };
 
 use alloy_primitives::Bytes;
-use tokio::{sync::mpsc, time::Instant};
+use tokio::sync::mpsc;
 
 /// Transactions that may wait, and their bytes: as many as a pool has unless it is told otherwise.
 pub(super) const QUEUE: usize = 20_000;
@@ -14,7 +14,7 @@ const QUEUE_BYTES: usize = 64 << 20;
 /// Most transactions in one request.
 pub(super) const BATCH: usize = 512;
 /// Bytes after which a request is sent.
-const BATCH_BYTES: usize = 64 << 10;
+const BATCH_BYTES: usize = 128 << 10;
 
 pub(super) struct Sender {
     queue: mpsc::Sender<Bytes>,
@@ -48,14 +48,20 @@ impl Sender {
 
 impl Receiver {
     /// The next batch, when it is full or `due`; empty when the queue is closed.
-    pub(super) async fn gather(&mut self, due: Instant) -> Vec<Bytes> {
+    pub(super) async fn gather(&mut self, due: impl Future<Output = ()>) -> Vec<Bytes> {
         let Some(first) = self.queue.recv().await else { return Vec::new() };
         let mut bytes = first.len();
         let mut batch = vec![first];
-        while batch.len() < BATCH
-            && bytes < BATCH_BYTES
-            && let Ok(Some(raw)) = tokio::time::timeout_at(due, self.queue.recv()).await
-        {
+        tokio::pin!(due);
+        while batch.len() < BATCH && bytes < BATCH_BYTES {
+            let next = match self.queue.try_recv() {
+                Ok(raw) => Some(raw),
+                Err(_) => tokio::select! {
+                    next = self.queue.recv() => next,
+                    () = &mut due => None,
+                },
+            };
+            let Some(raw) = next else { break };
             bytes += raw.len();
             batch.push(raw);
         }
@@ -77,10 +83,10 @@ mod tests {
     async fn a_batch_gathers_until_it_is_due_or_full() {
         let (queue, mut incoming) = channel();
         assert!(queue.push(&SMALL));
-        assert_eq!(incoming.gather(Instant::now()).await, [SMALL]);
+        assert_eq!(incoming.gather(async {}).await, [SMALL]);
 
         assert!(queue.push(&SMALL));
-        let mut gathering = std::pin::pin!(incoming.gather(Instant::now() + 2 * DEADLINE));
+        let mut gathering = std::pin::pin!(incoming.gather(std::future::pending()));
         assert!(futures::poll!(&mut gathering).is_pending());
         assert!((0..BATCH).all(|_| queue.push(&SMALL)));
         assert_eq!(tokio::time::timeout(DEADLINE, gathering).await.unwrap().len(), BATCH);
@@ -91,6 +97,6 @@ mod tests {
         let ((queue, mut incoming), large) = (channel(), Bytes::from(vec![0; 128 << 10]));
         let fill = || (0..QUEUE).filter(|_| queue.push(&large)).count();
         assert_eq!(fill(), QUEUE_BYTES / large.len());
-        assert_eq!(incoming.gather(Instant::now()).await.len(), fill());
+        assert_eq!(incoming.gather(async {}).await.len(), fill());
     }
 }

@@ -4,6 +4,7 @@
 mod gossip;
 mod gossip_horizon;
 mod gossip_queue;
+pub(crate) mod hinted;
 mod peer_directory;
 mod peer_quota;
 mod regossip;

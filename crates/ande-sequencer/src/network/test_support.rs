@@ -9,8 +9,21 @@ use ande_pool::{PooledTransaction, UnrecoveredTransaction};
 
 /// Of this sender as far as the pool is told, whoever the signature belongs to.
 pub(crate) fn transaction(sender: u8, nonce: u64) -> PooledTransaction {
+    with_input(sender, nonce, 0)
+}
+
+/// The same with so many bytes of input.
+pub(crate) fn with_input(sender: u8, nonce: u64, bytes: usize) -> PooledTransaction {
+    let (gas_limit, input) = (60_000 + 4 * bytes as u64, vec![0; bytes].into());
     let signature = Signature::new(U256::from(sender) + U256::ONE, U256::ONE, false);
-    let tx = TxEip1559 { chain_id: 1, nonce, gas_limit: 60_000, ..Default::default() };
+    let tx = TxEip1559 {
+        chain_id: 1,
+        nonce,
+        gas_limit,
+        to: Address::ZERO.into(),
+        input,
+        ..Default::default()
+    };
     let raw: Bytes = TxEnvelope::from(tx.into_signed(signature)).encoded_2718().into();
     let hash = keccak256(&raw);
     UnrecoveredTransaction::decode(raw, hash, 1).unwrap().by_sender(Address::with_last_byte(sender))

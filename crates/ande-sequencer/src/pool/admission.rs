@@ -8,6 +8,7 @@ use std::sync::Arc;
 use alloy_primitives::{B256, Bytes};
 use alloy_rlp::Encodable as _;
 use ande_consensus::SubmitError;
+use ande_ecdsa::Hint;
 use ande_failpoint::failpoint;
 use ande_keccak::hash_all;
 use ande_pool::{InsertKind, Inserted, PoolError, PooledTransaction};
@@ -15,7 +16,7 @@ use ande_store::StoreError;
 use ande_telemetry::PoolRefusalLabels;
 use tracing::warn;
 
-use super::{Held, TransactionPool, journaling::Journaling, signer_recovery::Busy};
+use super::{Arrived, Held, TransactionPool, journaling::Journaling, signer_recovery::Busy};
 
 /// Transactions inserted under one hold of the lock.
 const CHUNK: usize = 64;
@@ -83,6 +84,7 @@ struct Arrival {
     place: usize,
     hash: B256,
     raw: Bytes,
+    hint: Option<Hint>,
     novelty: Novelty,
 }
 
@@ -115,7 +117,7 @@ impl Held {
 impl TransactionPool {
     /// Checks transactions of clients, takes them and makes them durable; one outcome for each, in order.
     pub async fn take(&self, raws: Vec<Bytes>) -> Vec<Taken> {
-        self.take_from(Origin::Client, raws).await
+        self.take_from(Origin::Client, raws.into_iter().map(|raw| (raw, None)).collect()).await
     }
 
     /// What fits into no block would wait for ever.
@@ -128,16 +130,20 @@ impl TransactionPool {
         }
     }
 
-    pub(super) async fn take_from(&self, origin: Origin, raws: Vec<Bytes>) -> Vec<Taken> {
+    pub(super) async fn take_from(
+        &self,
+        origin: Origin,
+        raws: Vec<(Bytes, Option<Hint>)>,
+    ) -> Vec<Taken> {
         let mut outcomes = Vec::with_capacity(raws.len());
         let mut waiting = Vec::with_capacity(raws.len());
-        let hashes = hash_all(raws.iter().map(|raw| &raw[..]));
-        for (place, (raw, hash)) in raws.into_iter().zip(hashes).enumerate() {
+        let hashes = hash_all(raws.iter().map(|(raw, _)| &raw[..]));
+        for (place, ((raw, hint), hash)) in raws.into_iter().zip(hashes).enumerate() {
             outcomes.push(Ok((hash, Novelty::Known)));
             if let Err(error) = self.check_size(&raw) {
                 outcomes[place] = Err(error.into());
             } else {
-                waiting.push(Arrival { place, hash, raw, novelty: Novelty::Known });
+                waiting.push(Arrival { place, hash, raw, hint, novelty: Novelty::Known });
             }
         }
         // What somebody else was bringing at the same time, without success, is tried again.
@@ -178,8 +184,10 @@ impl TransactionPool {
         if fresh.is_empty() {
             return fresh;
         }
-        let raws = fresh.iter().map(|arrival| (arrival.hash, arrival.raw.clone())).collect();
-        let recovered = match self.recovery.recover(raws).await {
+        let arrived = fresh
+            .iter()
+            .map(|it| Arrived { hint: it.hint, ..Arrived::new(it.hash, it.raw.clone()) });
+        let recovered = match self.recovery.recover(arrived.collect()).await {
             Ok(recovered) => recovered,
             Err(busy) => {
                 refuse(&fresh, &busy.into(), outcomes);

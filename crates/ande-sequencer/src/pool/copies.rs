@@ -11,14 +11,16 @@ use ande_store::StoreError;
 use tracing::debug;
 
 use super::{Novelty, Taken, TransactionPool, admission::Origin};
+use crate::network::hinted;
 
 /// A copy that is still in the pool after so long gets into the journal.
 const JOURNAL_AFTER: Duration = Duration::from_secs(5);
 
 impl TransactionPool {
     /// Checks and takes transactions of a peer; one outcome for each, in order.
-    pub(super) async fn take_copies(self: &Arc<Self>, raws: Vec<Bytes>) -> Vec<Taken> {
-        let taken = self.take_from(Origin::Peer, raws).await;
+    pub(super) async fn take_copies(self: &Arc<Self>, list: Vec<Bytes>) -> Vec<Taken> {
+        let taken =
+            self.take_from(Origin::Peer, list.into_iter().map(hinted::split).collect()).await;
         let new = taken.iter().flatten().filter(|(_, novelty)| *novelty != Novelty::Known);
         let new: Vec<B256> = new.map(|(hash, _)| *hash).collect();
         if !new.is_empty() {

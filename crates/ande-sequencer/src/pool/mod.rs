@@ -2,7 +2,7 @@
 //!
 //! They enter by [`ingress`]: those of clients through the [`submit_queue`], those of peers within
 //! their quotas, as [`copies`]. [`admission`] checks them; [`pool_maintenance`] takes them out as the
-//! chain goes on. Signatures are recovered once per node ([`signer_recovery`], [`sender_cache`]).
+//! chain goes on. Signatures are recovered once per node ([`signer_recovery`], [`signers`], [`sender_cache`]).
 
 mod admission;
 mod copies;
@@ -14,6 +14,7 @@ mod journaling;
 mod pool_maintenance;
 mod sender_cache;
 mod signer_recovery;
+mod signers;
 mod submit_queue;
 
 use std::{
@@ -24,7 +25,7 @@ use std::{
 use alloy_primitives::{Address, B256, Bytes, keccak256, map::B256Map};
 use alloy_rlp::Encodable as _;
 use ande_consensus::{PoolStatus, PooledEntry};
-use ande_pool::{BlockRoom, InsertKind, Pool, PooledTransaction, SigningChain, TransactionSummary};
+use ande_pool::{BlockRoom, InsertKind, Pool, PooledTransaction, TransactionSummary};
 use ande_primitives::Transactions;
 use ande_store::Store;
 use ande_telemetry::{Metrics, PoolDropLabels};
@@ -37,13 +38,15 @@ pub use evm_accounts::EvmAccounts;
 pub use ingress::Ingress;
 pub use sender_cache::SenderCache;
 pub(crate) use signer_recovery::Busy;
+pub(crate) use signers::Arrived;
 
 use crate::{
     SequencerConfig, SequencerError,
     network::{GossipHorizon, Regossip},
 };
 use journal_pruner::JournalPruner;
-use signer_recovery::{LookedUp, SignerRecovery};
+use signer_recovery::SignerRecovery;
+use signers::LookedUp;
 
 /// Largest header of an RLP list below 16 MiB.
 const RLP_LIST_HEADER: usize = 4;
@@ -61,7 +64,6 @@ pub struct TransactionPool {
     pub(crate) recovery: SignerRecovery,
     metrics: Metrics,
     started: Instant,
-    chain: SigningChain,
     pub(crate) room: BlockRoom,
     knows_accounts: bool,
     arrived: Notify,
@@ -116,11 +118,10 @@ impl TransactionPool {
             pruner: JournalPruner::new(store.clone(), Arc::downgrade(&held)),
             held,
             store,
-            recovery: SignerRecovery::new(senders.clone(), config.signing_chain())?,
+            recovery: SignerRecovery::new(senders.clone(), config.signing_chain(), &metrics)?,
             senders,
             metrics,
             started: Instant::now(),
-            chain: config.signing_chain(),
             room,
             arrived: Notify::new(),
             arrivals: broadcast::Sender::new(ARRIVALS),
@@ -137,7 +138,7 @@ impl TransactionPool {
         for chunk in pending.chunks(REFILL) {
             let recovered = self
                 .recovery
-                .recover(chunk.to_vec())
+                .recover(chunk.iter().map(|(hash, raw)| Arrived::new(*hash, raw.clone())).collect())
                 .await
                 .map_err(|_: Busy| SequencerError::Threads("they do not answer".into()))?;
             for ((hash, raw), outcome) in chunk.iter().zip(recovered) {
@@ -214,7 +215,7 @@ impl TransactionPool {
             rayon::in_place_scope(|scope| {
                 // The execution needs it next.
                 scope.spawn(|_| _ = transactions.root());
-                SignerRecovery::look_up(&service.senders, service.chain, &transactions, pooled)
+                service.recovery.signers.look_up(&transactions, pooled)
             })
         });
         looked.await.map_err(|error| error.to_string())
@@ -254,9 +255,23 @@ impl TransactionPool {
         held.gossip_horizon.due(&held.pool, |hash| !held.journaling.contains_key(hash))
     }
 
-    /// Keeps in mind to pass on a transaction of a client later.
-    pub(crate) fn postpone(&self, hash: B256) {
-        self.held.lock().gossip_horizon.postpone(hash);
+    /// What the other validators need now of the transactions that clients brought, and whether each is the next of its sender.
+    /// Keeps in mind to pass the other new ones on later.
+    fn pass_on<'a>(
+        &self,
+        taken: impl Iterator<Item = &'a (B256, Novelty)>,
+    ) -> Vec<(Arc<PooledTransaction>, bool)> {
+        let (mut held, mut now) = (self.held.lock(), Vec::new());
+        for (hash, novelty) in taken {
+            match novelty {
+                Novelty::Next | Novelty::Behind => {
+                    now.extend(held.pool.get(hash).map(|it| (it, *novelty == Novelty::Next)));
+                }
+                Novelty::Beyond => held.gossip_horizon.postpone(*hash),
+                Novelty::Known => {}
+            }
+        }
+        now
     }
 
     /// The transactions that the other validators seem to lack.

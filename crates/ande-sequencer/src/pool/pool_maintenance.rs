@@ -5,7 +5,7 @@ use std::{collections::HashSet, time::Duration};
 use alloy_primitives::{Address, B256};
 use tracing::warn;
 
-use super::{TransactionPool, signer_recovery::LookedUp};
+use super::{TransactionPool, signers::LookedUp};
 
 /// Transactions or senders handled under one hold of the lock.
 const CHUNK: usize = 256;

@@ -2,54 +2,40 @@
 
 use std::{collections::VecDeque, sync::Arc};
 
-use alloy_primitives::{Address, B256, Bytes};
-use ande_ecdsa::recover_all;
-use ande_pool::{
-    PoolError, PooledTransaction, SigningChain, TransactionSummary, UnrecoveredTransaction,
-    is_set_code,
-};
-use ande_primitives::Transactions;
+use ande_ecdsa::AT_ONCE;
+use ande_pool::{PoolError, SigningChain, is_set_code};
+use ande_telemetry::Metrics;
 use parking_lot::Mutex;
-use rayon::prelude::*;
 use tokio::sync::oneshot;
 
-use super::SenderCache;
+use super::{
+    SenderCache,
+    signers::{Arrived, Recovered, Signers},
+};
 use crate::SequencerError;
 
 /// Recoveries that may wait; more is more than a node can work off in the time a client waits.
 const MAX_WAITING: usize = 1 << 14;
 /// Niceness of the recovery of what comes in: a busy node takes less, and its blocks stay in time.
 const AFTER_BLOCKS: i32 = 5;
-/// Signatures recovered together; with more, each would hardly be cheaper.
-const AT_ONCE: usize = 64;
+/// So many transactions with hints count as one without: the more are confirmed together, the less each takes.
+const HINTS_A_RECOVERY: usize = 4;
 
 /// Too much waits already.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Busy;
 
-/// A transaction of a block: its hash, and what is known of it or why it is none.
-pub(crate) type LookedUp = (B256, Result<TransactionSummary, PoolError>);
-
-/// A transaction that was checked, or the first rule that it breaks.
-pub(crate) type Recovered = Result<PooledTransaction, PoolError>;
-
-/// A transaction that came in.
-struct Arrived {
-    hash: B256,
-    raw: Bytes,
-    /// Who signed it, if that was found out before.
-    sender: Option<Address>,
-}
-
 /// A piece of a list of transactions, and who waits for it.
 struct Job {
     arrived: Vec<Arrived>,
     reply: oneshot::Sender<Vec<Recovered>>,
+    /// Its time, in recoveries.
+    cost: usize,
     /// Its place in line.
     due: u64,
 }
 
-/// Pieces of at most [`AT_ONCE`] transactions that wait. Each has its place in line as if lists were
+/// Pieces that wait, of at most [`AT_ONCE`] recoveries. Each has its place in line as if lists were
 /// worked off side by side, a transaction of each in turn: who brings one does not wait for somebody
 /// else's hundreds.
 #[derive(Default)]
@@ -69,12 +55,17 @@ impl Waiting {
         let mut due = self.reached;
         let mut outcomes = Vec::with_capacity(list.len().div_ceil(AT_ONCE));
         while !list.is_empty() {
-            let rest = list.split_off(list.len().min(AT_ONCE));
+            let (mut length, mut hints) = (0, 0);
+            while length < list.len() && hints < AT_ONCE * HINTS_A_RECOVERY {
+                hints += if list[length].hint.is_some() { 1 } else { HINTS_A_RECOVERY };
+                length += 1;
+            }
+            let (rest, cost) = (list.split_off(length), hints.div_ceil(HINTS_A_RECOVERY));
             let arrived = std::mem::replace(&mut list, rest);
-            due += arrived.len() as u64;
+            due += cost as u64;
             let place = self.jobs.partition_point(|job| job.due <= due);
             let (reply, outcome) = oneshot::channel();
-            self.jobs.insert(place, Job { arrived, reply, due });
+            self.jobs.insert(place, Job { arrived, reply, cost, due });
             outcomes.push(outcome);
         }
         outcomes
@@ -82,10 +73,10 @@ impl Waiting {
 
     /// Pieces that are done together; none when an earlier call took all.
     fn next(&mut self) -> Vec<Job> {
-        let mut transactions = 0;
+        let mut cost = 0;
         let count = self.jobs.iter().take_while(|job| {
-            let more = transactions < AT_ONCE;
-            transactions += job.arrived.len();
+            let more = cost < AT_ONCE;
+            cost += job.cost;
             more
         });
         let count = count.count();
@@ -99,14 +90,14 @@ impl Waiting {
 pub(crate) struct SignerRecovery {
     threads: rayon::ThreadPool,
     waiting: Arc<Mutex<Waiting>>,
-    senders: Arc<SenderCache>,
-    chain: SigningChain,
+    pub(super) signers: Arc<Signers>,
 }
 
 impl SignerRecovery {
     pub(crate) fn new(
-        senders: Arc<SenderCache>,
+        cache: Arc<SenderCache>,
         chain: SigningChain,
+        metrics: &Metrics,
     ) -> Result<Self, SequencerError> {
         let threads = rayon::ThreadPoolBuilder::new()
             .thread_name(|index| format!("ande-recover-{index}"))
@@ -120,18 +111,18 @@ impl SignerRecovery {
             })
             .build()
             .map_err(|error| SequencerError::Threads(error.to_string()))?;
-        Ok(Self { threads, waiting: Arc::default(), senders, chain })
+        let signers =
+            Arc::new(Signers { cache, chain, confirmed: metrics.gossip_confirmed.clone() });
+        Ok(Self { threads, waiting: Arc::default(), signers })
     }
 
-    /// Decodes and checks transactions with these hashes, in order.
-    pub(crate) async fn recover(&self, raws: Vec<(B256, Bytes)>) -> Result<Vec<Recovered>, Busy> {
-        let arrived = raws.into_iter().map(|(hash, raw)| Arrived { hash, raw, sender: None });
-        let mut arrived: Vec<Arrived> = arrived.collect();
-        name_known(&mut arrived, &self.senders);
-        let chain = self.chain;
+    /// Decodes and checks transactions, in order.
+    pub(crate) async fn recover(&self, mut arrived: Vec<Arrived>) -> Result<Vec<Recovered>, Busy> {
+        self.signers.name_known(&mut arrived);
+        let chain = self.signers.chain;
         // Who signed authorizations is not remembered.
         if arrived.iter().all(|it| it.sender.is_some() && !is_set_code(&it.raw)) {
-            return Ok(without_courier(find(arrived, chain), chain));
+            return Ok(without_courier(self.signers.find(arrived), chain));
         }
         let mut recovered = Vec::with_capacity(arrived.len());
         let pieces = {
@@ -142,41 +133,16 @@ impl SignerRecovery {
             waiting.push(arrived)
         };
         for _ in &pieces {
-            let (waiting, senders) = (self.waiting.clone(), self.senders.clone());
+            let (waiting, signers) = (self.waiting.clone(), self.signers.clone());
             self.threads.spawn(move || {
                 let jobs = waiting.lock().next();
-                work(jobs, &senders, chain);
+                work(jobs, &signers);
             });
         }
         for piece in pieces {
             recovered.extend(piece.await.map_err(|_| Busy)?);
         }
         Ok(without_courier(recovered, chain))
-    }
-
-    /// What is known of the transactions of a block, recovering the rest on all cores. Blocks.
-    /// `pooled` gives the summaries of those that a pool knows.
-    pub(crate) fn look_up(
-        senders: &SenderCache,
-        chain: SigningChain,
-        transactions: &Transactions,
-        pooled: impl FnOnce(&[B256]) -> Vec<Option<TransactionSummary>>,
-    ) -> Vec<LookedUp> {
-        let hashes = transactions.hashes();
-        let mut known = senders.get_all(hashes.iter());
-        let new: Vec<usize> = (0..hashes.len()).filter(|index| known[*index].is_none()).collect();
-        fill(&mut known, hashes, pooled);
-        senders.put_all(new.into_iter().filter_map(|index| Some((hashes[index], known[index]?))));
-        let missing = hashes.iter().zip(transactions).zip(&known);
-        let missing = missing.filter(|(_, known)| known.is_none());
-        let missing =
-            missing.map(|((hash, raw), _)| Arrived { hash: *hash, raw: raw.clone(), sender: None });
-        let mut found = find_all(missing.collect(), senders, chain).into_iter();
-        let looked = hashes.iter().zip(known).map(|(hash, known)| {
-            let found = || found.next().map(|found| Ok(found?.summary()));
-            (*hash, known.map(Ok).or_else(found).unwrap_or(Err(PoolError::InvalidSender)))
-        });
-        looked.collect()
     }
 }
 
@@ -191,15 +157,7 @@ fn without_courier(mut recovered: Vec<Recovered>, chain: SigningChain) -> Vec<Re
     recovered
 }
 
-/// Notes the senders that are remembered.
-fn name_known(arrived: &mut [Arrived], senders: &SenderCache) {
-    let known = senders.get_all(arrived.iter().map(|it| &it.hash));
-    for (arrived, known) in arrived.iter_mut().zip(known) {
-        arrived.sender = known.map(|summary| summary.sender).or(arrived.sender);
-    }
-}
-
-fn work(mut jobs: Vec<Job>, senders: &SenderCache, chain: SigningChain) {
+fn work(mut jobs: Vec<Job>, signers: &Signers) {
     // Nobody may be waiting any more.
     jobs.retain(|job| !job.reply.is_closed());
     let (lists, replies): (Vec<_>, Vec<_>) = jobs
@@ -210,77 +168,23 @@ fn work(mut jobs: Vec<Job>, senders: &SenderCache, chain: SigningChain) {
         })
         .unzip();
     // Nothing here may wait for other threads of the pool: it would take up further jobs meanwhile.
-    let mut recovered =
-        find_once(lists.into_iter().flatten().collect(), senders, chain).into_iter();
+    let mut recovered = signers.find_once(lists.into_iter().flatten().collect()).into_iter();
     for (length, reply) in replies {
         let _ = reply.send(recovered.by_ref().take(length).collect());
     }
 }
 
-/// Decodes and checks transactions and finds out who signed them, in order, on all cores. Blocks.
-fn find_all(arrived: Vec<Arrived>, senders: &SenderCache, chain: SigningChain) -> Vec<Recovered> {
-    if arrived.len() <= AT_ONCE {
-        return find_once(arrived, senders, chain);
-    }
-    let lists = arrived.into_par_iter().chunks(AT_ONCE);
-    lists.flat_map_iter(|list| find_once(list, senders, chain)).collect()
-}
-
-/// As [`find`], with a last look into the cache, which learns the signers at once: on a busy node transactions and their
-/// block are worked on side by side.
-fn find_once(
-    mut arrived: Vec<Arrived>,
-    senders: &SenderCache,
-    chain: SigningChain,
-) -> Vec<Recovered> {
-    name_known(&mut arrived, senders);
-    let recovered = find(arrived, chain);
-    senders.put_all(recovered.iter().flatten().map(|it| (it.hash(), it.summary())));
-    recovered
-}
-
-/// As [`find_all`] on this core, and without the cache.
-fn find(arrived: Vec<Arrived>, chain: SigningChain) -> Vec<Recovered> {
-    let decode = |Arrived { hash, raw, sender }| {
-        Ok((UnrecoveredTransaction::decode(raw, hash, chain)?, sender))
-    };
-    let decoded: Vec<Result<_, PoolError>> = arrived.into_iter().map(decode).collect();
-    let unknown = decoded.iter().flatten().filter(|(_, sender)| sender.is_none());
-    let unknown: Vec<_> = unknown.map(|(transaction, _)| transaction).collect();
-    let mut signers = recover_all(&UnrecoveredTransaction::all_signed(&unknown)).into_iter();
-    let name = |decoded: Result<(UnrecoveredTransaction, Option<Address>), PoolError>| {
-        let (transaction, sender) = decoded?;
-        let sender = sender.or_else(|| signers.next().flatten()).ok_or(PoolError::InvalidSender)?;
-        Ok(transaction.by_sender(sender))
-    };
-    decoded.into_iter().map(name).collect()
-}
-
-/// Asks the pool for what is not known.
-fn fill(
-    known: &mut [Option<TransactionSummary>],
-    hashes: &[B256],
-    pooled: impl FnOnce(&[B256]) -> Vec<Option<TransactionSummary>>,
-) {
-    let (places, missing): (Vec<usize>, Vec<B256>) = (0..hashes.len())
-        .filter(|index| known[*index].is_none())
-        .map(|index| (index, hashes[index]))
-        .unzip();
-    if missing.is_empty() {
-        return;
-    }
-    for (place, summary) in places.into_iter().zip(pooled(&missing)) {
-        known[place] = summary;
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use alloy_primitives::{B256, Bytes};
+    use ande_ecdsa::Hint;
+    use ande_pool::PooledTransaction;
+
     use super::*;
     use crate::network::test_support::transaction;
 
     fn list(name: u8, length: usize) -> Vec<Arrived> {
-        let one = |_| Arrived { hash: B256::repeat_byte(name), raw: Bytes::new(), sender: None };
+        let one = |_| Arrived::new(B256::repeat_byte(name), Bytes::new());
         (0..length).map(one).collect()
     }
 
@@ -305,19 +209,26 @@ mod tests {
         assert_eq!((next(&mut waiting), waiting.len()), (vec![], 0));
     }
 
+    #[test]
+    fn more_are_taken_together_when_they_have_hints() {
+        let (mut waiting, most) = (Waiting::default(), AT_ONCE * HINTS_A_RECOVERY);
+        for (name, length) in [(1, most + 1), (2, AT_ONCE)] {
+            let hinted = |it| Arrived { hint: Some(Hint([0; Hint::BYTES])), ..it };
+            waiting.push(list(name, length).into_iter().map(hinted).collect());
+        }
+        assert_eq!(next(&mut waiting), [(2, AT_ONCE), (1, most)]);
+    }
+
     /// The sender that the cache is told is not the one that signed.
     #[test]
     fn a_signer_is_found_once_when_its_block_overtakes_the_list() {
-        let (senders, mut waiting) = (SenderCache::new(), Waiting::default());
+        let (senders, mut waiting) = (Arc::new(SenderCache::new()), Waiting::default());
         let (in_block, new) = (transaction(0, 0), transaction(0, 1));
-        let arrived = |it: &PooledTransaction| Arrived {
-            hash: it.hash(),
-            raw: it.raw().clone(),
-            sender: None,
-        };
+        let arrived = |it: &PooledTransaction| Arrived::new(it.hash(), it.raw().clone());
         let mut answer = waiting.push(vec![arrived(&in_block), arrived(&new)]).remove(0);
         senders.put_all([(in_block.hash(), in_block.summary())].into_iter());
-        work(waiting.next(), &senders, 1.into());
+        let confirmed = Metrics::new().gossip_confirmed.clone();
+        work(waiting.next(), &Signers { cache: senders.clone(), chain: 1.into(), confirmed });
         let remembered = senders.get_all([new.hash()].iter())[0].map(|it| it.sender);
         let answer = answer.try_recv().unwrap();
         let found: Vec<_> = answer.iter().flatten().map(|it| Some(it.sender())).collect();

@@ -9,11 +9,8 @@ use alloy_primitives::{B256, Bytes};
 use ande_consensus::SubmitError;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-use super::{
-    TransactionPool,
-    admission::{Novelty, Taken},
-};
-use crate::network::Gossip;
+use super::{TransactionPool, admission::Taken};
+use crate::network::{Gossip, hinted};
 
 /// Transactions that may wait to be taken; their clients wait with them.
 const QUEUE: usize = 1024;
@@ -73,14 +70,11 @@ async fn take_lists(
 
 async fn take_list(pool: &TransactionPool, gossip: &Gossip, list: Vec<Waiting>) {
     let (raws, replies): (Vec<Bytes>, Vec<_>) = list.into_iter().unzip();
-    let taken = pool.take(raws.clone()).await;
-    for ((raw, reply), taken) in raws.into_iter().zip(replies).zip(taken) {
-        match taken {
-            Ok((_, Novelty::Next)) => gossip.push(raw, true),
-            Ok((_, Novelty::Behind)) => gossip.push(raw, false),
-            Ok((hash, Novelty::Beyond)) => pool.postpone(hash),
-            Ok((_, Novelty::Known)) | Err(_) => {}
-        }
+    let taken = pool.take(raws).await;
+    for (transaction, is_next) in pool.pass_on(taken.iter().flatten()) {
+        gossip.push(hinted::join(&transaction), is_next);
+    }
+    for (reply, taken) in replies.into_iter().zip(taken) {
         // The client may be gone.
         let _ = reply.send(taken);
     }

@@ -34,6 +34,7 @@ impl PeerHandler for Greeter {
             forks: Default::default(),
             forced: 0,
             votes_from: Height(0),
+            takes_hints: false,
             takes_shares: true,
             time_ms: 0,
             clock_differs: false,

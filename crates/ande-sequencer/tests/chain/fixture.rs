@@ -362,7 +362,13 @@ pub fn ingress_of(node: &Node) -> Ingress {
     let client =
         PeerClient::new(NodeKey::from_seed(&[1; 32]), L2_CHAIN, PeerTimeouts::default()).unwrap();
     let (_, nobody) = watch::channel(Vec::new());
-    let gossip = Gossip::spawn(Arc::new(client), nobody, &node.metrics, CancellationToken::new());
+    let gossip = Gossip::spawn(
+        Arc::new(client),
+        nobody,
+        watch::channel([].into()).1,
+        &node.metrics,
+        CancellationToken::new(),
+    );
     Ingress::new(node.pool.clone(), gossip)
 }
 

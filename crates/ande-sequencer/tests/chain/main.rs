@@ -9,7 +9,7 @@ mod fixture;
 mod forced;
 mod forks;
 mod full_pool;
+mod gossip;
 mod hostile;
 mod lists;
-mod lost_gossip;
 mod none;

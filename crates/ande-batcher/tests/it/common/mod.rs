@@ -184,6 +184,7 @@ impl PeerHandler for Handler {
             forks: Default::default(),
             forced: 0,
             votes_from: Height(0),
+            takes_hints: false,
             takes_shares: false,
             time_ms: 0,
             clock_differs: false,

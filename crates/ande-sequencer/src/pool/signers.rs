@@ -1,0 +1,153 @@
+//! Who signed transactions, in the cheapest way: remembered, confirmed by the hints of a peer, or recovered.
+
+use std::sync::Arc;
+
+use alloy_primitives::{Address, B256, Bytes};
+use ande_ecdsa::{AT_ONCE, Hint, Signed, confirm_all, recover_with_hints};
+use ande_pool::{
+    PoolError, PooledTransaction, SigningChain, TransactionSummary, UnrecoveredTransaction,
+};
+use ande_primitives::Transactions;
+use ande_telemetry::Counter;
+use rayon::prelude::*;
+
+use super::SenderCache;
+
+/// A transaction of a block: its hash, and what is known of it or why it is none.
+pub(crate) type LookedUp = (B256, Result<TransactionSummary, PoolError>);
+
+/// A transaction that was checked, or the first rule that it breaks.
+pub(crate) type Recovered = Result<PooledTransaction, PoolError>;
+
+/// A transaction that came in.
+pub(crate) struct Arrived {
+    pub(super) hash: B256,
+    pub(super) raw: Bytes,
+    /// What a peer says of its signature.
+    pub(super) hint: Option<Hint>,
+    /// Who signed it, if that was found out before.
+    pub(super) sender: Option<Address>,
+}
+
+impl Arrived {
+    pub(crate) const fn new(hash: B256, raw: Bytes) -> Self {
+        Self { hash, raw, hint: None, sender: None }
+    }
+}
+
+/// Decodes and checks transactions, and names their signers. All of it blocks.
+pub(super) struct Signers {
+    pub(super) cache: Arc<SenderCache>,
+    pub(super) chain: SigningChain,
+    pub(super) confirmed: Counter,
+}
+
+impl Signers {
+    /// What is known of the transactions of a block, recovering the rest on all cores.
+    /// `pooled` gives the summaries of those that a pool knows.
+    pub(super) fn look_up(
+        &self,
+        transactions: &Transactions,
+        pooled: impl FnOnce(&[B256]) -> Vec<Option<TransactionSummary>>,
+    ) -> Vec<LookedUp> {
+        let hashes = transactions.hashes();
+        let mut known = self.cache.get_all(hashes.iter());
+        let new: Vec<usize> = (0..hashes.len()).filter(|index| known[*index].is_none()).collect();
+        fill(&mut known, hashes, pooled);
+        self.cache
+            .put_all(new.into_iter().filter_map(|index| Some((hashes[index], known[index]?))));
+        let missing = hashes.iter().zip(transactions).zip(&known);
+        let missing = missing.filter(|(_, known)| known.is_none());
+        let missing = missing.map(|((hash, raw), _)| Arrived::new(*hash, raw.clone()));
+        let mut found = self.find_all(missing.collect()).into_iter();
+        let looked = hashes.iter().zip(known).map(|(hash, known)| {
+            let found = || found.next().map(|found| Ok(found?.summary()));
+            (*hash, known.map(Ok).or_else(found).unwrap_or(Err(PoolError::InvalidSender)))
+        });
+        looked.collect()
+    }
+
+    /// Notes the senders that are remembered.
+    pub(super) fn name_known(&self, arrived: &mut [Arrived]) {
+        let known = self.cache.get_all(arrived.iter().map(|it| &it.hash));
+        for (arrived, known) in arrived.iter_mut().zip(known) {
+            arrived.sender = known.map(|summary| summary.sender).or(arrived.sender);
+        }
+    }
+
+    /// As [`find_once`](Self::find_once) on all cores.
+    fn find_all(&self, arrived: Vec<Arrived>) -> Vec<Recovered> {
+        if arrived.len() <= AT_ONCE {
+            return self.find_once(arrived);
+        }
+        arrived.into_par_iter().chunks(AT_ONCE).flat_map_iter(|list| self.find_once(list)).collect()
+    }
+
+    /// As [`find`](Self::find), with a last look into the cache, which learns the signers at once: on a busy node
+    /// transactions and their block are worked on side by side.
+    pub(super) fn find_once(&self, mut arrived: Vec<Arrived>) -> Vec<Recovered> {
+        self.name_known(&mut arrived);
+        let recovered = self.find(arrived);
+        self.cache.put_all(recovered.iter().flatten().map(|it| (it.hash(), it.summary())));
+        recovered
+    }
+
+    /// One outcome for each, in order.
+    pub(super) fn find(&self, arrived: Vec<Arrived>) -> Vec<Recovered> {
+        let decode = |Arrived { hash, raw, hint, sender }| {
+            Ok((UnrecoveredTransaction::decode(raw, hash, self.chain)?, hint, sender))
+        };
+        let decoded: Vec<Result<_, PoolError>> = arrived.into_iter().map(decode).collect();
+        let unknown = decoded.iter().flatten().filter(|(.., sender)| sender.is_none());
+        let (unknown, hints): (Vec<_>, Vec<_>) = unknown.map(|(it, hint, _)| (it, *hint)).unzip();
+        let mut found = self
+            .confirm_or_recover(&UnrecoveredTransaction::all_signed(&unknown), &hints)
+            .into_iter();
+        let named = decoded.into_iter().map(|decoded| {
+            let (transaction, _, sender) = decoded?;
+            let found = sender.map(|sender| (sender, None)).or_else(|| found.next().flatten());
+            let (sender, hint) = found.ok_or(PoolError::InvalidSender)?;
+            Ok(transaction.by_sender(sender).with_hint(hint))
+        });
+        named.collect()
+    }
+
+    /// The signers, with the hints that were made here. Wrong hints cost time, and change no outcome.
+    fn confirm_or_recover(
+        &self,
+        signed: &[Signed],
+        hints: &[Option<Hint>],
+    ) -> Vec<Option<(Address, Option<Hint>)>> {
+        let all = || signed.iter().copied().zip(hints);
+        let hinted: Vec<_> = all().filter_map(|(signed, hint)| Some((signed, (*hint)?))).collect();
+        let Some(confirmed) = confirm_all(&hinted) else { return recover_with_hints(signed) };
+        self.confirmed.inc_by(confirmed.len() as u64);
+        let rest: Vec<_> =
+            all().filter_map(|(signed, hint)| hint.is_none().then_some(signed)).collect();
+        let (mut confirmed, mut rest) =
+            (confirmed.into_iter(), recover_with_hints(&rest).into_iter());
+        let found = hints.iter().map(|hint| match hint {
+            Some(_) => confirmed.next().map(|signer| (signer, None)),
+            None => rest.next().flatten(),
+        });
+        found.collect()
+    }
+}
+
+/// Asks the pool for what is not known.
+fn fill(
+    known: &mut [Option<TransactionSummary>],
+    hashes: &[B256],
+    pooled: impl FnOnce(&[B256]) -> Vec<Option<TransactionSummary>>,
+) {
+    let (places, missing): (Vec<usize>, Vec<B256>) = (0..hashes.len())
+        .filter(|index| known[*index].is_none())
+        .map(|index| (index, hashes[index]))
+        .unzip();
+    if missing.is_empty() {
+        return;
+    }
+    for (place, summary) in places.into_iter().zip(pooled(&missing)) {
+        known[place] = summary;
+    }
+}
