@@ -9,7 +9,7 @@ use ande_primitives::{
 
 use crate::{
     BatchError, BatchTip, CodecError, ContentError, MAX_BODY_BYTES, MAX_DATA_BYTES, Outline, codec,
-    compact::{MAX_BLOCKS_BYTES, Packed},
+    compact::{Columns, MAX_BLOCKS_BYTES},
     content,
     derive::{check_start, derive, skipped_window},
 };
@@ -84,17 +84,32 @@ pub fn build(
     fee_recipient: Address,
     limits: &BatchLimits,
 ) -> Result<Built, BatchError> {
+    build_on(&mut Columns::after(previous), commits, set, fee_recipient, limits)
+}
+
+/// As [`build`], with columns that were asked for sizes of the same commits.
+///
+/// # Errors
+/// As [`build`].
+pub fn build_on(
+    columns: &mut Columns,
+    commits: &[Commit],
+    set: &EpochSet,
+    fee_recipient: Address,
+    limits: &BatchLimits,
+) -> Result<Built, BatchError> {
+    let previous = columns.previous;
     let first = commits.first().ok_or(ContentError::Empty)?;
-    check_start(previous, &first.block, set)?;
-    let prefix = &commits[..structural_cut(previous, commits, set, limits)];
+    check_start(&previous, &first.block, set)?;
+    let prefix = &commits[..structural_cut(&previous, commits, set, limits)];
     let (data, prefix) = match Outline::of(&first.block) {
-        Some(_) => compact_that_fits(previous, prefix, set, limits)?,
+        Some(_) => compact_that_fits(columns, prefix, set, limits)?,
         None => largest_that_fits(prefix, limits)?,
     };
     let certificate = &prefix.last().ok_or(ContentError::Empty)?.certificate;
     let blocks: Vec<Block> = prefix.iter().map(|commit| commit.block.clone()).collect();
     content::check(&blocks, certificate)?;
-    let (header, skips) = derive(previous, &blocks, certificate.block_hash, set, fee_recipient)?;
+    let (header, skips) = derive(&previous, &blocks, certificate.block_hash, set, fee_recipient)?;
     let da = DaPointer::calldata(&data);
     Ok(Built { header, skips: skips.into(), data, da })
 }
@@ -132,7 +147,7 @@ fn structural_cut(
 /// Data of format 2 of all commits, or of their first half, quarter... For a first block that columns make too
 /// large it is of format 1, for which the size of blocks is limited.
 fn compact_that_fits<'a>(
-    previous: &BatchTip,
+    columns: &mut Columns,
     commits: &'a [Commit],
     set: &EpochSet,
     limits: &BatchLimits,
@@ -140,7 +155,7 @@ fn compact_that_fits<'a>(
     let mut prefix = commits;
     while let Some(last) = prefix.last() {
         if prefix.iter().map(|commit| commit.block.length()).sum::<usize>() <= MAX_BLOCKS_BYTES {
-            let packed = Packed::new(previous, prefix, set)?;
+            let packed = columns.packed(prefix, set)?;
             if packed.size(set) <= limits.max_data_bytes.min(MAX_DATA_BYTES) {
                 return Ok((packed.into_data(&last.certificate, set)?, prefix));
             }

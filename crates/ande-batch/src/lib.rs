@@ -25,7 +25,7 @@ pub use blob::{
     BLOB_BYTES, BLOB_DATA_BYTES, Blob, MAX_BLOB_DATA_BYTES, MAX_BLOBS, TRANSACTION_BLOBS,
     TRANSACTION_DATA_BYTES, blobs_for, from_blobs, to_blobs,
 };
-pub use build::{BatchLimits, Built, build};
+pub use build::{BatchLimits, Built, build, build_on};
 pub use codec::{BATCH_FORMAT_VERSION, CODEC_ZSTD, MAX_BODY_BYTES, MAX_DATA_BYTES, decode, encode};
 pub use content::BatchContent;
 pub use derive::derive_header;

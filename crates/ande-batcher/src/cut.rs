@@ -147,7 +147,7 @@ impl OpenBatch {
         let max_data_bytes =
             Outline::of(&commits[0].block).map_or(MAX_DATA_BYTES, |_| rules.max_data_bytes);
         let limits = BatchLimits { max_data_bytes, max_blocks: MAX_BATCH_BLOCKS };
-        ande_batch::build(previous, commits, set, fee_recipient(commits), &limits).map(Some)
+        ande_batch::build_on(columns, commits, set, fee_recipient(commits), &limits).map(Some)
     }
 }
 

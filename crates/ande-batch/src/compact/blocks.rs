@@ -20,6 +20,7 @@ const RECIPIENT: u8 = 2;
 const FORCED: u8 = 4;
 
 /// Outlines in columns, to which more can be added.
+#[derive(Clone)]
 pub(super) struct Written {
     out: Writer,
     functions: Functions,

@@ -51,7 +51,7 @@ type Key = (Column, bool);
 /// Asked a dozen times for each transaction.
 type Places = HashMap<Key, usize, foldhash::fast::RandomState>;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Writer {
     places: Places,
     columns: Vec<Vec<u8>>,

@@ -20,7 +20,7 @@ const PLACES: usize = 15;
 const PUSH0: u8 = 0x5f;
 
 /// The selectors of a batch in the order of their first use.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Functions(Vec<[u8; SELECTOR]>);
 
 impl Functions {

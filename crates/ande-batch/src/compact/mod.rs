@@ -56,14 +56,6 @@ pub fn complete(beginning: &[u8], size: usize, own: &[u8]) -> Option<Bytes> {
 pub(crate) struct Packed(Vec<u8>);
 
 impl Packed {
-    pub(crate) fn new(
-        previous: &BatchTip,
-        commits: &[Commit],
-        set: &EpochSet,
-    ) -> Result<Self, BatchError> {
-        Columns::after(previous).packed(commits, set)
-    }
-
     pub(crate) fn size(&self, set: &EpochSet) -> usize {
         certificate_bytes(set) + self.0.len()
     }
@@ -86,10 +78,12 @@ impl Packed {
     }
 }
 
-/// The first blocks of a batch in columns. They are not taken apart again when the size of more is asked for.
+/// The first blocks of a batch in columns. They are not taken apart again for the size of more, or for the batch.
 pub struct Columns {
-    previous: BatchTip,
+    pub(crate) previous: BatchTip,
     written: Written,
+    /// Without the last block: the batch ends here when that does not fit.
+    shorter: Option<Written>,
 }
 
 impl std::fmt::Debug for Columns {
@@ -102,7 +96,7 @@ impl Columns {
     /// Without blocks.
     #[must_use]
     pub fn after(previous: &BatchTip) -> Self {
-        Self { previous: *previous, written: Written::after(previous) }
+        Self { previous: *previous, written: Written::after(previous), shorter: None }
     }
 
     /// Bytes of the data of the first blocks of the batch, if every member had signed the last.
@@ -113,12 +107,20 @@ impl Columns {
         Ok(self.packed(commits, set)?.size(set))
     }
 
-    fn packed(&mut self, commits: &[Commit], set: &EpochSet) -> Result<Packed, BatchError> {
+    pub(crate) fn packed(
+        &mut self,
+        commits: &[Commit],
+        set: &EpochSet,
+    ) -> Result<Packed, BatchError> {
         if commits.len() < self.written.count {
-            self.written = Written::after(&self.previous);
+            let shorter = self.shorter.take().filter(|shorter| shorter.count <= commits.len());
+            self.written = shorter.unwrap_or_else(|| Written::after(&self.previous));
         }
         for Commit { block, .. } in &commits[self.written.count..] {
             let outline = Outline::of(block).ok_or(BatchError::ExecutionHeader(block.height()))?;
+            if self.written.count + 1 == commits.len() {
+                self.shorter = Some(self.written.clone());
+            }
             self.written.push(&outline, set);
         }
         Ok(Packed(self.written.pack()?))

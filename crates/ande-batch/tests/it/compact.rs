@@ -200,7 +200,11 @@ fn what_does_not_fit_is_halved_and_at_last_of_format_1() {
     let ends = [size(4), size(4) - 1].map(|limit| built(&commits, limit).header.end_height.0);
     assert_eq!(ends, [4, 2]);
     let mut kept = compact::Columns::after(&genesis());
-    for count in [1, 3, 4, 2, 2, 4] {
+    for count in [1, 3, 4, 2, 2, 4, 3, 2, 4, 1] {
+        let limits = BatchLimits { max_data_bytes: MAX_DATA_BYTES, ..BatchLimits::default() };
+        let batch =
+            ande_batch::build_on(&mut kept, &commits[..count], &set(0), Address::ZERO, &limits);
+        assert_eq!(batch, Ok(built(&commits[..count], MAX_DATA_BYTES)));
         assert_eq!(kept.size(&commits[..count], &set(0)), Ok(size(count)));
     }
     assert_eq!(decode(&built(&commits, size(1) - 1).data), Ok(content(&commits[..1])));
