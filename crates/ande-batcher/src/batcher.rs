@@ -23,7 +23,6 @@ use crate::{
     equivocation::EquivocationDetector,
     follower::Follower,
     keeper::{Keeper, Turns},
-    ledger::MAX_STEPS,
     poster::Poster,
     prepare::Preparer,
     submit::Submitter,
@@ -177,7 +176,7 @@ async fn follow(config: BatcherConfig, parts: BatcherParts) -> Result<(), Batche
             let before = finalized.replace(tip.index).unwrap_or(tip.index);
             metrics.settlement_finalised.inc_by(tip.index.saturating_sub(before));
         }
-        if cut == MAX_STEPS || (!complete && seen.tip.is_some()) {
+        if cut > 0 || (!complete && seen.tip.is_some()) {
             continue;
         }
         tokio::select! {

@@ -1,6 +1,9 @@
 //! The batches of the chain as rows of the store, cut here or adopted from the settlement chain.
 
-use std::sync::Arc;
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use alloy_primitives::{Address, B256};
 use ande_batch::{BatchTip, Built, Claim};
@@ -20,6 +23,8 @@ const PAGE_BYTES: usize = 1 << 20;
 /// Batches that are cut, and as many that are followed, in one go. A long history must not hold up everything else, and
 /// what is cut after a batch that was accepted with another content is cut in vain.
 pub(crate) const MAX_STEPS: u64 = 64;
+/// Time after which no further batch is cut in that go. On a busy machine the chain completes them as fast as they are cut.
+const CUTTING_TIME: Duration = Duration::from_secs(1);
 
 /// The batches of this node's chain. Clones share one lock: rows are written one at a time.
 #[derive(Clone, Debug)]
@@ -98,14 +103,18 @@ impl Ledger {
         last_tip(&self.inner.store, &self.genesis()).await
     }
 
-    /// Cuts the next batches that the chain completes, at most [`MAX_STEPS`], and stores them as created; returns how many.
+    /// Cuts some of the next batches that the chain completes, and stores them as created; returns how many.
     ///
     /// # Errors
     /// When the store fails or stored blocks do not form a batch.
-    pub(crate) async fn extend(&self) -> Result<u64, BatcherError> {
-        let mut count = 0;
-        let mut open = self.inner.writing.lock().await;
-        while count < MAX_STEPS && self.cut_one(&mut open).await? {
+    pub async fn extend(&self) -> Result<u64, BatcherError> {
+        let (mut count, begun) = (0, Instant::now());
+        while count == 0 || count < MAX_STEPS && begun.elapsed() < CUTTING_TIME {
+            // For each batch anew: the poster needs the lock for those before.
+            let mut open = self.inner.writing.lock().await;
+            if !self.cut_one(&mut open).await? {
+                break;
+            }
             count += 1;
             failpoint("batcher-after-create").await;
         }
