@@ -1,7 +1,7 @@
 //! Sums of multiples of the setup's points.
 //!
 //! The points never change, so each is kept times the weight of every digit of a factor. Then the digits of all places share
-//! one set of buckets (Brickell, Gordon, McCurley and Wilson, EUROCRYPT 1992), and nothing is doubled.
+//! one set of buckets, and nothing is doubled.
 
 use alloy_primitives::U256;
 use ekzg_bls12_381::{

@@ -62,7 +62,7 @@ pub(crate) fn candidates(
     }
 }
 
-/// Several times as fast as one by one. [`decode`] says what is wrong with those that stay unknown.
+/// Recovers them as one list. [`decode`] says what is wrong with those that stay unknown.
 fn recover_missing(raws: &[Bytes], senders: &mut [Option<Address>]) {
     let missing = raws.iter().zip(senders).filter(|(_, sender)| sender.is_none());
     let missing = missing.filter_map(|(raw, sender)| {

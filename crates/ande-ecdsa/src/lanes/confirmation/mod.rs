@@ -2,7 +2,7 @@
 //!
 //! `Q` is the key of a signature when `R - (z/s)·G - (r/s)·Q` is zero. Each of these differences gets a weight of 128 random
 //! bits, which nobody knows before. The order of the curve is a prime, so if a difference is not zero, at most one of its
-//! weights makes the sum of all zero (Bellare, Garay and Rabin, EUROCRYPT 1998).
+//! weights makes the sum of all zero.
 //!
 //! The sum is made by Pippenger's method: for each digit of its factor, a point goes into the bucket of that digit and place.
 
@@ -25,7 +25,7 @@ use super::{
 };
 use crate::{Hint, Signed};
 
-/// Bits of a digit: best for lists of one to three hundred.
+/// Bits of a digit. More take fewer sums for each point, and more for the buckets.
 const BITS: usize = 6;
 const PLACES: usize = SHORT_BITS.div_ceil(BITS);
 /// Sizes of a digit.
