@@ -1,20 +1,20 @@
-//! A real execution client beside a cluster: `@ethereumjs/client`, from the package lock of the
-//! repository.
+//! A real execution client beside a cluster: `tools/dev-el`, made of the ethrex libraries.
+//!
+//! A client must be faster than the chain to catch up. That of EthereumJS is not on a busy machine, so only tests without a
+//! clock have it.
 
 use std::{path::PathBuf, time::Duration};
 
-use ande_devnet::{
-    Launch, NodePorts, OnOrphan, Ports, Process, Rpc, in_path, repository_root, wait_until,
-};
+use ande_devnet::{Launch, NodePorts, OnOrphan, Ports, Process, Rpc, wait_until};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 
 use crate::TestCluster;
 
-/// How long it may take until the client answers; it needs 8 s of an idle core.
+/// How long it may take until the client answers; it needs less than 1 s of an idle core.
 const START_LIMIT: Duration = Duration::from_secs(120);
 const SECRET: &str = "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f";
 
-/// The client with its files, which outlive the process.
+/// The client; its state is in memory.
 #[derive(Debug)]
 pub struct ExecutionClient {
     dir: PathBuf,
@@ -24,6 +24,17 @@ pub struct ExecutionClient {
 }
 
 impl ExecutionClient {
+    /// The program, which is built beside the product: a test runs from `<target>/<profile>/deps`.
+    ///
+    /// # Errors
+    /// When it is missing.
+    pub fn program() -> Result<PathBuf> {
+        let test = std::env::current_exe()?;
+        let program = test.ancestors().nth(3).wrap_err("no target")?.join("dev-el/debug/dev-el");
+        ensure!(program.exists(), "{} is missing: `cargo xtask test` builds it", program.display());
+        Ok(program)
+    }
+
     /// A client of the cluster's L2 with a directory of its own, not started.
     ///
     /// # Errors
@@ -74,35 +85,16 @@ impl ExecutionClient {
         Rpc::new(format!("http://127.0.0.1:{}", self.ports.rpc), Duration::from_secs(5))
     }
 
-    /// Starts it, again on its data, and waits until it answers.
+    /// Starts it, as new, and waits until it answers.
     ///
     /// # Errors
     /// With the end of its log.
     pub async fn start(&mut self) -> Result<()> {
-        let path = |name: &str| self.dir.join(name).display().to_string();
-        let program = repository_root().join("node_modules/@ethereumjs/client/dist/esm/bin/cli.js");
-        let args = [
-            program.display().to_string(),
-            format!("--gethGenesis={}", self.genesis.display()),
-            format!("--dataDir={}", path("data")),
-            format!("--jwtSecret={}", path("jwt.hex")),
-            "--rpcEngine".into(),
-            "--rpcEngineAddr=127.0.0.1".into(),
-            format!("--rpcEnginePort={}", self.ports.ops),
-            "--rpc".into(),
-            "--rpcAddr=127.0.0.1".into(),
-            format!("--rpcPort={}", self.ports.rpc),
-            format!("--port={}", self.ports.p2p),
-            "--discV4=false".into(),
-            "--discDns=false".into(),
-            "--isSingleNode".into(),
-            "--maxPeers=0".into(),
-            "--logLevel=info".into(),
-        ];
+        let [engine, rpc] = [self.ports.ops, self.ports.rpc].map(|port| port.to_string().into());
         let process = Process::spawn(&Launch {
             name: "execution client".into(),
-            program: in_path("node").wrap_err("Node.js is not installed")?,
-            args: args.map(Into::into).to_vec(),
+            program: Self::program()?,
+            args: vec![self.genesis.clone().into(), "jwt.hex".into(), engine, rpc],
             dir: self.dir.clone(),
             env: Vec::new(),
             log: self.dir.join("client.log"),

@@ -2,18 +2,16 @@
 
 use std::{collections::HashSet, time::Duration};
 
-use ande_devnet::{Fork, SignedTransaction};
+use ande_devnet::SignedTransaction;
 use ande_testkit::{CertificateCheck, ExecutionClient, Plan, TestCluster};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 
-/// Longest wait for a step. The client takes 50 ms of an idle core per transaction.
+/// Longest wait for a step.
 const LIMIT: Duration = Duration::from_secs(60);
 /// Transactions per second.
 const LOAD: u32 = 1;
-/// The client must be faster than the chain to catch up, and needs 1.5 s for a block on a busy machine.
+/// Also how long the client may take for a verdict.
 const BLOCK_TIME: Duration = Duration::from_secs(2);
-/// The last one that the client knows.
-const CLIENT_FORK: Fork = Fork::Prague;
 /// Position of the node with the client.
 const JUDGED: usize = 3;
 
@@ -41,12 +39,7 @@ async fn wait_block(cluster: &TestCluster, client: &ExecutionClient, height: u64
 
 #[tokio::test]
 async fn a_node_whose_execution_client_is_killed_follows_and_votes_again() -> Result<()> {
-    let plan = Plan {
-        fork: CLIENT_FORK,
-        block_time: BLOCK_TIME,
-        propose_timeout: 2 * BLOCK_TIME,
-        ..Plan::default()
-    };
+    let plan = Plan { block_time: BLOCK_TIME, propose_timeout: 2 * BLOCK_TIME, ..Plan::default() };
     TestCluster::start(plan)
         .await?
         .observed(async |cluster| {
@@ -118,7 +111,6 @@ async fn blocks_that_a_client_builds_are_certified_beside_those_of_the_embedded_
 {
     // Every node proposes often. Its client has the time that it needs on a busy machine.
     let plan = Plan {
-        fork: CLIENT_FORK,
         block_time: BLOCK_TIME,
         rotation: 2,
         propose_timeout: Duration::from_secs(10),

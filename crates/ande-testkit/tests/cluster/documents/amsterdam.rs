@@ -14,6 +14,7 @@ use ande_devnet::{
     Account, BANK_KEY, CREATE2_FACTORY, CREATE2_FACTORY_CODE, Executor, L2_CHAIN_ID, Launch,
     NodeKeys, OnOrphan, Process, fund, in_path, wait_until, write_genesis,
 };
+use ande_testkit::ExecutionClient;
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use serde_json::{Map, Value, json};
 
@@ -62,18 +63,15 @@ fn settlement_genesis(bank: Address) -> Value {
     })
 }
 
-/// Starts the chain; `tools/dev-el` is built beside the product.
+/// Starts the chain.
 async fn settlement_chain(dir: &Path, bank: Address) -> Result<(Process, String)> {
-    let test = std::env::current_exe()?;
-    let program = test.ancestors().nth(3).wrap_err("no target")?.join("dev-el/debug/dev-el");
-    ensure!(program.exists(), "{} is missing: `cargo xtask test` builds it", program.display());
     fs::write(dir.join("l1.json"), settlement_genesis(bank).to_string())?;
     fs::write(dir.join("jwt.hex"), B256::repeat_byte(1).to_string())?;
     let [engine, http] = [ande_ports::reserve()?, ande_ports::reserve()?];
     let words = ["l1.json", "jwt.hex", &engine.to_string(), &http.to_string(), "1"];
     let process = Process::spawn(&Launch {
         name: "settlement chain".into(),
-        program,
+        program: ExecutionClient::program()?,
         args: words.map(Into::into).to_vec(),
         dir: dir.into(),
         env: Vec::new(),
