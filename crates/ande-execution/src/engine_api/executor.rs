@@ -310,15 +310,24 @@ impl Inner {
         if self.is_mending.swap(true, Ordering::AcqRel) {
             return;
         }
-        let inner = self.clone();
-        tokio::spawn(async move {
-            let mut client = inner.client.lock().await;
-            let task = inner.newest().await;
+        tokio::spawn(self.clone().mend());
+    }
+
+    /// Brings a client that failed to the head. It is back only when it also has the blocks that came meanwhile: else the
+    /// chain would wait while it gets them.
+    async fn mend(self: Arc<Self>) {
+        let mut client = self.client.lock().await;
+        let result = loop {
             // Given many blocks it may take its time.
-            let result = client.attempt(task, inner.timeouts.start).await;
-            inner.note(&client, &result);
-            inner.is_mending.store(false, Ordering::Release);
-        });
+            let result = client.attempt(self.newest().await, self.timeouts.start).await;
+            let ours = self.embedded.head().await.number;
+            if result.is_err() || client.last_head().is_none_or(|head| head.number >= ours) {
+                break result;
+            }
+            self.show(&client, ClientHealth::Down(ExecutionClientError::Returning.to_string()), 0);
+        };
+        self.note(&client, &result);
+        self.is_mending.store(false, Ordering::Release);
     }
 
     async fn newest(&self) -> Task<'static> {
@@ -356,15 +365,17 @@ impl Inner {
             }
             _ => {}
         }
+        self.show(client, health, result.is_err().into());
+    }
+
+    fn show(&self, client: &SyncedClient, health: ClientHealth, new_failures: u64) {
         self.status.send_modify(|status| {
             status.health = health;
             status.fed = client.fed();
             if let Some(head) = client.last_head() {
                 status.head = head.number;
             }
-            if result.is_err() {
-                status.failures += 1;
-            }
+            status.failures += new_failures;
         });
     }
 }

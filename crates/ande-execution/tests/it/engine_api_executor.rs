@@ -15,6 +15,7 @@ use ande_execution::{
 use async_trait::async_trait;
 use parking_lot::Mutex;
 use serde_json::json;
+use tokio::sync::Barrier;
 
 use crate::{
     common::{CHAIN_ID, Node, after, wallet, with_header},
@@ -368,6 +369,24 @@ async fn a_client_that_is_down_stops_votes_and_not_the_node() {
     assert_eq!((status.health, status.head, status.fed), (ClientHealth::Up, 7, 5));
     assert!(status.failures > 0);
     assert_eq!(fake.head(), (7, payload.hash()));
+}
+
+#[tokio::test]
+async fn a_client_is_back_when_it_also_has_the_blocks_that_came_while_it_caught_up() {
+    let (fake, barrier) = (fake().await, Arc::new(Barrier::new(2)));
+    let mut config = fake.config();
+    config.request_timeout = patient().start;
+    let mut pair = Pair::new(ExecutionClient::new(config).unwrap(), patient());
+    fake.script(NEW_PAYLOAD, [Reply::Status(401), Reply::Held(barrier.clone())]);
+    pair.adopt().await;
+    pair.adopt().await;
+    barrier.wait().await;
+    pair.adopt().await;
+    barrier.wait().await;
+    let mut status = pair.executor.status();
+    let back = status.wait_for(|status| status.health == ClientHealth::Up);
+    let back = tokio::time::timeout(patient().start, back).await.unwrap().unwrap();
+    assert_eq!((back.head, back.failures), (3, 1));
 }
 
 #[tokio::test]

@@ -20,6 +20,7 @@ use axum::{
 };
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use tokio::sync::Barrier;
 
 use super::ethereumjs::SECRET;
 
@@ -44,6 +45,8 @@ pub enum Reply {
     Hang,
     /// The right answer, late.
     Late(Duration),
+    /// The right answer, after the test has met it there twice.
+    Held(Arc<Barrier>),
 }
 
 /// Shape of a verdict.
@@ -212,6 +215,11 @@ async fn answer_one(chain: &Mutex<Chain>, request: &Value) -> Result<Value, Resp
         Some(Reply::Result(result)) => result,
         Some(Reply::Late(pause)) => {
             tokio::time::sleep(pause).await;
+            chain.lock().ordinary(&method, &params)
+        }
+        Some(Reply::Held(barrier)) => {
+            barrier.wait().await;
+            barrier.wait().await;
             chain.lock().ordinary(&method, &params)
         }
         Some(Reply::Hang) => {
