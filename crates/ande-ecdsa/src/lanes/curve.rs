@@ -34,7 +34,7 @@ impl<S: Simd> Affine<S> {
     #[inline(always)]
     pub(crate) fn with_x(x: Element<S>, odd: __mmask8) -> (Self, __mmask8) {
         let y = Self::square_of_y(x).root();
-        let points = Self { x, y: y.negated().or(y.is_odd() ^ odd, y) };
+        let points = Self { x, y }.signed(y.is_odd() ^ odd);
         (points, points.on_curve())
     }
 

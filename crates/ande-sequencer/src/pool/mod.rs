@@ -60,7 +60,6 @@ pub struct TransactionPool {
     held: Arc<Mutex<Held>>,
     store: Store,
     pruner: JournalPruner,
-    senders: Arc<SenderCache>,
     pub(crate) recovery: SignerRecovery,
     metrics: Metrics,
     started: Instant,
@@ -118,8 +117,7 @@ impl TransactionPool {
             pruner: JournalPruner::new(store.clone(), Arc::downgrade(&held)),
             held,
             store,
-            recovery: SignerRecovery::new(senders.clone(), config.signing_chain(), &metrics)?,
-            senders,
+            recovery: SignerRecovery::new(senders, config.signing_chain(), &metrics)?,
             metrics,
             started: Instant::now(),
             room,
@@ -187,7 +185,8 @@ impl TransactionPool {
             rest.map(|rest| left = rest).is_some()
         });
         // What has waited behind a flood is forgotten there, and the executor would recover it again.
-        self.senders.put_all(chosen.iter().map(|chosen| (chosen.hash(), chosen.summary())));
+        let senders = &self.recovery.signers.cache;
+        senders.put_all(chosen.iter().map(|chosen| (chosen.hash(), chosen.summary())));
         chosen
     }
 
