@@ -3,6 +3,9 @@
 //! Checking, committing and proving cells each make their tables of Ethereum's public setup with the first use, which takes up
 //! to seconds. Everything here computes for a long time: call it where blocking is allowed.
 
+mod buckets;
+mod cells;
+mod polynomial;
 mod prover;
 mod setup_table;
 
@@ -10,9 +13,8 @@ use std::sync::LazyLock;
 
 use alloy_primitives::FixedBytes;
 use eip4844::{Context, VerifierError, constants::BYTES_PER_BLOB};
-use rust_eth_kzg::{DASContext, TrustedSetup, UsePrecomp};
 
-pub use self::prover::{commit, commit_and_prove};
+pub use self::prover::{Proved, commit, commit_and_prove};
 
 /// 4,096 elements of 32 bytes.
 pub type Blob = FixedBytes<BYTES_PER_BLOB>;
@@ -20,9 +22,6 @@ pub type Blob = FixedBytes<BYTES_PER_BLOB>;
 pub type Point = FixedBytes<48>;
 
 static BLOBS: LazyLock<Context> = LazyLock::new(Context::default);
-/// Tables of this width take 12 MiB and save a quarter of the time; those of width 8 would take 96 and save half.
-static CELLS: LazyLock<DASContext> =
-    LazyLock::new(|| DASContext::new(&TrustedSetup::default(), UsePrecomp::Yes { width: 5 }));
 
 /// Why blobs have no commitment, or another than claimed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -65,14 +64,4 @@ pub fn verify(blobs: &[Blob], commitments: &[Point], proofs: &[Point]) -> Result
     let commitments = commitments.iter().map(|commitment| &commitment.0).collect();
     let proofs = proofs.iter().map(|proof| &proof.0).collect();
     Ok(BLOBS.verify_blob_kzg_proof_batch(blobs, commitments, proofs)?)
-}
-
-/// Proofs of all cells of a blob, as EIP-7594 transactions carry them.
-///
-/// # Errors
-/// As [`commit`].
-pub fn cell_proofs(blob: &Blob) -> Result<Vec<Point>, KzgError> {
-    let proved = CELLS.compute_cells_and_kzg_proofs(&blob.0);
-    let (_, proofs) = proved.map_err(|error| KzgError::Malformed(format!("{error:?}")))?;
-    Ok(proofs.into_iter().map(Into::into).collect())
 }

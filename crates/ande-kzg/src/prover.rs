@@ -2,52 +2,60 @@
 
 use std::sync::LazyLock;
 
-use eip4844::{TrustedSetup, constants::FIELD_ELEMENTS_PER_BLOB};
+use eip4844::constants::FIELD_ELEMENTS_PER_BLOB;
 use ekzg_bls12_381::{Scalar, reduce_bytes_to_scalar_bias};
-use ekzg_polynomial::domain::Domain;
-use ekzg_serialization::deserialize_blob_to_scalars;
 use sha2::{Digest as _, Sha256};
 
-use crate::{Blob, KzgError, Point, setup_table::SetupTable};
+use crate::{
+    Blob, KzgError, Point, cells,
+    polynomial::{SETUP, coefficients},
+    setup_table::SetupTable,
+};
 
-static TABLE: LazyLock<SetupTable> =
-    LazyLock::new(|| SetupTable::of(&TrustedSetup::default().g1_monomial));
-static DOMAIN: LazyLock<Domain> = LazyLock::new(|| Domain::new(FIELD_ELEMENTS_PER_BLOB));
+/// 7.5 MiB.
+static TABLE: LazyLock<SetupTable<13>> =
+    LazyLock::new(|| SetupTable::of(SETUP.iter().map(Into::into)));
+
+/// What is sent along with a blob.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Proved {
+    /// Its hash names the blob.
+    pub commitment: Point,
+    /// For [`verify`](crate::verify).
+    pub proof: Point,
+    /// The proofs of all cells, as transactions of EIP-7594 carry them.
+    pub cells: Vec<Point>,
+}
 
 /// Commitment of a blob.
 ///
 /// # Errors
 /// [`KzgError::Malformed`] when an element of the blob is none.
 pub fn commit(blob: &Blob) -> Result<Point, KzgError> {
-    Ok(commit_to(&polynomial(blob)?))
+    Ok(commit_to(&coefficients(blob)?))
 }
 
-/// Commitment of a blob and its proof.
+/// Commitment of a blob and its proof, and if asked for those of its cells.
 ///
 /// # Errors
 /// As [`commit`].
-pub fn commit_and_prove(blob: &Blob) -> Result<(Point, Point), KzgError> {
-    let mut coefficients = polynomial(blob)?;
-    let commitment = commit_to(&coefficients);
+pub fn commit_and_prove(blob: &Blob, with_cells: bool) -> Result<Proved, KzgError> {
+    let mut coefficients = coefficients(blob)?;
+    let (commitment, cells) = match with_cells {
+        true => cells::commit_and_prove(&coefficients),
+        false => (commit_to(&coefficients), Vec::new()),
+    };
     // Divided by `x - z`, the first is the remainder and the others are the quotient.
     let z = challenge(blob, &commitment);
     for place in (1..coefficients.len()).rev() {
         let carry = coefficients[place] * z;
         coefficients[place - 1] += carry;
     }
-    Ok((commitment, commit_to(&coefficients[1..])))
+    Ok(Proved { commitment, proof: commit_to(&coefficients[1..]), cells })
 }
 
 fn commit_to(coefficients: &[Scalar]) -> Point {
-    TABLE.sum(coefficients).to_compressed().into()
-}
-
-/// Its coefficients, lowest first. A blob has the values at the roots of one, with the bits of their numbers reversed.
-fn polynomial(blob: &Blob) -> Result<Vec<Scalar>, KzgError> {
-    let values = deserialize_blob_to_scalars(&blob.0).map_err(eip4844::Error::from)?;
-    let unused_bits = usize::BITS - FIELD_ELEMENTS_PER_BLOB.ilog2();
-    let in_order = (0..values.len()).map(|root| values[root.reverse_bits() >> unused_bits]);
-    Ok(DOMAIN.ifft_scalars(in_order.collect()).0)
+    TABLE.sums(&[coefficients.iter().copied().enumerate().collect()])[0].to_compressed().into()
 }
 
 fn challenge(blob: &Blob, commitment: &Point) -> Scalar {
@@ -61,6 +69,7 @@ fn challenge(blob: &Blob, commitment: &Point) -> Scalar {
 #[cfg(test)]
 mod tests {
     use alloy_primitives::keccak256;
+    use rust_eth_kzg::DASContext;
 
     use super::*;
     use crate::BLOBS;
@@ -68,15 +77,17 @@ mod tests {
     #[test]
     fn commitments_and_proofs_are_those_of_the_library() {
         let any = |place: u64| reduce_bytes_to_scalar_bias(keccak256(place.to_be_bytes()).0);
-        let kinds: [&dyn Fn(u64) -> Scalar; 6] = [
+        let kinds: [&dyn Fn(u64) -> Scalar; 7] = [
             &any,
             &|_| Scalar::from(0),
             &|_| -Scalar::from(1),
             // All coefficients are equal, so few buckets get all points.
             &|place| Scalar::from(u64::from(place == 0)),
             &|place| any(place % 2),
+            &|place| any(place / 64),
             &|place| any(place.min(100)),
         ];
+        let library = DASContext::default();
         for element in kinds {
             let mut blob = Blob::ZERO;
             for (place, bytes) in (0..).zip(blob.0.as_chunks_mut().0) {
@@ -84,7 +95,14 @@ mod tests {
             }
             let commitment = BLOBS.blob_to_kzg_commitment(&blob.0).unwrap();
             let proof = BLOBS.compute_blob_kzg_proof(&blob.0, &commitment).unwrap();
-            assert_eq!(commit_and_prove(&blob), Ok((commitment.into(), proof.into())));
+            let (commitment, proof) = (commitment.into(), proof.into());
+            let (_, cells) = library.compute_cells_and_kzg_proofs(&blob.0).unwrap();
+            for (with_cells, cells) in [(false, vec![]), (true, cells.map(Point::from).to_vec())] {
+                assert_eq!(
+                    commit_and_prove(&blob, with_cells),
+                    Ok(Proved { commitment, proof, cells })
+                );
+            }
         }
     }
 }

@@ -11,7 +11,7 @@ use alloy::{
     },
     primitives::{B256, FixedBytes},
 };
-use ande_kzg::KzgError;
+use ande_kzg::{KzgError, Proved};
 use serde::{Deserialize, Serialize};
 
 /// Bytes of a commitment or a proof.
@@ -92,9 +92,8 @@ impl BlobBundle {
     /// [`KzgError::Malformed`] when an element of a blob is none.
     pub fn compute(blobs: Vec<Blob>, form: BlobForm) -> Result<Self, KzgError> {
         let prove = |blob| {
-            let (commitment, proof) = ande_kzg::commit_and_prove(blob)?;
-            let cells =
-                if form == BlobForm::Eip7594 { ande_kzg::cell_proofs(blob)? } else { Vec::new() };
+            let Proved { commitment, proof, cells } =
+                ande_kzg::commit_and_prove(blob, form == BlobForm::Eip7594)?;
             Ok((CommitmentAndProof { commitment, proof }, cells))
         };
         let cores = thread::available_parallelism().map_or(1, usize::from);
