@@ -59,6 +59,7 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
         node.peer_client.clone(),
         node.directory.targets(),
         node.directory.book(),
+        config.chain.block_time,
         metrics,
         node.stop.clone(),
     );

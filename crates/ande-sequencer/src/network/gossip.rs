@@ -15,28 +15,19 @@ use ande_primitives::NodeId;
 use ande_telemetry::{Counter, Metrics};
 use tokio::{
     sync::{Semaphore, mpsc, watch},
-    task::JoinHandle,
-    time::{Instant, sleep_until, timeout_at},
+    time::Instant,
 };
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
 use super::{
+    gossip_pace::{Request, due},
     gossip_queue::{self, QUEUE},
     hinted,
 };
 
 /// Requests to one peer at the same time, so that the way there does not set the pace.
 const IN_FLIGHT: usize = 4;
-/// Time between two requests that are not full: a request costs as much as dozens of transactions, so a
-/// busy node sends few. One that is not busy sends at once.
-const GATHER: Duration = Duration::from_millis(50);
-/// With many peers so much for each: otherwise every request would have one transaction.
-const GATHER_PER_PEER: Duration = Duration::from_millis(2);
-/// The same at most while a peer has not answered a request with [`MANY`] transactions: the next ones would wait there, and
-/// cost it less in one list.
-const GATHER_UNANSWERED: Duration = Duration::from_millis(250);
-const MANY: usize = 32;
 /// Transactions waiting for a peer from which on the next ones of their senders overtake.
 const BUSY: usize = 64;
 /// Pause after a failed request.
@@ -58,11 +49,8 @@ struct Link {
     client: Arc<PeerClient>,
     peers: watch::Receiver<Vec<PeerTarget>>,
     book: watch::Receiver<BTreeMap<NodeId, Hello>>,
+    block_time: Duration,
     dropped: Counter,
-}
-
-fn gather_time(peers: usize) -> Duration {
-    GATHER.max(GATHER_PER_PEER.saturating_mul(peers.try_into().unwrap_or(u32::MAX)))
 }
 
 #[derive(Debug)]
@@ -78,12 +66,13 @@ impl Gossip {
         client: Arc<PeerClient>,
         peers: watch::Receiver<Vec<PeerTarget>>,
         book: watch::Receiver<BTreeMap<NodeId, Hello>>,
+        block_time: Duration,
         metrics: &Metrics,
         shutdown: CancellationToken,
     ) -> Self {
         let ((queue, incoming), dropped) = (mpsc::channel(QUEUE), metrics.gossip_dropped.clone());
         tokio::spawn(dispatch(
-            Link { client, peers: peers.clone(), book, dropped: dropped.clone() },
+            Link { client, peers: peers.clone(), book, block_time, dropped: dropped.clone() },
             incoming,
             shutdown,
         ));
@@ -186,7 +175,7 @@ async fn send_all(
         // First a free slot: while there is none, the next batch grows.
         let next = async {
             let slot = slots.clone().acquire_owned().await;
-            (slot, incoming.gather(due(last, peers)).await)
+            (slot, incoming.gather(due(last, peers, link.block_time)).await)
         };
         let (slot, batch) = tokio::select! {
             () = stop.cancelled() => return,
@@ -207,21 +196,6 @@ async fn send_all(
             drop(slot);
         });
         last = Some(Request { sent: Instant::now(), transactions, answer });
-    }
-}
-
-struct Request {
-    sent: Instant,
-    transactions: usize,
-    answer: JoinHandle<()>,
-}
-
-/// Resolves when a batch that is not full follows the `last` one.
-async fn due(last: Option<Request>, peers: usize) {
-    let Some(Request { sent, transactions, answer }) = last else { return };
-    sleep_until(sent + gather_time(peers)).await;
-    if transactions >= MANY {
-        let _ = timeout_at(sent + GATHER_UNANSWERED, answer).await;
     }
 }
 
@@ -248,33 +222,6 @@ mod tests {
     const CHAIN: u64 = 6174;
     const DEADLINE: Duration = Duration::from_secs(30);
     const NEXT: Bytes = Bytes::from_static(b"next");
-
-    #[test]
-    fn a_busy_node_sends_at_most_500_requests_a_second_that_are_not_full() {
-        let requests = |peers: usize| peers as u128 * 1_000 / gather_time(peers).as_millis();
-        assert_eq!([3, 25, 99, 255].map(requests), [60, 500, 500, 500]);
-    }
-
-    #[tokio::test]
-    async fn only_a_long_list_without_an_answer_holds_the_next_one_back() {
-        let is_prompt = async |transactions, answer| {
-            let sent = Instant::now();
-            // Timers end in their order, however busy the machine is.
-            let between = sleep_until(sent + (GATHER + GATHER_UNANSWERED) / 2);
-            let due = due(Some(Request { sent, transactions, answer }), 3);
-            tokio::select! {
-                biased;
-                () = due => true,
-                () = between => false,
-            }
-        };
-        let never = || tokio::spawn(std::future::pending());
-        assert!(is_prompt(MANY - 1, never()).await);
-        assert!(is_prompt(MANY, tokio::spawn(async {})).await);
-        let sent = Instant::now();
-        due(Some(Request { sent, transactions: MANY, answer: never() }), 3).await;
-        assert!(sent.elapsed() >= GATHER_UNANSWERED);
-    }
 
     /// A validator that never gets done with a list, unless it is only the next one of a sender.
     #[derive(Default)]
@@ -333,6 +280,7 @@ mod tests {
             client,
             targets,
             watch::channel([].into()).1,
+            Duration::ZERO,
             &metrics,
             CancellationToken::new(),
         );
@@ -364,6 +312,7 @@ mod tests {
             Arc::new(client),
             targets,
             watch::channel([].into()).1,
+            Duration::ZERO,
             &Metrics::new(),
             CancellationToken::new(),
         );

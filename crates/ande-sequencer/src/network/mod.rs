@@ -3,6 +3,7 @@
 
 mod gossip;
 mod gossip_horizon;
+mod gossip_pace;
 mod gossip_queue;
 pub(crate) mod hinted;
 mod peer_directory;

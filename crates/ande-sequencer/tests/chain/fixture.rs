@@ -366,6 +366,7 @@ pub fn ingress_of(node: &Node) -> Ingress {
         Arc::new(client),
         nobody,
         watch::channel([].into()).1,
+        Duration::ZERO,
         &node.metrics,
         CancellationToken::new(),
     );
