@@ -68,7 +68,7 @@ pub(super) fn config(engine: &BftConfig) -> Config {
 
 /// Who publishes sends to all. What a broken link or a hostile proposer keeps from a validator must reach it
 /// before its own turn. With slow blocks it can ask for that; with fast ones a mesh passes everything on, which
-/// brings each message up to seven times.
+/// brings each small message up to seven times.
 fn mesh(block_time: Duration) -> GossipSubConfig {
     let mesh = GossipSubConfig { enable_flood_publish: true, ..GossipSubConfig::default() };
     if block_time < SLOW_BLOCKS {
@@ -76,6 +76,15 @@ fn mesh(block_time: Duration) -> GossipSubConfig {
     }
     // The upper bound stays: older programs ask for a mesh, and below three the library would panic.
     GossipSubConfig { mesh_n: 0, mesh_n_low: 0, mesh_outbound_min: 0, ..mesh }
+}
+
+/// How long large parts wait before they are [passed on](super::forwarding). So much later they get around a broken link.
+pub(super) fn forwarding_delay(engine: &BftConfig) -> Duration {
+    if engine.block_time < SLOW_BLOCKS {
+        engine.block_time.min(engine.propose_timeout) / 5
+    } else {
+        Duration::ZERO
+    }
 }
 
 #[cfg(test)]

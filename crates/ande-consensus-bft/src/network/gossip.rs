@@ -46,6 +46,8 @@ pub(super) fn gossip(
         .mesh_outbound_min(mesh.mesh_outbound_min)
         .iwant_followup_time(ANSWER)
         .flood_publish(mesh.enable_flood_publish)
+        // Nothing is passed on by itself: see `forwarding`.
+        .validate_messages()
         .message_id_fn(move |message| ids.lock().id(hash(message), message.source, Instant::now()));
     for (channel, size) in [
         (Channel::Consensus, sizes.consensus),

@@ -5,6 +5,7 @@
 
 mod census;
 mod config;
+mod forwarding;
 mod gossip;
 mod key_proofs;
 mod peers;
@@ -40,7 +41,8 @@ impl Network {
         peers: watch::Receiver<Vec<PeerAddress>>,
         registry: &SharedRegistry,
     ) -> Result<NetworkRef<Ctx>, SpawnErr> {
-        let handle = traffic::start(config::config(engine), identity, peers, registry)
+        let delay = config::forwarding_delay(engine);
+        let handle = traffic::start(config::config(engine), delay, identity, peers, registry)
             .map_err(SpawnErr::StartupFailed)?;
         let network = Self(library::Network::new(Codec, tracing::Span::current()));
         Ok(Actor::spawn(None, network, handle).await?.0)

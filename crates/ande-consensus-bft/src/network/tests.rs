@@ -17,7 +17,7 @@ use malachitebft_network::{
 };
 use malachitebft_sync::RawMessage;
 
-use super::*;
+use super::{forwarding::LARGE, *};
 use crate::{
     address::{keypair, peer_id},
     test_support::key,
@@ -73,8 +73,13 @@ impl Node {
     }
 
     fn start(&self, peers: &watch::Sender<Vec<PeerAddress>>) -> Handle {
+        self.start_with(config::forwarding_delay(&self.0), peers)
+    }
+
+    fn start_with(&self, delay: Duration, peers: &watch::Sender<Vec<PeerAddress>>) -> Handle {
         let config = config::config(&self.0);
-        traffic::start(config, &self.identity(), peers.subscribe(), &self.registry()).unwrap()
+        traffic::start(config, delay, &self.identity(), peers.subscribe(), &self.registry())
+            .unwrap()
     }
 
     /// On the library's loop, which takes `other` to be at `address`.
@@ -128,14 +133,15 @@ async fn meet(events: &mut RecvHandle) {
     next(events, all).await;
 }
 
+async fn repeat(from: &CtrlHandle, channel: Channel, data: Bytes) {
+    loop {
+        from.publish(channel, data.clone()).await.unwrap();
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}
+
 /// Nothing tells when a peer has named its topics, so this publishes until it is heard.
 async fn publish(from: &CtrlHandle, to: &mut RecvHandle, channel: Channel) {
-    let again = async {
-        loop {
-            from.publish(channel, DATA).await.unwrap();
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
     let heard = next(to, |event| match event {
         Event::ConsensusMessage(on, by, publisher, data) if on == channel => {
             assert_eq!(publisher, Some(by));
@@ -145,7 +151,7 @@ async fn publish(from: &CtrlHandle, to: &mut RecvHandle, channel: Channel) {
         _ => None,
     });
     tokio::select! {
-        () = again => {}
+        () = repeat(from, channel, DATA) => {}
         heard = heard => assert_eq!(heard, (from.peer_id(), DATA)),
     }
 }
@@ -249,6 +255,38 @@ async fn a_message_has_the_id_that_the_first_release_gives_it() {
     };
     let heard = tokio::time::timeout(PATIENCE, heard).await.unwrap();
     assert!(sent.contains(&heard));
+}
+
+#[tokio::test]
+async fn messages_get_around_a_missing_link_and_only_large_parts_wait() {
+    use Channel::{Liveness, ProposalParts};
+    for delay in [Duration::from_secs(1), 2 * PATIENCE] {
+        let [first, middle, last] = [1, 2, 3].map(Node::new);
+        let of_ends = watch::Sender::new(vec![middle.at(middle.0.listen)]);
+        let of_middle = watch::Sender::new(vec![first.at(unused()), last.at(unused())]);
+        let (mut passing, _middle) = middle.start_with(delay, &of_middle).split();
+        tokio::spawn(async move { while passing.recv().await.is_some() {} });
+        let [(_first, from), (mut to, _last)] = [first, last].map(|it| it.start(&of_ends).split());
+        let mut time_of = async |channel, bytes| {
+            let (start, sent) = (Instant::now(), Bytes::from(vec![0; bytes]));
+            let heard = next(&mut to, |event| match event {
+                Event::ConsensusMessage(on, .., data) | Event::LivenessMessage(on, _, data) => {
+                    (on == channel && data == sent).then_some(())
+                }
+                _ => None,
+            });
+            tokio::select! {
+                () = repeat(&from, channel, sent.clone()) => {}
+                () = heard => {}
+            }
+            start.elapsed()
+        };
+        time_of(ProposalParts, LARGE - 1).await;
+        time_of(Liveness, LARGE).await;
+        if delay < PATIENCE {
+            assert!(time_of(ProposalParts, LARGE).await >= delay);
+        }
+    }
 }
 
 #[tokio::test]

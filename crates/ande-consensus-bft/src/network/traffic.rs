@@ -1,6 +1,6 @@
 //! The task that sends what the engine orders, and tells it what comes in.
 
-use std::collections::HashMap;
+use std::{collections::HashMap, time::Duration};
 
 use ande_consensus::PeerAddress;
 use futures::StreamExt as _;
@@ -23,6 +23,7 @@ use tracing::{Instrument as _, debug, error, warn};
 
 use super::{
     census::{Census, METRICS_PREFIX},
+    forwarding::{HeldParts, LARGE, Received},
     peers::{Due, Peers},
     swarm::{self, Behaviour, Swarm},
 };
@@ -33,6 +34,7 @@ const QUEUE: usize = 32;
 /// Starts the task.
 pub(super) fn start(
     config: Config,
+    forwarding_delay: Duration,
     identity: &NetworkIdentity,
     peers: watch::Receiver<Vec<PeerAddress>>,
     registry: &SharedRegistry,
@@ -47,6 +49,7 @@ pub(super) fn start(
         config,
         metrics: registry.with_prefix(METRICS_PREFIX, Metrics::new),
         answers: HashMap::new(),
+        held: HeldParts::new(forwarding_delay),
     };
     traffic.ask_for_statuses();
     let ((order, orders), (event, events)) = (mpsc::channel(QUEUE), mpsc::channel(QUEUE));
@@ -62,6 +65,7 @@ struct Traffic {
     census: Census,
     /// Where the answers to requests for blocks go.
     answers: HashMap<InboundRequestId, ResponseChannel>,
+    held: HeldParts,
 }
 
 impl Traffic {
@@ -77,6 +81,7 @@ impl Traffic {
                     None | Some(CtrlMsg::Shutdown) => return,
                     Some(order) => self.obey(order),
                 },
+                Some(part) = self.held.due() => part.forward(&mut self.swarm.behaviour_mut().gossip),
                 due = self.peers.due() => {
                     if matches!(due, Due::Tick) {
                         self.census.show(&self.swarm.behaviour().gossip, &self.config.channel_names);
@@ -210,11 +215,18 @@ impl Traffic {
     fn on_gossip(&mut self, event: gossipsub::Event) -> Option<Event> {
         self.metrics.record(&event);
         match event {
-            gossipsub::Event::Message { propagation_source, message, .. } => {
+            gossipsub::Event::Message { propagation_source, message_id, message } => {
+                let names = &self.config.channel_names;
+                let channel = Channel::from_gossipsub_topic_hash(&message.topic, names)?;
+                let received = Received { id: message_id, from: propagation_source };
+                if channel == Channel::ProposalParts && message.data.len() >= LARGE {
+                    self.held.hold(received);
+                } else {
+                    received.forward(&mut self.swarm.behaviour_mut().gossip);
+                }
                 let (from, data) = (engine_id(&propagation_source), message.data.into());
                 let publisher = message.source.as_ref().map(engine_id);
-                let names = &self.config.channel_names;
-                Some(match Channel::from_gossipsub_topic_hash(&message.topic, names)? {
+                Some(match channel {
                     Channel::Liveness => Event::LivenessMessage(Channel::Liveness, from, data),
                     channel => Event::ConsensusMessage(channel, from, publisher, data),
                 })
