@@ -12,7 +12,7 @@ use secp256k1::{Message, SECP256K1, SecretKey};
 const RUNS: usize = 9;
 
 fn main() -> Result<(), secp256k1::Error> {
-    let list = (1..=768).map(signed).collect::<Result<Vec<Signed>, _>>()?;
+    let list = (1..=1024).map(signed).collect::<Result<Vec<Signed>, _>>()?;
     let signers: Vec<Address> = list.iter().filter_map(Signed::recover).collect();
     let hinted = list.iter().zip(recover_with_hints(&list));
     let hinted: Vec<_> = hinted.filter_map(|(signed, found)| Some((*signed, found?.1?))).collect();
@@ -25,7 +25,7 @@ fn main() -> Result<(), secp256k1::Error> {
         (0..RUNS).map(run).fold(Duration::MAX, Duration::min).as_secs_f64() * 1e6
             / list.len() as f64
     };
-    for size in [1, 2, 8, 16, 32, 64, 128, 256] {
+    for size in [1, 2, 8, 16, 32, 64, 128, 256, 512] {
         let recovered = micros(&|| list.chunks(size).flat_map(recover_all).flatten().collect());
         print!("{size:4} at once: recovered {recovered:5.1} us");
         if Hint::is_supported() && size >= Hint::FEWEST {

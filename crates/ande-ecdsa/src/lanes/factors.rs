@@ -3,12 +3,11 @@
 //! All digits are odd, so that there is always a point to add (Joye and Tunstall, AFRICACRYPT 2009). That takes an odd
 //! factor: the one asked for, or another that gives the same point.
 
-use alloy_primitives::U256;
+use std::ops::Range;
+
+use alloy_primitives::{U256, U512, uint};
 use core::arch::x86_64::__mmask8;
-use k256::{
-    Scalar, U256 as Number,
-    elliptic_curve::{PrimeField as _, ops::Reduce, scalar::IsHigh as _},
-};
+use k256::{Scalar, elliptic_curve::PrimeField as _};
 
 use super::LANES;
 
@@ -20,21 +19,22 @@ pub(crate) const HALF_DIGITS: usize = SHORT_BITS.div_ceil(HALF_BITS);
 /// Digits of a factor that are bytes.
 pub(crate) const BYTES: usize = 32;
 
-/// The root of one modulo the order that belongs to the one of [`Element::beta`].
+/// The short vectors `(a, b)` with `a + b * λ = 0` modulo the order, negative numbers as two's complements. `λ` is the root
+/// of one that belongs to [`Element::beta`].
 ///
 /// [`Element::beta`]: super::field::Element::beta
-const LAMBDA: Number =
-    Number::from_be_hex("5363ad4cc05c30e0a5261c028812645a122e22ea20816678df02967c1b23bd72");
-/// The short vectors `(a, b)` with `a + b * LAMBDA = 0`: `-b` of both ...
-const MINUS_B: [Number; 2] = [
-    Number::from_be_hex("00000000000000000000000000000000e4437ed6010e88286f547fa90abfe4c3"),
-    Number::from_be_hex("fffffffffffffffffffffffffffffffe8a280ac50774346dd765cda83db1562c"),
-];
-/// ... and `2³⁸⁴` times `b` of the other by the order, rounded.
-const SHARES: [Number; 2] = [
-    Number::from_be_hex("3086d221a7d46bcde86c90e49284eb153daa8a1471e8ca7fe893209a45dbb031"),
-    Number::from_be_hex("e4437ed6010e88286f547fa90abfe4c4221208ac9df506c61571b4ae8ac47f71"),
-];
+const SHORT: [[U256; 2]; 2] = uint!([
+    [
+        0x3086d221a7d46bcde86c90e49284eb15_U256,
+        0xe4437ed6010e88286f547fa90abfe4c3_U256.wrapping_neg()
+    ],
+    [0x114ca50f7a8e2f3f657c1108d9d44cfd8_U256, 0x3086d221a7d46bcde86c90e49284eb15_U256],
+]);
+/// For each of them `2³⁸⁴` times the size of `b` of the other by the order, rounded.
+const SHARES: [U256; 2] = uint!([
+    0x3086d221a7d46bcde86c90e49284eb153daa8a1471e8ca7fe893209a45dbb031_U256,
+    0xe4437ed6010e88286f547fa90abfe4c4221208ac9df506c61571b4ae8ac47f71_U256,
+]);
 
 /// An odd digit for each lane.
 #[derive(Clone, Copy, Debug, Default)]
@@ -47,7 +47,8 @@ pub(crate) struct Digit {
 /// An odd number.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Odd {
-    size: Scalar,
+    /// Of its size, rounded down.
+    half: U256,
     is_negative: bool,
 }
 
@@ -55,29 +56,32 @@ impl Odd {
     /// A factor or, if it is even, the same less the order.
     pub(crate) fn of(factor: Scalar) -> Self {
         let is_negative = factor.is_even().into();
-        Self { size: if is_negative { -factor } else { factor }, is_negative }
+        Self { half: number(if is_negative { -factor } else { factor }) >> 1, is_negative }
     }
 
-    /// So many digits, lowest first: the size of each as in [`Digit`], and whether it is negative. It has no more bits than they.
-    pub(crate) fn digits<const BITS: usize>(
-        self,
-        count: usize,
-    ) -> impl Iterator<Item = (u8, bool)> {
-        // With these bits as 1 and -1 in place of 1 and 0.
-        let mut bits: U256 = U256::from_limbs(Number::from(self.size).to_words()) >> 1
-            | U256::ONE << (BITS * count - 1);
-        (0..count).map(move |_| {
-            let here = bits.byte(0);
-            bits >>= BITS;
-            let is_low = here >> (BITS - 1) & 1 == 0;
-            let size = (if is_low { !here } else { here }) & ((1 << (BITS - 1)) - 1);
-            (size, is_low != self.is_negative)
-        })
+    /// Of a two's complement.
+    fn signed(odd: U256) -> Self {
+        let is_negative = odd.bit(255);
+        Self { half: (if is_negative { odd.wrapping_neg() } else { odd }) >> 1, is_negative }
     }
 
-    /// Writes its digits into a lane that has none yet.
+    /// The digit for up to eight of its `length` bits: its size as in [`Digit`], and whether it is negative.
+    #[inline]
+    pub(crate) fn digit(&self, bits: &Range<usize>, length: usize) -> (u8, bool) {
+        // The bits of the half, with a one on top, stand for 1 and -1 in place of 1 and 0.
+        let limb = |bit: usize| u128::from(self.half.as_limbs()[bit / 64]);
+        let here = ((limb(bits.end - 1) << 64 | limb(bits.start)) >> (bits.start % 64)) as usize;
+        let top = 1 << (bits.len() - 1);
+        let is_low = (here & top == 0) & (bits.end < length);
+        let size = std::hint::select_unpredictable(is_low, !here, here) & (top - 1);
+        (size as u8, is_low != self.is_negative)
+    }
+
+    /// Writes its digits into a lane that has none yet. It has no more bits than they.
     pub(crate) fn put<const BITS: usize>(self, digits: &mut [Digit], lane: usize) {
-        for ((size, is_negative), digit) in self.digits::<BITS>(digits.len()).zip(digits) {
+        let length = BITS * digits.len();
+        for (place, digit) in digits.iter_mut().enumerate() {
+            let (size, is_negative) = self.digit(&(BITS * place..BITS * (place + 1)), length);
             digit.sizes[lane] = size;
             digit.negative |= __mmask8::from(is_negative) << lane;
         }
@@ -90,27 +94,30 @@ pub(crate) fn scalar(number: U256) -> Option<Scalar> {
     (!bool::from(scalar.is_zero())).then_some(scalar)
 }
 
-/// Two short factors `a` and `b` with `a + b * LAMBDA = factor`.
+pub(crate) fn number(scalar: Scalar) -> U256 {
+    U256::from_limbs(k256::U256::from(scalar).to_words())
+}
+
+/// Two short factors `a` and `b` with `a + b * λ = factor`.
 pub(crate) fn halves(factor: Scalar) -> [Odd; 2] {
-    let reduce = |number| <Scalar as Reduce<Number>>::reduce(number);
-    let number = Number::from(factor);
-    let [one, other] = std::array::from_fn(|vector| {
-        let (_, high) = number.mul_wide(&SHARES[vector]);
-        let share = high.shr_vartime(127).wrapping_add(&Number::ONE).shr_vartime(1);
-        reduce(share) * reduce(MINUS_B[vector])
-    });
-    let a = |b: Scalar| factor - b * reduce(LAMBDA);
-    // The order is odd, and the upper half stands for negative numbers.
-    let is_even = |short: Scalar| bool::from(short.is_even() ^ short.is_high());
-    let mut b = one + other;
+    let factor = number(factor);
+    let mut halves = [factor, U256::ZERO];
+    let less = |halves: [U256; 2], [a, b]: [U256; 2]| {
+        [halves[0].wrapping_sub(a), halves[1].wrapping_sub(b)]
+    };
+    for (vector, share) in SHORT.into_iter().zip(SHARES) {
+        let product: U512 = factor.widening_mul(share);
+        let [.., fraction, low, high] = product.into_limbs();
+        let times = U256::from_limbs([low, high, 0, 0]) + U256::from(fraction >> 63);
+        halves = less(halves, vector.map(|it| it.wrapping_mul(times)));
+    }
     // Both numbers of the first vector are odd, of the second only `b`.
-    if is_even(a(b)) {
-        b += reduce(MINUS_B[0]);
+    for (half, vector) in SHORT.into_iter().enumerate() {
+        if !halves[half].bit(0) {
+            halves = less(halves, vector);
+        }
     }
-    if is_even(b) {
-        b += reduce(MINUS_B[1]);
-    }
-    [a(b), b].map(Odd::of)
+    halves.map(Odd::signed)
 }
 
 #[cfg(test)]
@@ -118,6 +125,9 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+
+    const LAMBDA: U256 =
+        uint!(0x5363ad4cc05c30e0a5261c028812645a122e22ea20816678df02967c1b23bd72_U256);
 
     /// What the digits of a number add up to.
     fn sum<const BITS: usize, const COUNT: usize>(number: Odd) -> Scalar {
@@ -147,7 +157,8 @@ mod tests {
         fn digits_add_up_to_their_factor(factor in factors()) {
             assert_eq!(sum::<8, BYTES>(Odd::of(factor)), factor);
             let [a, b] = halves(factor).map(sum::<HALF_BITS, HALF_DIGITS>);
-            assert_eq!(a + b * <Scalar as Reduce<Number>>::reduce(LAMBDA), factor);
+            assert_eq!(a + b * scalar(LAMBDA).unwrap(), factor);
+            assert!(halves(factor).iter().all(|odd| odd.half.bit_len() < SHORT_BITS));
         }
     }
 }

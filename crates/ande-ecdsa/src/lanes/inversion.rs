@@ -1,9 +1,29 @@
 //! Inverses of many numbers at the price of one, and three products for each (Montgomery, 1987).
 
+use alloy_primitives::U256;
+use k256::Scalar;
+use secp256k1::constants::CURVE_ORDER;
+
 use super::{
+    factors::{number, scalar},
     field::{Element, P},
     simd::Simd,
 };
+
+/// Modulo the order. None when one is zero. The library would keep them secret, which takes hundreds of products.
+pub(crate) fn inverses(scalars: impl Iterator<Item = Scalar>) -> Option<Vec<Scalar>> {
+    let (mut all, mut product): (Vec<_>, _) = (scalars.collect(), Scalar::ONE);
+    let mut products = Vec::with_capacity(all.len());
+    for scalar in &all {
+        products.push(product);
+        product *= scalar;
+    }
+    let mut inverse = scalar(number(product).inv_mod(U256::from_be_bytes(CURVE_ORDER))?)?;
+    for (scalar, before) in all.iter_mut().zip(products).rev() {
+        (*scalar, inverse) = (inverse * before, inverse * *scalar);
+    }
+    Some(all)
+}
 
 /// Replaces all numbers by their inverses. None when one of them, in any lane, is zero.
 #[inline(always)]

@@ -12,7 +12,7 @@
 
 use alloy_primitives::U256;
 use core::arch::x86_64::__mmask8;
-use k256::{Scalar, elliptic_curve::ops::BatchInvert as _};
+use k256::Scalar;
 
 use super::{
     LANES,
@@ -21,6 +21,7 @@ use super::{
     factors::{BYTES, Digit, HALF_BITS, HALF_DIGITS, Odd, halves},
     field::Element,
     generator::{self, Generator},
+    inversion::inverses,
     multiples::Multiples,
     simd::Simd,
 };
@@ -82,8 +83,7 @@ impl<S: Simd> pulp::NullaryFnOnce for Keys<'_, S> {
 
     #[inline(always)]
     fn call(self) -> Self::Output {
-        let inverses: Vec<Scalar> = self.equations.iter().map(|equation| equation.r).collect();
-        let inverses = Scalar::batch_invert(&inverses[..]).into_option()?;
+        let inverses = inverses(self.equations.iter().map(|equation| equation.r))?;
         let eights = self.equations.chunks(LANES).zip(inverses.chunks(LANES));
         let eights: Vec<_> = eights.map(|(some, inverses)| Eight::of(some, inverses)).collect();
         let (points, on_curve) = self.points(&eights);

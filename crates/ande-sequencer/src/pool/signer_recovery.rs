@@ -19,7 +19,7 @@ const MAX_WAITING: usize = 1 << 14;
 /// Niceness of the recovery of what comes in: a busy node takes less, and its blocks stay in time.
 const AFTER_BLOCKS: i32 = 5;
 /// So many transactions with hints count as one without: the more are confirmed together, the less each takes.
-const HINTS_A_RECOVERY: usize = 4;
+const HINTS_A_RECOVERY: usize = 8;
 
 /// Too much waits already.
 #[derive(Clone, Copy, Debug)]

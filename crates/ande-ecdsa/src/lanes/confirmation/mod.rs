@@ -6,14 +6,16 @@
 //!
 //! The sum is made by Pippenger's method: for each digit of its factor, a point goes into the bucket of that digit and place.
 
+mod places;
+
 use alloy_primitives::{U256, map::HashMap};
 use core::arch::x86_64::__mmask8;
 use k256::{
-    AffinePoint, EncodedPoint, ProjectivePoint, Scalar,
-    elliptic_curve::{ops::BatchInvert as _, sec1::FromEncodedPoint as _},
+    AffinePoint, EncodedPoint, ProjectivePoint, Scalar, elliptic_curve::sec1::FromEncodedPoint as _,
 };
 use secp256k1::constants::{GENERATOR_X, GENERATOR_Y};
 
+use self::places::Places;
 use super::{
     LANES,
     buckets::BucketSums,
@@ -21,24 +23,20 @@ use super::{
     equation::Equation,
     factors::{Odd, SHORT_BITS, halves},
     field::{Element, P},
+    inversion::inverses,
     simd::Simd,
 };
 use crate::{Hint, Signed};
-
-/// Bits of a digit. More take fewer sums for each point, and more for the buckets.
-const BITS: usize = 6;
-const PLACES: usize = SHORT_BITS.div_ceil(BITS);
-/// Sizes of a digit.
-const SIZES: usize = 1 << (BITS - 1);
-/// The buckets of a place stand in so many columns.
-const COLUMNS: usize = 8;
 
 /// Both coordinates of what may be a point, and its factor: a short one, or the halves of any.
 type Term<const PARTS: usize> = ([U256; 2], [Odd; PARTS]);
 
 /// False does not say that one is wrong: the sum also fails on points that are made to meet in a bucket.
 pub(super) fn are_right<S: Simd>(simd: S, hinted: &[(Signed, Hint)]) -> bool {
-    let sum = terms(hinted).and_then(|(points, keys)| simd.vectorize(Sum { simd, points, keys }));
+    let sum = terms(hinted).and_then(|(points, keys)| {
+        let places = Places::for_terms(points.len() + 2 * keys.len());
+        simd.vectorize(Sum { simd, places, points, keys })
+    });
     sum == Some(ProjectivePoint::IDENTITY)
 }
 
@@ -46,8 +44,7 @@ pub(super) fn are_right<S: Simd>(simd: S, hinted: &[(Signed, Hint)]) -> bool {
 fn terms(hinted: &[(Signed, Hint)]) -> Option<(Vec<Term<1>>, Vec<Term<2>>)> {
     let equations = hinted.iter().map(|(signed, _)| Equation::of(signed));
     let equations: Vec<Equation> = equations.collect::<Option<_>>()?;
-    let inverses: Vec<Scalar> = equations.iter().map(|equation| equation.s).collect();
-    let inverses = Scalar::batch_invert(&inverses[..]).into_option()?;
+    let inverses = inverses(equations.iter().map(|equation| equation.s))?;
     let mut points = Vec::with_capacity(hinted.len());
     let mut keys =
         HashMap::<[U256; 2], Scalar>::with_capacity_and_hasher(hinted.len() + 1, <_>::default());
@@ -72,6 +69,7 @@ fn terms(hinted: &[(Signed, Hint)]) -> Option<(Vec<Term<1>>, Vec<Term<2>>)> {
 /// Adds terms up. None when one is not on the curve, or two points with the same `x` meet.
 struct Sum<S> {
     simd: S,
+    places: Places,
     points: Vec<Term<1>>,
     keys: Vec<Term<2>>,
 }
@@ -81,19 +79,10 @@ impl<S: Simd> pulp::NullaryFnOnce for Sum<S> {
 
     #[inline(always)]
     fn call(self) -> Self::Output {
-        let mut digits = BucketSums::new(self.simd, PLACES * SIZES);
+        let mut digits = BucketSums::new(self.simd, self.places.bits().len() * self.places.sizes());
         self.spread(&self.points, &mut digits)?;
         self.spread(&self.keys, &mut digits)?;
-        let digits = self.simd.vectorize(digits)?;
-        // A digit is one, twice its column, and 16 times its row.
-        let lines = self.regroup(&digits, COLUMNS + SIZES / COLUMNS, |size| {
-            1 << (size % COLUMNS) | 1 << (COLUMNS + size / COLUMNS)
-        })?;
-        let bits = self.regroup(&lines, BITS, |line| match line.checked_sub(COLUMNS) {
-            None => 2 * line,
-            Some(row) => 2 * COLUMNS * row + 1,
-        })?;
-        self.by_powers_of_two(&bits)
+        self.by_powers_of_two(&self.by_bit(&self.simd.vectorize(digits)?)?)
     }
 }
 
@@ -105,6 +94,7 @@ impl<S: Simd> Sum<S> {
         terms: &[Term<PARTS>],
         buckets: &mut BucketSums<S>,
     ) -> Option<()> {
+        let sizes = self.places.sizes();
         for terms in terms.chunks(LANES) {
             let numbers =
                 |axis: usize| std::array::from_fn(|lane| terms[lane % terms.len()].0[axis]);
@@ -117,9 +107,9 @@ impl<S: Simd> Sum<S> {
                 let (points, opposites) = (Affine { x, y }, Affine { x, y: y.negated() });
                 for (lane, (_, factor)) in terms.iter().enumerate() {
                     let signed = [points.lane(lane), opposites.lane(lane)];
-                    let digits = factor[part].digits::<BITS>(PLACES);
-                    let entries = digits.enumerate().map(|(place, (size, is_negative))| {
-                        (usize::from(is_negative), place * SIZES + usize::from(size))
+                    let entries = self.places.bits().iter().enumerate().map(|(place, bits)| {
+                        let (size, is_negative) = factor[part].digit(bits, SHORT_BITS);
+                        (usize::from(is_negative), place * sizes + usize::from(size))
                     });
                     buckets.add(&signed, entries);
                 }
@@ -128,23 +118,31 @@ impl<S: Simd> Sum<S> {
         Some(())
     }
 
-    /// Puts the sums of each place into so many new buckets: each into those whose bits `into` has for its number.
-    fn regroup(
-        &self,
-        sums: &[Option<Point>],
-        count: usize,
-        into: fn(usize) -> usize,
-    ) -> Option<Vec<Option<Point>>> {
-        let mut buckets = BucketSums::new(self.simd, PLACES * count);
-        for (place, sums) in sums.chunks(sums.len() / PLACES).enumerate() {
-            for (number, sum) in sums.iter().enumerate() {
-                let Some(sum) = sum else { continue };
-                let bits = into(number);
-                let chosen = (0..count).filter(|bit| bits >> bit & 1 == 1);
-                buckets.add(&[*sum], chosen.map(|bit| (0, place * count + bit)));
+    /// From the sums for each place and size, those for each bit of the factors.
+    fn by_bit(&self, by_size: &[Option<Point>]) -> Option<Vec<Option<Point>>> {
+        // The sizes of a place stand in a square. A digit is one, twice its column, and twice the sizes in the rows above.
+        let (places, sizes) = (self.places.bits(), self.places.sizes());
+        let shift = sizes.ilog2().div_ceil(2);
+        let (columns, rows) = (1 << shift, sizes >> shift);
+        let mut by_line = BucketSums::new(self.simd, places.len() * (columns + rows));
+        for (place, sums) in by_size.chunks(sizes).enumerate() {
+            for (size, sum) in numbered(sums) {
+                let lines = [size % columns, columns + (size >> shift)];
+                // The first column counts for nothing.
+                let lines = lines.into_iter().filter(|line| *line > 0);
+                by_line.add(&[*sum], lines.map(|line| (0, place * (columns + rows) + line)));
             }
         }
-        self.simd.vectorize(buckets)
+        let mut by_bit = BucketSums::new(self.simd, SHORT_BITS);
+        for (bits, sums) in places.iter().zip(self.simd.vectorize(by_line)?.chunks(columns + rows))
+        {
+            for (line, sum) in numbered(sums) {
+                let times = line.checked_sub(columns).map_or(2 * line, |row| 2 * columns * row + 1);
+                let set = bits.clone().filter(|bit| times >> (bit - bits.start) & 1 == 1);
+                by_bit.add(&[*sum], set.map(|bit| (0, bit)));
+            }
+        }
+        self.simd.vectorize(by_bit)
     }
 
     /// The first once, the second twice, the third four times, and so on. The library's sums may also be zero.
@@ -164,6 +162,11 @@ impl<S: Simd> Sum<S> {
         }
         Some(sum)
     }
+}
+
+/// The sums of the buckets that are not empty.
+fn numbered(sums: &[Option<Point>]) -> impl Iterator<Item = (usize, &Point)> {
+    sums.iter().enumerate().filter_map(|(number, sum)| Some((number, sum.as_ref()?)))
 }
 
 #[cfg(test)]

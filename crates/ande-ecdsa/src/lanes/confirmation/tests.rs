@@ -6,16 +6,15 @@ use proptest::prelude::*;
 use pulp::x86::V3;
 
 use super::*;
-use crate::lanes::simd::{Float, Ifma};
+use crate::lanes::{
+    factors::number,
+    simd::{Float, Ifma},
+};
 
 const G: ProjectivePoint = ProjectivePoint::GENERATOR;
 
 fn scalar(number: U256) -> Scalar {
     <Scalar as Reduce<k256::U256>>::reduce_bytes(&number.to_be_bytes::<32>().into())
-}
-
-fn number(scalar: Scalar) -> U256 {
-    U256::from_be_slice(&scalar.to_bytes())
 }
 
 fn some(seed: usize, purpose: &str) -> Scalar {
@@ -61,9 +60,9 @@ fn expect(right: bool, list: &[(Signed, Hint)]) {
 
 #[test]
 fn right_hints_are_confirmed_however_many_and_whose_they_are() {
-    for senders in [1, 5, 300] {
-        let list = list(300, senders);
-        for length in (1..20).chain([64, 255, 300]) {
+    for senders in [1, 5, 600] {
+        let list = list(600, senders);
+        for length in (1..20).chain([64, 100, 255, 600]) {
             expect(true, &list[..length]);
         }
     }
@@ -77,6 +76,15 @@ fn another_key_is_refused_at_every_place() {
         let mut wrong = right.clone();
         wrong[place].1.0[..64].copy_from_slice(&right[(place + 1) % right.len()].1.0[..64]);
         expect(false, &wrong);
+    }
+}
+
+#[test]
+fn one_wrong_digest_is_found_with_digits_of_each_width() {
+    for length in [40, 100, 200] {
+        let mut list = list(length, length);
+        list[length / 2].0.digest[31] ^= 1;
+        expect(false, &list);
     }
 }
 
@@ -116,9 +124,12 @@ fn points_that_meet_give_no_verdict() {
 #[test]
 fn a_point_of_another_curve_gets_into_no_bucket() {
     let Some(simd) = V3::try_new() else { return };
-    let sum = Sum { simd, points: Vec::new(), keys: Vec::new() };
+    let sum = Sum { simd, places: Places::for_terms(1), points: Vec::new(), keys: Vec::new() };
     let spread = |point| {
-        sum.spread(&[(point, [Odd::of(Scalar::ONE)])], &mut BucketSums::new(simd, PLACES * SIZES))
+        sum.spread(
+            &[(point, [Odd::of(Scalar::ONE)])],
+            &mut BucketSums::new(simd, SHORT_BITS * sum.places.sizes()),
+        )
     };
     let [x, y] = coordinates(G);
     assert_eq!([[x, y], [x, y + U256::ONE], [U256::ZERO; 2]].map(spread), [Some(()), None, None]);
