@@ -89,7 +89,7 @@ impl Pool {
         let mut evicted = Vec::new();
         while (self.len() > self.limits().max_transactions
             || self.bytes() > self.limits().max_bytes)
-            && let Some(hash) = self.tails.first().and_then(|(.., sender)| self.tail_of(sender))
+            && let Some(hash) = self.tails().first().and_then(|(.., sender)| self.tail_of(sender))
         {
             self.unlink(&hash);
             evicted.push(hash);
@@ -232,7 +232,7 @@ impl Pool {
     ) -> Result<B256, PoolError> {
         let (tip, sender) = (tx.max_priority_fee_per_gas(), tx.sender());
         let (lowest_standing, lowest, most, _, victim) =
-            self.tails.iter().find(|(.., victim)| *victim != sender).ok_or(PoolError::Full)?;
+            self.tails().iter().find(|(.., victim)| *victim != sender).ok_or(PoolError::Full)?;
         if (*lowest_standing, *lowest, *most) >= (standing, tip, Reverse(count)) {
             return Err(if *lowest_standing == standing && *lowest > tip {
                 PoolError::Underpriced { tip, needed: lowest.saturating_add(1) }

@@ -1,6 +1,10 @@
 //! What the pool holds, and the indices that keep it in order.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    cell::OnceCell,
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use alloy_primitives::{
     Address, B256,
@@ -36,10 +40,10 @@ pub struct Pool {
     pub(crate) by_hash: B256Map<Entry>,
     pub(crate) by_sender: AddressMap<Queue>,
     /// Highest nonce of every sender. Only these are evicted, so that an eviction never leaves a
-    /// gap.
-    pub(crate) tails: BTreeSet<TailKey>,
-    /// Fee of the first executable transaction of every sender that has one.
-    heads: BTreeSet<(u128, Address)>,
+    /// gap. Kept only from when the pool is full until a block leaves half of it free.
+    tails: OnceCell<BTreeSet<TailKey>>,
+    /// For each fee, of how many senders the first executable transaction has it.
+    heads: BTreeMap<u128, usize>,
     /// Senders whose account is read again after every block.
     pub(crate) held_back: BTreeSet<Address>,
     /// How many pooled transactions have an authorization of an account.
@@ -63,8 +67,8 @@ impl Pool {
             executable: 0,
             by_hash: B256Map::default(),
             by_sender: AddressMap::default(),
-            tails: BTreeSet::new(),
-            heads: BTreeSet::new(),
+            tails: OnceCell::new(),
+            heads: BTreeMap::new(),
             held_back: BTreeSet::new(),
             authorities: AddressMap::default(),
             checked_for: None,
@@ -149,7 +153,7 @@ impl Pool {
     /// Whether a transaction could be in the next block.
     #[must_use]
     pub fn has_ready(&self) -> bool {
-        self.heads.last().is_some_and(|(fee, _)| *fee >= self.base_fee)
+        self.heads.last_key_value().is_some_and(|(fee, _)| *fee >= self.base_fee)
     }
 
     /// First nonce from `nonce` on for which there is no transaction of the sender.
@@ -183,6 +187,22 @@ impl Pool {
     /// The senders, in no order.
     pub fn senders(&self) -> impl Iterator<Item = Address> {
         self.by_sender.keys().copied()
+    }
+
+    /// The last transactions of all senders, least deserving first.
+    pub(crate) fn tails(&self) -> &BTreeSet<TailKey> {
+        self.tails.get_or_init(|| {
+            let guaranteed = self.limits.guaranteed_per_sender;
+            let queues = self.by_sender.iter();
+            queues.filter_map(|(sender, queue)| queue.tail_key(*sender, guaranteed)).collect()
+        })
+    }
+
+    /// Spares a pool with much room the work of keeping [`tails`](Self::tails) in order.
+    pub(crate) fn drop_idle_tails(&mut self) {
+        if self.len() < self.limits.max_transactions / 2 && self.bytes < self.limits.max_bytes / 2 {
+            self.tails.take();
+        }
     }
 
     /// Adds an entry to every index.
@@ -220,16 +240,26 @@ impl Pool {
     ) -> R {
         let Some(queue) = self.by_sender.get_mut(&sender) else { return R::default() };
         let guaranteed = self.limits.guaranteed_per_sender;
-        let old = queue.keys(sender, guaranteed);
+        let old_tail = self.tails.get().and_then(|_| queue.tail_key(sender, guaranteed));
+        let old = queue.keys();
         let result = change(queue);
-        let new = queue.keys(sender, guaranteed);
-        if old.tail != new.tail {
-            old.tail.map(|key| self.tails.remove(&key));
-            self.tails.extend(new.tail);
+        let new = queue.keys();
+        if let Some(tails) = self.tails.get_mut()
+            && let new_tail = queue.tail_key(sender, guaranteed)
+            && old_tail != new_tail
+        {
+            old_tail.map(|key| tails.remove(&key));
+            tails.extend(new_tail);
         }
         if old.head != new.head {
-            old.head.map(|key| self.heads.remove(&key));
-            self.heads.extend(new.head);
+            if let Some(fee) = old.head
+                && let Some(senders @ 2..) = self.heads.remove(&fee)
+            {
+                self.heads.insert(fee, senders - 1);
+            }
+            if let Some(fee) = new.head {
+                *self.heads.entry(fee).or_default() += 1;
+            }
         }
         self.executable = self.executable - old.run + new.run;
         if queue.is_empty() {

@@ -36,10 +36,8 @@ pub(crate) type TailKey = (Standing, u128, Reverse<usize>, Reverse<u64>, Address
 /// What the pool's indices know of a queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Keys {
-    /// The transaction with the highest nonce.
-    pub(crate) tail: Option<TailKey>,
     /// Fee of the first executable transaction.
-    pub(crate) head: Option<(u128, Address)>,
+    pub(crate) head: Option<u128>,
     /// Executable transactions.
     pub(crate) run: usize,
     /// Whether funds, or an account that cannot be read, hold something back, or may after any block.
@@ -222,8 +220,9 @@ impl Queue {
         stale
     }
 
-    pub(crate) fn keys(&self, sender: Address, guaranteed: usize) -> Keys {
-        let tail = self.tail().map(|entry| {
+    /// Of the transaction with the highest nonce.
+    pub(crate) fn tail_key(&self, sender: Address, guaranteed: usize) -> Option<TailKey> {
+        self.tail().map(|entry| {
             let nonce = entry.tx.nonce();
             let standing = if self.is_executable(nonce) {
                 self.standing(nonce, guaranteed)
@@ -232,10 +231,13 @@ impl Queue {
             };
             let (count, arrival) = (Reverse(self.len()), Reverse(entry.arrival));
             (standing, entry.tx.max_priority_fee_per_gas(), count, arrival, sender)
-        });
-        let head = self.run().next().map(|entry| (entry.tx.max_fee_per_gas(), sender));
+        })
+    }
+
+    pub(crate) fn keys(&self) -> Keys {
+        let head = self.run().next().map(|entry| entry.tx.max_fee_per_gas());
         let is_delegated = self.account.is_some_and(|account| account.is_delegated);
-        Keys { tail, head, run: self.run, held_back: self.short || self.unread || is_delegated }
+        Keys { head, run: self.run, held_back: self.short || self.unread || is_delegated }
     }
 
     /// Ends the run before a nonce in it.

@@ -49,6 +49,7 @@ impl Pool {
     pub fn update_base_fee(&mut self) {
         self.latest_block = self.arrivals;
         self.base_fee = self.accounts.next_base_fee();
+        self.drop_idle_tails();
     }
 
     /// Takes out what the rules of a new fork forbid; returns what that was.

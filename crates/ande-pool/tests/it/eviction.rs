@@ -25,6 +25,22 @@ fn the_cheapest_leaves_for_a_dearer_one() {
 }
 
 #[test]
+fn the_cheapest_leaves_also_a_pool_that_had_room_in_between() {
+    let mut pool = full_at(4);
+    let all = [1, 9, 9, 9, 3, 2, 9, 9, 9, 9].into_iter().zip(0..);
+    let all: Vec<_> = all.map(|(tip, sender)| Spec::new(sender, 0, tip).signed()).collect();
+    let mut left = Vec::new();
+    for (place, tx) in all.iter().enumerate() {
+        if place == 5 {
+            pool.commit(&[1, 2, 3].map(|place| all[place].hash()), &[]);
+            pool.update_base_fee();
+        }
+        left.extend(insert(&mut pool, tx.clone()).unwrap().evicted.iter().map(|it| it.hash()));
+    }
+    assert_eq!(left, [0, 5, 4].map(|place| all[place].hash()));
+}
+
+#[test]
 fn nobody_leaves_for_an_equal_or_cheaper_one() {
     let mut pool = full_at(2);
     for sender in 0..2 {
