@@ -22,14 +22,12 @@ use tracing::debug;
 
 use super::{
     gossip_pace::{Request, due},
-    gossip_queue::{self, QUEUE},
+    gossip_queue::{self, BATCH, QUEUE},
     hinted,
 };
 
 /// Requests to one peer at the same time, so that the way there does not set the pace.
 const IN_FLIGHT: usize = 4;
-/// Transactions waiting for a peer from which on the next ones of their senders overtake.
-const BUSY: usize = 64;
 /// Pause after a failed request.
 const RETRY: Duration = Duration::from_millis(200);
 /// Requests for one batch before it is given up.
@@ -106,7 +104,7 @@ struct Worker {
 impl Worker {
     /// Queues a transaction; a full queue loses it to the periodic second sending.
     fn offer(&self, Pushed { raw, next }: &Pushed) {
-        let queue = if *next && self.queue.waiting() > BUSY { &self.express } else { &self.queue };
+        let queue = if *next && self.queue.fills_a_request() { &self.express } else { &self.queue };
         if !queue.push(raw) {
             self.dropped.inc();
         }
@@ -129,6 +127,7 @@ async fn dispatch(link: Link, mut incoming: mpsc::Receiver<Pushed>, shutdown: Ca
             workers.entry(target.node_id).or_insert_with(|| start_worker(&link, target));
         }
         loop {
+            let mut list = Vec::new();
             tokio::select! {
                 () = shutdown.cancelled() => {
                     // Dropping the queues lets every worker send what it still has.
@@ -143,9 +142,13 @@ async fn dispatch(link: Link, mut incoming: mpsc::Receiver<Pushed>, shutdown: Ca
                     }
                     break;
                 }
-                pushed = incoming.recv() => {
-                    let Some(pushed) = pushed else { return };
-                    workers.values().for_each(|worker| worker.offer(&pushed));
+                count = incoming.recv_many(&mut list, BATCH) => {
+                    if count == 0 {
+                        return;
+                    }
+                    for worker in workers.values() {
+                        list.iter().for_each(|pushed| worker.offer(pushed));
+                    }
                 }
             }
         }
@@ -217,7 +220,7 @@ mod tests {
     use async_trait::async_trait;
     use tokio::sync::Notify;
 
-    use super::{gossip_queue::BATCH, *};
+    use super::*;
 
     const CHAIN: u64 = 6174;
     const DEADLINE: Duration = Duration::from_secs(30);

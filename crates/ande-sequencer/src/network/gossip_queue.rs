@@ -32,8 +32,9 @@ pub(super) fn channel() -> (Sender, Receiver) {
 }
 
 impl Sender {
-    pub(super) fn waiting(&self) -> usize {
-        self.queue.max_capacity() - self.queue.capacity()
+    /// Whether one more would miss the next request.
+    pub(super) fn fills_a_request(&self) -> bool {
+        QUEUE - self.queue.capacity() >= BATCH || self.bytes.load(Relaxed) >= BATCH_BYTES
     }
 
     /// False when there is no room.
@@ -78,6 +79,17 @@ mod tests {
 
     const DEADLINE: Duration = Duration::from_secs(30);
     const SMALL: Bytes = Bytes::from_static(b"small");
+
+    #[test]
+    fn a_request_is_filled_by_count_or_by_bytes() {
+        for (count, bytes) in [(BATCH, 1), (4, BATCH_BYTES / 4)] {
+            let (sender, _receiver) = channel();
+            for _ in 0..count {
+                assert!(!sender.fills_a_request() && sender.push(&vec![0; bytes].into()));
+            }
+            assert!(sender.fills_a_request());
+        }
+    }
 
     #[tokio::test]
     async fn a_batch_gathers_until_it_is_due_or_full() {
