@@ -101,6 +101,17 @@ mod tests {
     }
 
     #[test]
+    fn parts_wait_only_in_a_mesh_and_well_within_a_proposal() {
+        for millis in [[1_000, 3_000, 200], [1_000, 500, 100], [2_000, 3_000, 0]] {
+            let [block_time, propose_timeout, delay] = millis.map(Duration::from_millis);
+            assert_eq!(
+                forwarding_delay(&BftConfig { block_time, propose_timeout, ..engine() }),
+                delay
+            );
+        }
+    }
+
+    #[test]
     fn only_fast_blocks_have_a_mesh() {
         assert!(mesh(SLOW_BLOCKS / 2).mesh_n_low > 1);
         let slow = mesh(SLOW_BLOCKS);
