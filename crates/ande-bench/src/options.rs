@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::{drive::Drive, target::Target};
 
-/// Most connections that send batches: a node works on 32 calls of each, and has places for 8,192.
+/// Most connections that send batches: a node counts 32 calls of each, and has places for 8,192.
 const BATCH_CONNECTIONS: usize = 64;
 
 /// Measures one node, a cluster of four validators, and anvil beside them.

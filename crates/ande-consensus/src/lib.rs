@@ -28,7 +28,8 @@ pub use engine::{EngineError, OrderingEngine};
 pub use evidence::{CheckpointEvidence, Evidence, SignedCheckpoint, SignedVote};
 pub use height_rules::{BuiltIn, HeaderError, StartError};
 pub use ports::{
-    BatchRoom, Heads, PeerAddress, PoolStatus, PooledEntry, SubmitError, TransactionIngress,
+    BatchRoom, Heads, ListIngress, PeerAddress, PoolStatus, PooledEntry, SubmitError,
+    TransactionIngress,
 };
 pub use signer::{ConsensusSigner, NoSigner, SignError};
 pub use transfer::{Successor, Transfer};

@@ -72,6 +72,11 @@ pub trait TransactionIngress: Send + Sync + 'static {
     /// here. A duplicate is success. What has begun goes on when the caller stops waiting.
     async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError>;
 
+    /// The way for many transactions of a client; none where they are passed on one by one.
+    fn lists(&self) -> Option<&dyn ListIngress> {
+        None
+    }
+
     /// Checks and takes transactions that another validator acknowledged to its clients; one
     /// outcome for each, in order. They are as gossip carries them: a hint may stand in front.
     async fn submit_from(&self, peer: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>>;
@@ -103,6 +108,13 @@ pub trait TransactionIngress: Send + Sync + 'static {
     fn arrivals(&self) -> Option<broadcast::Receiver<B256>> {
         None
     }
+}
+
+/// Takes many transactions of a client for less than each alone.
+#[async_trait]
+pub trait ListIngress: Send + Sync {
+    /// What [`TransactionIngress::submit`] says of each, in order.
+    async fn submit_all(&self, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>>;
 }
 
 /// What the batch that is not cut yet can hold.

@@ -86,7 +86,8 @@ pub struct RpcLimits {
     pub unsent_bytes: usize,
     /// Most calls in one batch.
     pub batch_calls: u32,
-    /// Calls of one batch that are worked on at the same time.
+    /// Calls of one batch that are worked on at the same time. A batch of nothing but transactions may take more:
+    /// a quarter of what is free of `calls_at_once`.
     pub batch_concurrency: usize,
     /// Calls of all clients that are worked on at the same time.
     pub calls_at_once: usize,

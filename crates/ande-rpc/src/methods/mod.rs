@@ -28,7 +28,7 @@ use serde::Serialize;
 
 use self::args::Args;
 pub use self::openrpc::openrpc;
-pub(crate) use self::{fees::FeeCache, filters::Filters, subscriptions::HexIds};
+pub(crate) use self::{fees::FeeCache, filters::Filters, submit::counted, subscriptions::HexIds};
 use crate::{Namespace, RpcError, context::Context};
 
 /// Opens a subscription.
@@ -37,6 +37,8 @@ pub(crate) const SUBSCRIBE: &str = "eth_subscribe";
 pub(crate) const UNSUBSCRIBE: &str = "eth_unsubscribe";
 /// Tells what a filter has not told yet.
 pub(crate) const FILTER_CHANGES: &str = "eth_getFilterChanges";
+/// Takes a transaction.
+pub(crate) const SEND: &str = "eth_sendRawTransaction";
 /// Answers only when a block came.
 pub(crate) const WAITING: &str = "eth_sendRawTransactionSync";
 
@@ -80,7 +82,7 @@ impl Table {
     }
 
     fn transactions(&mut self) -> Result<(), RegisterMethodError> {
-        self.add("eth_sendRawTransaction", 1, submit::send_raw_transaction)?;
+        self.add(SEND, 1, submit::send_raw_transaction)?;
         self.add("eth_getTransactionByHash", 1, eth::get_transaction_by_hash)?;
         self.add("eth_getRawTransactionByHash", 1, eth::get_raw_transaction)?;
         self.add("eth_getTransactionByBlockHashAndIndex", 2, eth::get_transaction_by_block_hash)?;

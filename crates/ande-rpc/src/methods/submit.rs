@@ -4,6 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use alloy::rpc::types::TransactionReceipt;
 use alloy_primitives::{B256, Bytes};
+use ande_consensus::SubmitError;
 use ande_primitives::MAX_TRANSACTION_BYTES;
 use tokio::{
     sync::broadcast::error::RecvError,
@@ -23,16 +24,23 @@ pub(crate) async fn send_raw_transaction(
 
 /// Checks the size, submits and counts.
 async fn take(context: &Context, raw: Bytes) -> Result<B256, RpcError> {
-    let metrics = &context.services.metrics;
     // The pool says the same; this spares it the copy.
     if raw.len() > MAX_TRANSACTION_BYTES {
-        metrics.tx_rejected.inc();
+        context.services.metrics.tx_rejected.inc();
         return Err(RpcError::Rejected(format!(
             "oversized data: transaction size {}, limit {MAX_TRANSACTION_BYTES}",
             raw.len()
         )));
     }
-    let submitted = context.services.ingress.submit(raw.0).await;
+    counted(context, context.services.ingress.submit(raw.0).await)
+}
+
+/// Counts what the pool has said of a transaction.
+pub(crate) fn counted(
+    context: &Context,
+    submitted: Result<B256, SubmitError>,
+) -> Result<B256, RpcError> {
+    let metrics = &context.services.metrics;
     let counter = if submitted.is_ok() { &metrics.tx_submitted } else { &metrics.tx_rejected };
     counter.inc();
     Ok(submitted?)

@@ -1,6 +1,6 @@
 //! What happens around every call: limits, metrics, batches.
 
-use std::{borrow::Cow, collections::HashSet, future::Future, sync::Arc};
+use std::{borrow::Cow, collections::HashSet, future::Future, sync::Arc, time::Duration};
 
 use ande_http::{Room, Unsent};
 use ande_telemetry::{MethodLabels, Metrics};
@@ -12,11 +12,12 @@ use jsonrpsee::{
 };
 use tokio::sync::Semaphore;
 
+use super::transaction_batch::TransactionBatch;
 use crate::{
     RpcLimits,
     context::Context,
     error_codes,
-    methods::{SUBSCRIBE, UNSUBSCRIBE, WAITING},
+    methods::{SEND, SUBSCRIBE, UNSUBSCRIBE, WAITING},
 };
 
 /// Text of geth where a subscription is impossible.
@@ -27,7 +28,7 @@ pub(crate) const NO_ROOM: &str = "too many large answers wait for their clients"
 pub(crate) const TOO_MANY: &str = "too many requests at the same time";
 
 /// What takes transactions.
-const WRITES: [&str; 2] = ["eth_sendRawTransaction", WAITING];
+const WRITES: [&str; 2] = [SEND, WAITING];
 /// Text for a transaction where clients may only read: that of IPPAN-L2's followers.
 const READS_ONLY: &str = "not leader - reads only";
 
@@ -51,6 +52,19 @@ impl Calls {
 
     fn metrics(&self) -> &Metrics {
         &self.context.services.metrics
+    }
+
+    pub(super) fn forbids(&self, method: &str) -> bool {
+        self.context.services.apis.read_only && WRITES.contains(&method)
+    }
+
+    fn count(&self, method: &'static str, answer: &MethodResponse, took: Duration) {
+        let labels = MethodLabels { method };
+        self.metrics().rpc_requests.inc(&labels);
+        if answer.is_error() {
+            self.metrics().rpc_errors.inc(&labels);
+        }
+        self.metrics().rpc_duration.observe(took);
     }
 
     /// Counts a refusal that is not that of one method.
@@ -91,7 +105,7 @@ where
     fn call<'a>(&self, request: Request<'a>) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
         async move {
-            let forbidden = this.forbids(&request.method);
+            let forbidden = this.all.forbids(&request.method);
             let room = this.room();
             let mut answer = this.queued(this.observed(request, &room).await, room);
             if forbidden {
@@ -105,6 +119,9 @@ where
         let this = self.clone();
         async move {
             let room = this.room();
+            if let Some(batch) = TransactionBatch::of(&batch, &this.all, &this.own) {
+                return this.queued(this.transactions(batch, &room).await, room);
+            }
             this.queued(this.entries(batch, &room).await, room)
         }
     }
@@ -153,6 +170,21 @@ where
         }
         // The id may be what is large.
         Err(Some(no_room(id)).filter(has_room).unwrap_or_else(|| no_room(Id::Null)))
+    }
+
+    async fn transactions(&self, mut batch: TransactionBatch<'_>, room: &Room) -> MethodResponse {
+        let most = self.all.limits().answer_bytes as usize;
+        let mut answers = BatchResponseBuilder::new_with_limit(most);
+        while let Some((took, list)) = batch.next().await {
+            for (id, answer) in list {
+                let (Ok(answer) | Err(answer)) = self.kept(id, answer, room);
+                self.all.count(SEND, &answer, took);
+                if let Err(refusal) = answers.append(answer) {
+                    return refusal;
+                }
+            }
+        }
+        MethodResponse::from_batch(answers.finish())
     }
 
     async fn entries(&self, batch: Batch<'_>, room: &Room) -> MethodResponse {
@@ -224,17 +256,12 @@ where
         }
     }
 
-    fn forbids(&self, method: &str) -> bool {
-        self.all.context.services.apis.read_only && WRITES.contains(&method)
-    }
-
     async fn observed(&self, request: Request<'_>, room: &Room) -> MethodResponse {
         let known = self.all.methods.get(request.method.as_ref()).copied();
-        let labels = MethodLabels { method: known.unwrap_or("other") };
         let started = std::time::Instant::now();
         let (id, mut marks) = (request.id.clone(), self.all.context.filters.marks());
         marks.before(&request);
-        let answer = if self.forbids(&request.method) {
+        let answer = if self.all.forbids(&request.method) {
             failure(id.clone(), error_codes::NOT_SERVED, READS_ONLY.into())
         } else if known.is_some() {
             match (self.own.try_acquire(), self.all.admitted.try_acquire()) {
@@ -247,11 +274,7 @@ where
             failure(id.clone(), error_codes::NOT_SERVED, text.into())
         };
         let (Ok(answer) | Err(answer)) = self.kept(id, answer, room).inspect(|_| marks.sent());
-        self.all.metrics().rpc_requests.inc(&labels);
-        if answer.is_error() {
-            self.all.metrics().rpc_errors.inc(&labels);
-        }
-        self.all.metrics().rpc_duration.observe(started.elapsed());
+        self.all.count(known.unwrap_or("other"), &answer, started.elapsed());
         answer
     }
 
@@ -273,7 +296,7 @@ where
         };
         match tokio::time::timeout(self.all.limits().call_timeout, work).await {
             Ok(answer) => answer,
-            Err(_) => failure(id, error_codes::UNAVAILABLE, "request timed out".into()),
+            Err(_) => MethodResponse::error(id, timed_out()),
         }
     }
 }
@@ -294,6 +317,10 @@ fn within(
 
 fn size(answer: &MethodResponse) -> usize {
     answer.as_json().get().len()
+}
+
+pub(super) fn timed_out() -> ErrorObjectOwned {
+    error(error_codes::UNAVAILABLE, "request timed out".into())
 }
 
 fn no_room(id: Id<'_>) -> MethodResponse {

@@ -12,6 +12,7 @@ mod public;
 mod request_body;
 mod response_headers;
 mod rest;
+mod transaction_batch;
 
 use std::convert::Infallible;
 

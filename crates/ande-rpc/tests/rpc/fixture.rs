@@ -17,7 +17,8 @@ use alloy::{
 };
 use alloy_primitives::{Address, B256, Bytes, TxKind, U256, keccak256};
 use ande_consensus::{
-    EnginePhase, PoolStatus, PooledEntry, SubmitError, TransactionIngress, Transfer, View,
+    EnginePhase, ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress, Transfer,
+    View,
 };
 use ande_execution::{
     Attributes, EmbeddedExecutor, EvmConfig, EvmGenesis, Executor as _, ForcedInput, NoSenders,
@@ -204,6 +205,8 @@ pub(crate) struct Pool {
     pub(crate) refuse: Mutex<Option<SubmitError>>,
     pub(crate) delay: Mutex<Option<Duration>>,
     pub(crate) order: Mutex<Vec<B256>>,
+    /// The lengths of those that it got; none when it takes no lists.
+    pub(crate) lists: Mutex<Option<Vec<usize>>>,
 }
 
 impl Default for Pool {
@@ -214,12 +217,25 @@ impl Default for Pool {
             refuse: Mutex::default(),
             delay: Mutex::default(),
             order: Mutex::default(),
+            lists: Mutex::new(Some(Vec::new())),
         }
     }
 }
 
 #[async_trait]
+impl ListIngress for Pool {
+    async fn submit_all(&self, raws: Vec<bytes::Bytes>) -> Vec<Result<B256, SubmitError>> {
+        self.lists.lock().unwrap().as_mut().unwrap().push(raws.len());
+        futures::future::join_all(raws.into_iter().map(|raw| self.submit(raw))).await
+    }
+}
+
+#[async_trait]
 impl TransactionIngress for Pool {
+    fn lists(&self) -> Option<&dyn ListIngress> {
+        self.lists.lock().unwrap().is_some().then_some(self)
+    }
+
     async fn submit_from(
         &self,
         _: ande_primitives::NodeId,

@@ -21,3 +21,4 @@ mod schemas;
 mod simulate;
 mod socket;
 mod subscriptions;
+mod transaction_batches;

@@ -1,6 +1,6 @@
 //! Taking transactions into the pool: signature recovery off the lock, journal, acknowledgement.
 //!
-//! All of it works on lists. A client brings one transaction at a time, another validator hundreds,
+//! All of it works on lists. A client may bring one transaction at a time, another validator hundreds,
 //! and what each step costs besides its transactions is then paid once.
 
 use std::sync::Arc;

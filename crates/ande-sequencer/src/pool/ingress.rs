@@ -6,7 +6,7 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256};
-use ande_consensus::{PoolStatus, PooledEntry, SubmitError, TransactionIngress};
+use ande_consensus::{ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress};
 use ande_l1::L1View;
 use ande_primitives::NodeId;
 use async_trait::async_trait;
@@ -80,12 +80,23 @@ impl Ingress {
 }
 
 #[async_trait]
+impl ListIngress for Ingress {
+    async fn submit_all(&self, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>> {
+        if let Some(reason) = self.inclusion.as_ref().and_then(Inclusion::refusal) {
+            return vec![Err(SubmitError::Unavailable(reason)); raws.len()];
+        }
+        self.submissions.submit(raws.into_iter().map(Into::into)).await
+    }
+}
+
+#[async_trait]
 impl TransactionIngress for Ingress {
     async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError> {
-        if let Some(reason) = self.inclusion.as_ref().and_then(Inclusion::refusal) {
-            return Err(SubmitError::Unavailable(reason));
-        }
-        self.submissions.submit(raw.into()).await
+        self.submit_all(vec![raw]).await.swap_remove(0)
+    }
+
+    fn lists(&self) -> Option<&dyn ListIngress> {
+        Some(self)
     }
 
     async fn submit_from(&self, peer: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>> {

@@ -1,4 +1,4 @@
-//! Clients bring transactions one by one; they are taken in lists.
+//! Clients bring transactions one by one or in batches; they are taken in lists.
 //!
 //! Whatever comes while earlier ones are being taken makes the next list, so a node that has nothing
 //! to do takes each at once, and a busy one pays for what a list costs once.
@@ -7,57 +7,80 @@ use std::sync::{Arc, Weak};
 
 use alloy_primitives::{B256, Bytes};
 use ande_consensus::SubmitError;
-use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use super::{TransactionPool, admission::Taken};
 use crate::network::{Gossip, hinted};
 
 /// Transactions that may wait to be taken; their clients wait with them.
 const QUEUE: usize = 1024;
-/// Most transactions in a list: the last one waits for all of them.
+/// Transactions from which on a list takes no more: the last one waits for all of them.
 const LONGEST: usize = 256;
 /// Lists taken at the same time, so that one can be in the journal while the next is recovered.
 const LISTS: usize = 4;
 
-/// A transaction and who wants to know what became of it.
-type Waiting = (Bytes, oneshot::Sender<Taken>);
+/// Transactions, and who wants to know what became of them.
+type Submission = (Vec<Bytes>, oneshot::Sender<Vec<Taken>>);
+/// With their places in the queue.
+type Waiting = (Submission, OwnedSemaphorePermit);
 
 /// Where clients' transactions are taken and then passed on to all validators.
 #[derive(Debug)]
-pub(crate) struct SubmitQueue(mpsc::Sender<Waiting>);
+pub(crate) struct SubmitQueue {
+    queue: mpsc::UnboundedSender<Waiting>,
+    places: Arc<Semaphore>,
+}
 
 impl SubmitQueue {
     /// Takes transactions into the pool until this or the pool is dropped.
     pub(crate) fn spawn(pool: &Arc<TransactionPool>, gossip: Gossip) -> Self {
-        let (queue, waiting) = mpsc::channel(QUEUE);
+        let (queue, waiting) = mpsc::unbounded_channel();
         tokio::spawn(take_lists(Arc::downgrade(pool), gossip, waiting));
-        Self(queue)
+        Self { queue, places: Arc::new(Semaphore::new(QUEUE)) }
     }
 
-    /// Takes a transaction and makes it durable; also when nobody waits for the answer any more.
-    ///
-    /// # Errors
-    /// [`SubmitError`] with geth's texts.
-    pub(crate) async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError> {
-        let unanswered = || SubmitError::Unavailable("the transaction was not handled".into());
+    /// Takes transactions and makes them durable; those in the queue also when nobody waits for the answer any more. One
+    /// outcome for each, in order, with geth's texts.
+    pub(crate) async fn submit(
+        &self,
+        mut raws: impl ExactSizeIterator<Item = Bytes>,
+    ) -> Vec<Result<B256, SubmitError>> {
+        let count = raws.len();
+        let mut outcomes = Vec::with_capacity(count);
+        while raws.len() > 0
+            && let Some(taken) = self.submit_some(raws.by_ref().take(LONGEST).collect()).await
+        {
+            outcomes.extend(taken.into_iter().map(|taken| Ok(taken?.0)));
+        }
+        outcomes.resize_with(count, || {
+            Err(SubmitError::Unavailable("the transaction was not handled".into()))
+        });
+        outcomes
+    }
+
+    async fn submit_some(&self, raws: Vec<Bytes>) -> Option<Vec<Taken>> {
+        let places = self.places.clone().acquire_many_owned(raws.len() as u32).await.ok()?;
         let (reply, taken) = oneshot::channel();
-        self.0.send((raw, reply)).await.map_err(|_| unanswered())?;
-        let (hash, _) = taken.await.map_err(|_| unanswered())??;
-        Ok(hash)
+        self.queue.send(((raws, reply), places)).ok()?;
+        taken.await.ok()
     }
 }
 
 async fn take_lists(
     pool: Weak<TransactionPool>,
     gossip: Gossip,
-    mut waiting: mpsc::Receiver<Waiting>,
+    mut waiting: mpsc::UnboundedReceiver<Waiting>,
 ) {
     let slots = Arc::new(Semaphore::new(LISTS));
     // First a free slot: while there is none, the next list grows.
     while let Ok(slot) = slots.clone().acquire_owned().await {
-        let mut list = Vec::new();
-        if waiting.recv_many(&mut list, LONGEST).await == 0 {
-            return;
+        let Some((first, _)) = waiting.recv().await else { return };
+        let (mut length, mut list) = (first.0.len(), vec![first]);
+        while length < LONGEST
+            && let Ok((next, _)) = waiting.try_recv()
+        {
+            length += next.0.len();
+            list.push(next);
         }
         let Some(pool) = pool.upgrade() else { return };
         let gossip = gossip.clone();
@@ -68,14 +91,22 @@ async fn take_lists(
     }
 }
 
-async fn take_list(pool: &TransactionPool, gossip: &Gossip, list: Vec<Waiting>) {
-    let (raws, replies): (Vec<Bytes>, Vec<_>) = list.into_iter().unzip();
-    let taken = pool.take(raws).await;
-    for (transaction, is_next) in pool.pass_on(taken.iter().flatten()) {
-        gossip.push(hinted::join(&transaction), is_next);
+async fn take_list(pool: &TransactionPool, gossip: &Gossip, list: Vec<Submission>) {
+    let (mut raws, mut replies) = (Vec::new(), Vec::new());
+    for (some, reply) in list {
+        replies.push((some.len(), reply));
+        raws.extend(some);
     }
-    for (reply, taken) in replies.into_iter().zip(taken) {
+    let taken = pool.take(raws).await;
+    let due = pool.pass_on(taken.iter().flatten());
+    if gossip.peers() > 0 {
+        for (transaction, is_next) in due {
+            gossip.push(hinted::join(&transaction), is_next);
+        }
+    }
+    let mut taken = taken.into_iter();
+    for (count, reply) in replies {
         // The client may be gone.
-        let _ = reply.send(taken);
+        let _ = reply.send(taken.by_ref().take(count).collect());
     }
 }

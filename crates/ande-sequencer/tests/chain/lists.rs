@@ -145,6 +145,32 @@ async fn each_of_many_clients_learns_what_became_of_its_own_transaction() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn lists_of_clients_have_their_own_outcomes_and_are_in_the_journal() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::evm_with_sets(dir.path()).await;
+    let ingress = ingress_of(&node);
+    // The last is longer than the queue.
+    let lists = [(0, 3), (1, 0), (2, 40), (3, 1_100)].map(|(sender, length)| {
+        let raw = |place: u64| match place % 20 {
+            1 => wallet(sender).tip(place / 20, 1).0,
+            _ => place.to_be_bytes().to_vec().into(),
+        };
+        (0..length).map(raw).collect::<Vec<_>>()
+    });
+    let submitted = lists.iter().map(|list| ingress.lists().unwrap().submit_all(list.clone()));
+    for (list, outcomes) in lists.iter().zip(futures::future::join_all(submitted).await) {
+        assert_eq!(outcomes.len(), list.len());
+        for (place, (raw, outcome)) in list.iter().zip(outcomes).enumerate() {
+            match place % 20 {
+                1 => assert_eq!(outcome, Ok(keccak256(raw)), "{place}"),
+                _ => assert!(refused(&outcome), "{place}: {outcome:?}"),
+            }
+        }
+    }
+    assert_eq!(node.store.journal_load().await.unwrap().len(), 1 + 2 + 55);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_transaction_is_taken_also_when_its_client_leaves() {
     let dir = tempfile::tempdir().unwrap();
     let node = Node::evm_with_sets(dir.path()).await;
