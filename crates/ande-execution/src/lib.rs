@@ -8,6 +8,7 @@
 //!
 //! No type of the EVM library leaves this crate: interfaces speak alloy's types.
 
+mod cores;
 mod engine_api;
 mod error;
 mod evm;

@@ -2,11 +2,10 @@
 
 use alloy_consensus::{Header, Transaction as _};
 use alloy_evm::{
-    EvmFactory as _,
-    block::{
-        BlockExecutionError, BlockExecutor as _, BlockExecutorFactory as _, BlockValidationError,
-    },
-    eth::{EthBlockExecutionCtx, EthBlockExecutorFactory, EthEvmFactory},
+    Database, EthEvm, Evm as _, EvmFactory as _,
+    block::{BlockExecutionError, BlockExecutor as _, BlockValidationError},
+    eth::{EthBlockExecutionCtx, EthBlockExecutor, EthEvmFactory},
+    precompiles::PrecompilesMap,
 };
 use alloy_primitives::{
     Address, B256, Bytes,
@@ -14,12 +13,16 @@ use alloy_primitives::{
 };
 use alloy_rlp::Encodable as _;
 use ande_primitives::{ForcedOutcome, MAX_BLOCK_TRANSACTIONS};
-use revm::context_interface::result::{EVMError, InvalidTransaction};
+use revm::{
+    context_interface::result::{EVMError, InvalidTransaction},
+    inspector::NoOpInspector,
+};
 
 use super::{
     BlockReceipts, ExecutedReceipt,
     block_state::BlockState,
     database::{DatabaseError, StateDatabase},
+    plain_transfer::{PlainTransfers, TRANSFER_GAS},
     receipts::{WithoutBloom, log_bytes},
     senders::Candidate,
     spec::{Spec, next_base_fee},
@@ -29,9 +32,6 @@ use crate::{
     header::{header_for, no_requests},
     state::{BlockChanges, StateView},
 };
-
-/// Gas of the cheapest transaction: with less left, nothing fits any more.
-const MIN_TRANSACTION_GAS: u64 = 21_000;
 
 /// What to do with a transaction that cannot be executed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,10 +103,10 @@ pub(crate) fn run(
     goes_on: &dyn Fn(usize) -> bool,
 ) -> Result<Outcome, RunError> {
     let fault = |error: BlockExecutionError| RunError::Fault(error.to_string());
-    let mut state = BlockState::new(database, database.accounts(named_accounts(candidates)));
-    let factory = EthBlockExecutorFactory::new(WithoutBloom, spec, EthEvmFactory::default());
-    let evm = factory.evm_factory().create_evm(&mut state, spec.env(header));
-    let mut executor = factory.create_executor(evm, context(header, candidates.len()));
+    let mut state =
+        BlockState::new(database, database.accounts(named_accounts(header, candidates)));
+    let transfers = PlainTransfers::new(spec.fork, &spec.env(header));
+    let mut executor = block_executor(&mut state, spec, header, candidates.len());
     executor.apply_pre_execution_changes().map_err(fault)?;
 
     let mut included = Vec::with_capacity(candidates.len());
@@ -126,7 +126,7 @@ pub(crate) fn run(
             _ => {}
         }
         if unfit == Unfit::LeaveOut && index >= forced {
-            if included.len() == MAX_BLOCK_TRANSACTIONS || gas_left < MIN_TRANSACTION_GAS {
+            if included.len() == MAX_BLOCK_TRANSACTIONS || gas_left < TRANSFER_GAS {
                 break;
             }
             if candidate.raw.length() > bytes_left
@@ -137,7 +137,12 @@ pub(crate) fn run(
                 continue;
             }
         }
-        match executor.execute_transaction(&candidate.tx) {
+        let executed = match transfers.execute(executor.evm_mut().db_mut(), &candidate.tx, gas_left)
+        {
+            Some(transfer) => Ok(executor.commit_transaction(transfer)),
+            None => executor.execute_transaction(&candidate.tx),
+        };
+        match executed {
             Ok(used) => {
                 included.push(index);
                 logged += executor.receipts().last().map_or(0, log_bytes);
@@ -189,9 +194,12 @@ pub(crate) fn run(
     Ok(Outcome { included, forced: outcomes, gas_used: result.gas_used, receipts, changes })
 }
 
-/// Senders and recipients, each once and in their order. They are read ahead, which takes less than reading them one by one.
-fn named_accounts(candidates: &[&Candidate]) -> Vec<Address> {
-    let mut named = AddressIndexSet::with_capacity_and_hasher(2 * candidates.len(), <_>::default());
+/// Beneficiary, senders and recipients, each once and in their order. They are read ahead, which takes less than reading them
+/// one by one.
+fn named_accounts(header: &Header, candidates: &[&Candidate]) -> Vec<Address> {
+    let mut named =
+        AddressIndexSet::with_capacity_and_hasher(1 + 2 * candidates.len(), <_>::default());
+    named.insert(header.beneficiary);
     named.extend(candidates.iter().flat_map(|it| [Some(it.tx.signer()), it.tx.to()]).flatten());
     named.into_iter().collect()
 }
@@ -220,8 +228,14 @@ fn is_of_the_state(error: &BlockExecutionError) -> bool {
     !matches!(evm, Some(EVMError::Custom(_) | EVMError::Transaction(_)))
 }
 
-fn context(header: &Header, transactions: usize) -> EthBlockExecutionCtx<'static> {
-    EthBlockExecutionCtx {
+/// The library's executor of a block with so many transactions.
+pub(super) fn block_executor<D: Database>(
+    state: D,
+    spec: Spec,
+    header: &Header,
+    transactions: usize,
+) -> EthBlockExecutor<'static, EthEvm<D, NoOpInspector, PrecompilesMap>, Spec, WithoutBloom> {
+    let context = EthBlockExecutionCtx {
         parent_hash: header.parent_hash,
         parent_beacon_block_root: header.parent_beacon_block_root,
         ommers: &[],
@@ -229,7 +243,9 @@ fn context(header: &Header, transactions: usize) -> EthBlockExecutionCtx<'static
         extra_data: Bytes::new(),
         tx_count_hint: Some(transactions),
         slot_number: None,
-    }
+    };
+    let evm = EthEvmFactory::default().create_evm(state, spec.env(header));
+    EthBlockExecutor::new(evm, context, spec, WithoutBloom)
 }
 
 #[cfg(test)]

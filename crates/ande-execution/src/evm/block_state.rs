@@ -18,7 +18,7 @@ use revm::{
 
 use crate::state::{Account, AccountChange, BlockChanges};
 
-/// Room for accounts that every block has and no transaction names: the beneficiary and system contracts.
+/// Room for accounts that every block has and no transaction names: the system contracts.
 const UNNAMED: usize = 8;
 
 /// What was read from the state before the block, with what the block did to it so far.
@@ -76,8 +76,7 @@ impl Held {
         } else if is_gone {
             self.status.on_touched_empty_post_eip161()
         } else {
-            self.status
-                .on_changed(self.account.now.is_some_and(|it| it.nonce == 0 && !it.has_code()))
+            self.status_when_changed()
         };
         if is_gone || touched.is_created() {
             self.slots.clear();
@@ -87,6 +86,10 @@ impl Held {
             self.slots.entry(*key).or_insert(Value::read(slot.original_value)).now =
                 slot.present_value;
         }
+    }
+
+    fn status_when_changed(&self) -> AccountStatus {
+        self.status.on_changed(self.account.now.is_some_and(|it| it.nonce == 0 && !it.has_code()))
     }
 
     /// None when all is as before the block.
@@ -156,6 +159,32 @@ impl<'a, D: DatabaseRef> BlockState<'a, D> {
                 entry.insert(Value::read(parent.storage_ref(address, key)?)).now
             }
         })
+    }
+}
+
+impl<D> BlockState<'_, D> {
+    /// Changes nonces and balances as a transaction does that touches these accounts. None, and no change, when `edit`
+    /// gives up, or one of them was not read yet, is named twice or would be empty.
+    pub(super) fn edit<const N: usize>(
+        &mut self,
+        addresses: [Address; N],
+        edit: impl FnOnce(&mut [Account; N]) -> Option<()>,
+    ) -> Option<()> {
+        let mut places = [0; N];
+        for (place, address) in places.iter_mut().zip(&addresses) {
+            *place = self.accounts.get_index_of(address)?;
+        }
+        let held = self.accounts.get_disjoint_indices_mut(places).ok()?;
+        let mut accounts = held.each_ref().map(|(_, held)| held.account.now.unwrap_or_default());
+        edit(&mut accounts)?;
+        if accounts.iter().any(|account| account.is_empty()) {
+            return None;
+        }
+        for ((_, held), account) in held.into_iter().zip(&accounts) {
+            held.status = held.status_when_changed();
+            held.account.now = Some(*account);
+        }
+        Some(())
     }
 }
 

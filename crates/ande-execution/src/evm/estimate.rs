@@ -9,11 +9,9 @@ use revm::{
 use super::{
     CallError, CallRequest, EvmReader, ReadError,
     call::{Message, allowance, offer_max_fee},
+    plain_transfer::TRANSFER_GAS,
     words,
 };
-
-/// Gas of a plain transfer.
-const TRANSFER_GAS: u64 = 21_000;
 
 /// Gas that a call with value hands to the callee for free.
 const CALL_STIPEND: u64 = 2_300;

@@ -22,6 +22,7 @@ mod genesis;
 mod genesis_file;
 mod import;
 mod overlay;
+mod plain_transfer;
 mod processor;
 mod reader;
 mod receipts;

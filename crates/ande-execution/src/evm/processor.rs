@@ -6,7 +6,7 @@ use std::{
 };
 
 use alloy_consensus::Header;
-use alloy_primitives::{B256, Bloom, Bytes, U256, map::B256Set};
+use alloy_primitives::{B256, Bytes, U256, map::B256Set};
 use ande_failpoint::{corrupts, failpoint_blocking};
 use ande_primitives::Transactions;
 
@@ -27,7 +27,7 @@ use crate::{
         before_parent, check_clock, difference, is_on, moved, not_judged, not_on_head,
         requests_hash,
     },
-    state::{BlockChanges, BlockMeta, StateView},
+    state::{BlockChanges, BlockMeta, Prepared, StateView},
 };
 
 /// A block ends with the transaction whose logs bring it to so many bytes: a billion gas could make 120 MB of them. One that
@@ -163,13 +163,11 @@ impl BlockProcessor {
         transactions: Transactions,
     ) -> Result<Payload, ExecutionError> {
         let changes = std::mem::take(&mut outcome.changes);
-        let ((transactions_root, of_receipts), prepared) = rayon::join(
-            || (transactions.root(), outcome.receipts.root_and_bloom()),
-            || self.chain.store.prepare(changes),
-        );
-        header.transactions_root = transactions_root;
-        let prepared = prepared.map_err(fault)?;
-        fill(&mut header, &outcome, of_receipts, prepared.root());
+        let prepared = rayon::in_place_scope(|scope| {
+            scope.spawn(|_| _ = transactions.root());
+            self.fill(&mut header, &outcome, changes)
+        })?;
+        header.transactions_root = transactions.root();
         let payload = Payload::new(&header, transactions);
         if self.rivals.keep(header, outcome.receipts, prepared) {
             Ok(payload)
@@ -302,14 +300,11 @@ impl BlockProcessor {
         {
             account.balance = account.balance.saturating_add(U256::ONE);
         }
-        let (of_receipts, prepared) =
-            rayon::join(|| outcome.receipts.root_and_bloom(), || self.chain.store.prepare(changes));
-        let prepared = prepared.map_err(fault)?;
+        let prepared = self.fill(&mut expected, &outcome, changes)?;
         failpoint_blocking("execute-after-prepare");
         if has_moved() {
             return Ok(moved());
         }
-        fill(&mut expected, &outcome, of_receipts, prepared.root());
         if let Some(difference) = difference(&expected, &header) {
             // Either this node or the proposer went wrong: say what to compare.
             let again = run(database, spec, &expected, &all, first, Unfit::Refuse, &goes_on);
@@ -329,14 +324,24 @@ impl BlockProcessor {
             Ok(moved())
         }
     }
-}
 
-/// Writes into a header what came out of running its block.
-fn fill(header: &mut Header, outcome: &Outcome, of_receipts: (B256, Bloom), state_root: B256) {
-    header.state_root = state_root;
-    (header.receipts_root, header.logs_bloom) = of_receipts;
-    header.gas_used = outcome.gas_used;
-    header.requests_hash = header.requests_hash.map(|_| requests_hash(&outcome.receipts.requests));
+    /// Makes the state after a block, and writes into its header what came out of running it.
+    fn fill(
+        &self,
+        header: &mut Header,
+        outcome: &Outcome,
+        changes: BlockChanges,
+    ) -> Result<Prepared, ExecutionError> {
+        let Outcome { receipts, gas_used, .. } = outcome;
+        let prepared = rayon::in_place_scope(|scope| {
+            scope.spawn(|_| (header.receipts_root, header.logs_bloom) = receipts.root_and_bloom());
+            self.chain.store.prepare(changes).map_err(fault)
+        })?;
+        header.state_root = prepared.root();
+        header.gas_used = *gas_used;
+        header.requests_hash = header.requests_hash.map(|_| requests_hash(&receipts.requests));
+        Ok(prepared)
+    }
 }
 
 fn read_fault(error: ReadError) -> ExecutionError {

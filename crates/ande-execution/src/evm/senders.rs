@@ -1,21 +1,16 @@
 //! Who signed a transaction: from the pool's memory, else recovered here on all cores.
 
-use alloy_consensus::{
-    TxEnvelope,
-    transaction::{Recovered, SignerRecoverable as _},
-};
+use alloy_consensus::{TxEnvelope, transaction::Recovered};
 use alloy_eips::eip2718::{Decodable2718 as _, Encodable2718 as _};
 use alloy_primitives::{Address, B256, Bytes};
 use ande_ecdsa::{AT_ONCE, Signed, recover_all};
 use ande_primitives::Transactions;
-use rayon::prelude::*;
 
-use crate::payload::is_allowed_length;
+use crate::{cores::on_all_cores, payload::is_allowed_length};
 
-/// Below this many transactions the threads cost more than they save.
-const PARALLEL_FROM: usize = 8;
+const NO_SIGNER: &str = "its signature has no signer";
 
-/// Knows the senders of transactions whose signatures were checked before, at admission to the
+/// Knows the senders of transactions whose encodings and signatures were checked before, at admission to the
 /// pool or when they came by gossip.
 pub trait SenderSource: Send + Sync + 'static {
     /// For each hash the signer of the transaction, if it is known.
@@ -47,32 +42,46 @@ pub(crate) fn candidates(
     source: &dyn SenderSource,
 ) -> Vec<Result<Candidate, (B256, String)>> {
     let hashes = transactions.hashes();
-    let mut senders = source.senders(hashes);
-    if transactions.len() >= PARALLEL_FROM && senders.contains(&None) {
-        let lists = transactions.par_chunks(AT_ONCE).zip(senders.par_chunks_mut(AT_ONCE));
-        lists.for_each(|(raws, senders)| recover_missing(raws, senders));
-    }
-    let one = |((raw, hash), sender): ((&Bytes, &B256), Option<Address>)| {
-        decode(*hash, raw.clone(), sender).map_err(|reason| (*hash, reason))
-    };
-    if transactions.len() < PARALLEL_FROM {
-        transactions.iter().zip(hashes).zip(senders).map(one).collect()
-    } else {
-        transactions.par_iter().zip(hashes).zip(senders).map(one).collect()
-    }
+    let senders = source.senders(hashes);
+    let lists =
+        transactions.chunks(AT_ONCE).zip(hashes.chunks(AT_ONCE)).zip(senders.chunks(AT_ONCE));
+    let lists = on_all_cores(lists, |((raws, hashes), senders)| decode_list(raws, hashes, senders));
+    let mut all = Vec::with_capacity(hashes.len());
+    lists.into_iter().for_each(|list| all.extend(list));
+    all
 }
 
-/// Recovers them as one list. [`decode`] says what is wrong with those that stay unknown.
-fn recover_missing(raws: &[Bytes], senders: &mut [Option<Address>]) {
-    let missing = raws.iter().zip(senders).filter(|(_, sender)| sender.is_none());
-    let missing = missing.filter_map(|(raw, sender)| {
-        let tx = TxEnvelope::decode_2718_exact(raw).ok()?;
-        Some((Signed { digest: tx.signature_hash(), signature: *tx.signature() }, sender))
+/// The signers that are not known are recovered together.
+fn decode_list(
+    raws: &[Bytes],
+    hashes: &[B256],
+    senders: &[Option<Address>],
+) -> Vec<Result<Candidate, (B256, String)>> {
+    let unknown = raws.iter().zip(senders).filter(|(_, sender)| sender.is_none());
+    let mut recovered = recover(unknown.map(|(raw, _)| raw)).into_iter();
+    let all = raws.iter().zip(hashes).zip(senders).map(|((raw, &hash), sender)| {
+        let tx = match sender {
+            Some(sender) => decode(raw).map(|tx| Recovered::new_unchecked(tx, *sender)),
+            None => recovered.next().unwrap_or_else(|| Err(NO_SIGNER.into())),
+        };
+        Ok(Candidate { hash, raw: raw.clone(), tx: tx.map_err(|reason| (hash, reason))? })
     });
-    let (signed, senders): (Vec<_>, Vec<_>) = missing.unzip();
-    for (sender, found) in senders.into_iter().zip(recover_all(&signed)) {
-        *sender = found;
-    }
+    all.collect()
+}
+
+/// Checks transactions that were not seen before, on this thread.
+pub(super) fn recover<'a>(
+    raws: impl Iterator<Item = &'a Bytes>,
+) -> Vec<Result<Recovered<TxEnvelope>, String>> {
+    let decoded: Vec<_> = raws.map(decode_canonical).collect();
+    let signed =
+        |tx: &TxEnvelope| Signed { digest: tx.signature_hash(), signature: *tx.signature() };
+    let mut signers =
+        recover_all(&decoded.iter().flatten().map(signed).collect::<Vec<_>>()).into_iter();
+    let recovered = decoded
+        .into_iter()
+        .map(|tx| Ok(Recovered::new_unchecked(tx?, signers.next().flatten().ok_or(NO_SIGNER)?)));
+    recovered.collect()
 }
 
 /// All of these, unless one cannot be in a block: then which, and why.
@@ -83,21 +92,19 @@ pub(crate) fn all_of(
     all.map_err(|(hash, reason)| format!("transaction {hash}: {reason}"))
 }
 
-pub(super) fn decode(hash: B256, raw: Bytes, sender: Option<Address>) -> Result<Candidate, String> {
+fn decode(raw: &Bytes) -> Result<TxEnvelope, String> {
     if !is_allowed_length(raw.len()) {
         return Err(format!("a transaction cannot have {} bytes", raw.len()));
     }
-    let tx = TxEnvelope::decode_2718_exact(&raw).map_err(|error| error.to_string())?;
+    let tx = TxEnvelope::decode_2718_exact(raw).map_err(|error| error.to_string())?;
     if matches!(tx, TxEnvelope::Eip4844(_)) {
         return Err("the chain has no blobs".into());
     }
-    // Two encodings of one transaction would have two hashes.
-    if tx.encoded_2718() != raw {
-        return Err("not the canonical encoding".into());
-    }
-    let sender = match sender {
-        Some(sender) => sender,
-        None => tx.recover_signer().map_err(|error| error.to_string())?,
-    };
-    Ok(Candidate { hash, raw, tx: Recovered::new_unchecked(tx, sender) })
+    Ok(tx)
+}
+
+/// Two encodings of one transaction would have two hashes.
+fn decode_canonical(raw: &Bytes) -> Result<TxEnvelope, String> {
+    let tx = decode(raw)?;
+    if tx.encoded_2718() == *raw { Ok(tx) } else { Err("not the canonical encoding".into()) }
 }

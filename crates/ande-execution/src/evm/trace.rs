@@ -11,7 +11,7 @@ use super::{
     CallError, CallRequest, EvmReader,
     call::Message,
     overlay::{Overlay, commit, prepare_block},
-    senders::{Candidate, decode},
+    senders::recover,
     trace_budget::{Budget, MAX_TRACE_BYTES},
     words,
 };
@@ -62,11 +62,11 @@ impl EvmReader {
         prepare_block(&self.chain, header, &mut database)?;
         let mut tracer = Tracer::new(options)?;
         let mut traces = Vec::new();
-        for (index, raw) in transactions[..last].iter().enumerate() {
-            // On this thread: blocks wait for the pool of all cores.
+        // On this thread: blocks wait for the pool of all cores.
+        let recovered = recover(transactions[..last].iter());
+        for (index, (raw, tx)) in transactions.iter().zip(recovered).enumerate() {
             let hash = keccak256(raw);
-            let Candidate { tx, .. } = decode(hash, raw.clone(), None)
-                .map_err(|reason| words::not_repeatable(&hash, &reason))?;
+            let tx = tx.map_err(|reason| words::not_repeatable(&hash, &reason))?;
             let tx: TxEnv = (&tx).into_tx_env();
             if only.is_some_and(|only| only != index) {
                 let mut evm = EthEvmFactory::default().create_evm(&mut database, env.clone());

@@ -1,16 +1,15 @@
 //! Large changes of a trie on all cores: the children of its root have nothing in common.
 
-use rayon::prelude::*;
-
 use super::{
     node::{Kind, Leaf, Link, Node},
     trie::Trie,
 };
+use crate::cores::on_all_cores;
 
 impl<V: Leaf> Trie<V> {
     /// Does the work of [`Trie::root`] with all processors and their vectors: for a trie of which much is new.
     pub(super) fn hash_in_parallel(&self) {
-        (0..16).into_par_iter().for_each(|first| self.hash_child(first));
+        on_all_cores(0..16, |first| self.hash_child(first));
     }
 
     /// Hashes what is new of the keys with this first nibble, if the root is a branch.

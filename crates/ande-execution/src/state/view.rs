@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
-use rayon::prelude::*;
 
 use super::{
     Account, BlockMeta, StateError, StateRead,
@@ -12,6 +11,7 @@ use super::{
     shared::Shared,
     world::{World, in_key_order},
 };
+use crate::cores::on_all_cores;
 
 /// Fewer accounts are not worth another thread.
 const READ_TOGETHER: usize = 64;
@@ -58,16 +58,16 @@ impl StateView {
         addresses: Vec<Address>,
     ) -> impl Iterator<Item = (Address, Option<Account>)> {
         let keys = in_key_order(&addresses, 0..addresses.len());
-        let read = keys.par_iter().with_min_len(READ_TOGETHER);
-        let read: Vec<_> = read.map(|(key, _)| self.account_at(key).ok()).collect();
+        let read = on_all_cores(keys.chunks(READ_TOGETHER), |keys| {
+            keys.iter().map(|(key, _)| self.account_at(key).ok()).collect::<Vec<_>>()
+        });
         let mut ranks = vec![0; keys.len()];
         for (rank, (_, place)) in keys.iter().enumerate() {
             ranks[*place] = rank;
         }
-        addresses
-            .into_iter()
-            .zip(ranks)
-            .filter_map(move |(address, rank)| Some((address, read[rank]?)))
+        addresses.into_iter().zip(ranks).filter_map(move |(address, rank)| {
+            Some((address, read[rank / READ_TOGETHER][rank % READ_TOGETHER]?))
+        })
     }
 
     fn account_at(&self, key: &B256) -> Result<Option<Account>, StateError> {

@@ -7,7 +7,6 @@ use alloy_primitives::{Address, B256, U256, keccak256};
 use alloy_rlp::Encodable as _;
 use alloy_trie::TrieAccount;
 use ande_keccak::hash_all;
-use rayon::prelude::*;
 
 use super::{
     Account, AccountChange, BlockChanges, StateError,
@@ -19,6 +18,7 @@ use super::{
     stored::Stored,
     trie::{OnDisk, Trie},
 };
+use crate::cores::on_all_cores;
 
 /// Value of a storage slot, never zero.
 #[derive(Clone, Copy, Debug)]
@@ -167,14 +167,14 @@ impl World {
         keys: &[Keyed<'_>],
     ) -> Result<Option<Vec<AccountDelta>>, StateError> {
         let start = |first| keys.partition_point(|(key, _)| nibble(key, 0) < first);
-        let copies = (0..16).into_par_iter().map(|first| {
+        let copies = on_all_cores(0..16, |first| {
             let mut copy = self.clone();
             let deltas = copy.change_each(&keys[start(first)..start(first + 1)])?;
             // Now, while this core has the nodes in its cache.
             copy.accounts.hash_child(first);
             Ok((copy.accounts, deltas))
         });
-        let copies = copies.collect::<Result<Vec<_>, StateError>>()?;
+        let copies = copies.into_iter().collect::<Result<Vec<_>, StateError>>()?;
         Ok(Trie::joined(copies.iter().map(|(accounts, _)| accounts)).map(|accounts| {
             self.accounts = accounts;
             let mut all = Vec::with_capacity(keys.len());

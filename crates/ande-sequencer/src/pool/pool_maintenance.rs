@@ -2,7 +2,7 @@
 
 use std::{collections::HashSet, time::Duration};
 
-use alloy_primitives::{Address, B256};
+use alloy_primitives::{Address, B256, map::B256Set};
 use tracing::warn;
 
 use super::{TransactionPool, signers::LookedUp};
@@ -21,7 +21,7 @@ impl TransactionPool {
     /// what they made impossible, and reads the accounts it may have changed: with authorizations
     /// (`sets_code`) that is anybody's.
     pub(crate) fn committed(&self, transactions: &[LookedUp], sets_code: bool) {
-        let mut impossible = HashSet::new();
+        let mut impossible = B256Set::default();
         // By sender, so that each account is read once.
         let sender = |(hash, found): &LookedUp| (found.as_ref().ok().map(|it| it.sender), *hash);
         let mut sorted: Vec<_> = transactions.iter().map(sender).collect();
