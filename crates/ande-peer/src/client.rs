@@ -18,7 +18,9 @@ use crate::{
     CLOCK_WINDOW_MS, CheckpointRequest, HEADER_NONCE, HEADER_PEER, Hello, MAX_ANSWER_BYTES,
     MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
     PATH_SHARE, PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead, TransactionList,
-    answer_message, content_digest, hello_digest,
+    answer_message,
+    body_hash::Blake3Peers,
+    content_digest, hello_digest,
     resolver::Resolver,
     wire::{hex_header, signature_header},
 };
@@ -103,6 +105,7 @@ pub struct PeerClient {
     timeouts: PeerTimeouts,
     http: reqwest::Client,
     sent: Arc<AtomicU64>,
+    blake3: Arc<Blake3Peers>,
 }
 
 impl PeerClient {
@@ -112,7 +115,7 @@ impl PeerClient {
     /// [`PeerError::Setup`] when the HTTP client cannot be set up.
     pub fn new(key: NodeKey, l2_chain_id: u64, timeouts: PeerTimeouts) -> Result<Self, PeerError> {
         let http = http_client(timeouts.connect)?;
-        Ok(Self { key, l2_chain_id, timeouts, http, sent: Arc::default() })
+        Ok(Self { key, l2_chain_id, timeouts, http, sent: Arc::default(), blake3: Arc::default() })
     }
 
     /// Transactions that peers took from this client and its clones, once per peer.
@@ -236,7 +239,7 @@ impl PeerClient {
             l2_chain_id: self.l2_chain_id,
             method: "POST",
             path,
-            content: content_digest(&body),
+            content: self.blake3.hash_for(peer.node_id, &body),
             time_ms: now_ms(),
             nonce: rand::random(),
         };
@@ -258,6 +261,7 @@ impl PeerClient {
         response: Response,
     ) -> Result<Vec<u8>, PeerError> {
         let status = response.status().as_u16();
+        self.blake3.note(expected, response.headers());
         let responder = hex_header::<32>(response.headers(), HEADER_PEER);
         let signature = signature_header(response.headers());
         let body = ande_http_client::body(response, MAX_ANSWER_BYTES).await;

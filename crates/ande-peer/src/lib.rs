@@ -8,6 +8,7 @@
 //! answer is bound to the request, its status and its body. Requests are judged from their headers
 //! before a byte of the body is read: allowed sender, clock, signature, nonce, limits.
 
+mod body_hash;
 mod client;
 mod error;
 mod limits;
@@ -17,6 +18,7 @@ mod resolver;
 mod server;
 mod wire;
 
+pub use body_hash::{HEADER_BLAKE3, body_hash};
 pub use client::{PeerClient, PeerTarget, PeerTimeouts, http_client, join};
 pub use error::{PeerError, PeerRefusal};
 pub use limits::PeerLimits;

@@ -42,8 +42,9 @@ pub struct Hello {
     /// Entries of the forced queue that are final there. The first release does not say it.
     #[serde(default)]
     pub forced: u64,
-    /// Whether it understands blocks that travel in shares. The first release does not.
-    #[serde(default)]
+    /// Whether it understands blocks that travel in shares. The first release does not, and `takesShares` meant shares
+    /// with SHA-256.
+    #[serde(default, rename = "takesBlake3Shares")]
     pub takes_shares: bool,
     /// Whether it wants hints to their signers in front of transactions. The first release would refuse those.
     #[serde(default)]

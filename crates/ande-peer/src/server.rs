@@ -22,10 +22,12 @@ use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::{
-    CLOCK_WINDOW_MS, CheckpointRequest, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER,
+    CLOCK_WINDOW_MS, CheckpointRequest, HEADER_BLAKE3, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER,
     HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
     PATH_SHARE, PATH_TRANSACTIONS, PeerLimits, PeerRefusal, RequestHead, TransactionList,
-    answer_message, content_digest, hello_digest,
+    answer_message,
+    body_hash::is_hash_of,
+    content_digest, hello_digest,
     replay::{Fresh, ReplayCache},
     wire::{hex_header, node_id_header, number_header, signature_header},
 };
@@ -359,7 +361,7 @@ impl Server {
                 .await
                 .map_err(|_| TurnedAway(408, "the body did not arrive in time"))?
                 .map_err(|_| TurnedAway(400, "the body cannot be read"))?;
-        if content_digest(&body) != content {
+        if !is_hash_of(content, &body) {
             return Err(TurnedAway(401, "the body is not the signed one"));
         }
         Ok((body, permit))
@@ -371,6 +373,7 @@ impl Server {
         respond(status, body, |response| {
             response
                 .header(HEADER_PEER, hex::encode(self.me.0))
+                .header(HEADER_BLAKE3, "1")
                 .header(HEADER_SIGNATURE, hex::encode(signature.0))
         })
     }

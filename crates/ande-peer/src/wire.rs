@@ -11,7 +11,7 @@ pub const HEADER_PEER: &str = "x-ande-peer";
 pub const HEADER_TIME: &str = "x-ande-time";
 /// Header with a random nonce, 16 bytes in hex.
 pub const HEADER_NONCE: &str = "x-ande-nonce";
-/// Header with the SHA-256 of the body in hex, so that the signature can be judged before the body
+/// Header with the SHA-256 or BLAKE3 of the body in hex, so that the signature can be judged before the body
 /// is read.
 pub const HEADER_CONTENT: &str = "x-ande-content";
 /// Header with the ed25519 signature, 64 bytes in hex.
@@ -51,7 +51,7 @@ pub struct RequestHead<'a> {
     pub method: &'a str,
     /// Path from `/peer/` on.
     pub path: &'a str,
-    /// SHA-256 of the body.
+    /// SHA-256 of the body, or BLAKE3 for a node that [takes it](crate::HEADER_BLAKE3).
     pub content: B256,
     /// Milliseconds since the Unix epoch.
     pub time_ms: u64,

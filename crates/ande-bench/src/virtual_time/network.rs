@@ -2,6 +2,7 @@
 //! node's connections do, and one at a time runs its engine.
 
 use std::{
+    borrow::Cow,
     collections::VecDeque,
     path::Path,
     sync::Arc,
@@ -12,6 +13,7 @@ use alloy_primitives::{Address, B256};
 use ande_consensus::{Parent, StartHeight};
 use ande_consensus_bft::Voter;
 use ande_devnet::L2_CHAIN_ID;
+use ande_peer::body_hash;
 use ande_primitives::{Domain, NodeKey, NodeSignature, Round};
 use ande_store::GuardedSigner;
 use bytes::Bytes;
@@ -57,6 +59,13 @@ enum Kind {
     Handed,
     Share,
     Consensus,
+}
+
+impl Kind {
+    /// What the signature of a message covers. Shares are handed over by HTTP, which signs their hash.
+    fn signed(self, bytes: &[u8]) -> Cow<'_, [u8]> {
+        if self == Self::Handed { body_hash(bytes).to_vec().into() } else { bytes.into() }
+    }
 }
 
 /// The network signs and checks each message.
@@ -164,7 +173,7 @@ impl Network {
         bytes: Vec<u8>,
     ) {
         let (message, length) = (self.messages.len(), bytes.len());
-        self.messages.push(Message { kind, signature: self.key.sign(&bytes), bytes });
+        self.messages.push(Message { kind, signature: self.key.sign(&kind.signed(&bytes)), bytes });
         match to {
             Some(to) => self.links.send(from, to, now(), message, length),
             None => self.links.publish(from, now(), message, length),
@@ -213,8 +222,8 @@ impl Network {
                 self.take_next(me, &now).await?;
                 Happens::EngineStepEnds
             } else if let Some(message) = validator.unchecked.pop_front() {
-                let Message { bytes, signature, .. } = &self.messages[message];
-                self.key.id().verify(bytes, signature)?;
+                let Message { kind, bytes, signature } = &self.messages[message];
+                self.key.id().verify(&kind.signed(bytes), signature)?;
                 Happens::CheckEnds(message)
             } else {
                 break;

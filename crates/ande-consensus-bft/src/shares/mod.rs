@@ -14,7 +14,6 @@ use alloy_primitives::{B256, Bytes};
 use alloy_rlp::{Encodable as _, RlpDecodable, RlpEncodable};
 use ande_primitives::{Height, MAX_BLOCK_BYTES, NodeId, Signature};
 use async_trait::async_trait;
-use sha2::{Digest as _, Sha256};
 
 pub(crate) use self::{
     coding::{Coding, Enough},
@@ -89,9 +88,9 @@ impl Share {
     }
 }
 
-/// SHA-256, for which most processors have instructions.
+/// BLAKE3: no share leaves the proposer before all are hashed.
 fn digest(share: &[u8]) -> B256 {
-    B256::new(Sha256::digest(share).into())
+    B256::new(blake3::hash(share).into())
 }
 
 /// Whether some shares may be missing, and all of them are at most two and a half blocks.
