@@ -80,7 +80,9 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
         let settled = target.settled().await;
         target.stop().await?;
         report.settled_after_ms = Some(settled?.as_millis());
-        report.rows.push(Row::new(&name, "transfer", batch, Some(rate), bound()?, &outcome?)?);
+        let outcome = outcome?;
+        report.memory_growth_percent = outcome.memory_growth;
+        report.rows.push(Row::new(&name, "transfer", batch, Some(rate), bound()?, &outcome)?);
     }
     report.block_time = options.block_time();
     report.load_after = load_average()?;

@@ -20,6 +20,7 @@ mod data;
 mod drive;
 mod failover;
 mod followers;
+mod growth;
 mod http;
 mod large_state;
 mod options;

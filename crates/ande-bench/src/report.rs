@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt, time::Duration};
 use eyre::Result;
 use serde::Serialize;
 
-use crate::{drive::Outcome, process::STAGES, steps::STEPS};
+use crate::{drive::Outcome, growth::Growth, process::STAGES, steps::STEPS};
 
 /// One measurement.
 #[derive(Clone, Debug, Serialize)]
@@ -103,6 +103,8 @@ pub(crate) struct Report {
     pub(crate) block_time: Duration,
     /// From the last block of the steady load until the settlement chain accepted all of it.
     pub(crate) settled_after_ms: Option<u128>,
+    /// Of the nodes under the steady load.
+    pub(crate) memory_growth_percent: Option<Growth>,
     /// Measurements in their order.
     pub(crate) rows: Vec<Row>,
 }
@@ -169,6 +171,9 @@ impl fmt::Display for Report {
         self.write_steps(f)?;
         if let Some(ms) = self.settled_after_ms {
             writeln!(f, "\nall blocks of the steady load were posted {ms} ms after the last one")?;
+        }
+        if let Some(growth) = self.memory_growth_percent {
+            writeln!(f, "under that load memory is {growth}")?;
         }
         Ok(())
     }

@@ -13,6 +13,7 @@ use serde::Serialize;
 
 use crate::{
     drive::{Drive, drive},
+    growth::Growth,
     options::Options,
     process::Usage,
     signed::{Work, sign_all},
@@ -21,8 +22,6 @@ use crate::{
 
 /// Transactions are signed for so much load at a time.
 const ROUND: Duration = Duration::from_secs(10);
-/// Growth from the middle third to the last one that is still called flat, percent.
-const FLAT_PERCENT: f64 = 5.0;
 
 /// One look at the nodes.
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -51,16 +50,8 @@ pub(crate) struct Soak {
 }
 
 impl Soak {
-    /// By how many percent a figure of the last third is above that of the middle one: the first
-    /// third fills caches. None with less than three samples.
-    pub(crate) fn growth_percent(&self, figure: impl Fn(&Sample) -> u64) -> Option<f64> {
-        let third = self.samples.len() / 3;
-        let mean = |samples: &[Sample]| {
-            samples.iter().map(|sample| figure(sample) as f64).sum::<f64>() / third as f64
-        };
-        let (before, last) = self.samples.split_at(self.samples.len() - third);
-        let middle = before.get(before.len().checked_sub(third)?..)?;
-        (third > 0).then(|| (mean(last) / mean(middle) - 1.0) * 100.0)
+    fn growth(&self, figure: impl Fn(&Sample) -> u64) -> Option<Growth> {
+        Growth::of(&self.samples.iter().map(figure).collect::<Vec<_>>())
     }
 }
 
@@ -86,17 +77,13 @@ impl fmt::Display for Soak {
                 "{seconds:>8} {transactions:>12} {blocks:>8} {memory_mib:>10} {data_mib:>8} {journals_mib:>12} {p99_ms:>8}"
             )?;
         }
-        let memory = self.growth_percent(|sample| sample.memory_mib);
-        let data = self.growth_percent(|sample| sample.data_mib);
+        let memory = self.growth(|sample| sample.memory_mib);
+        let data = self.growth(|sample| sample.data_mib);
         for (name, growth) in [("memory", memory), ("data", data)] {
             let Some(growth) = growth else {
                 return writeln!(f, "too short to say what is flat");
             };
-            let verdict = if growth <= FLAT_PERCENT { "flat" } else { "NOT flat" };
-            writeln!(
-                f,
-                "{name} is {verdict}: {growth:+.1} % from the middle third to the last one"
-            )?;
+            writeln!(f, "{name} is {growth}")?;
         }
         let journals = self.samples.iter().map(|sample| sample.journals_mib).max();
         writeln!(f, "journals took {} MiB at most", journals.unwrap_or_default())
@@ -186,16 +173,9 @@ mod tests {
     }
 
     #[test]
-    fn only_growth_after_the_first_third_counts() {
-        let growth = |soak: &Soak| soak.growth_percent(|sample| sample.memory_mib);
-        assert_eq!(growth(&of(&[1, 2])), None);
-        assert_eq!(growth(&of(&[10, 100, 100])), Some(0.0));
-        let growing = of(&[10, 50, 100, 100, 150, 150]);
-        assert_eq!(growth(&growing), Some(50.0));
-        let said = growing.to_string();
+    fn memory_and_data_have_their_own_verdicts() {
+        let said = of(&[10, 50, 100, 100, 150, 150]).to_string();
         assert!(said.contains("memory is NOT flat") && said.contains("data is flat"), "{said}");
         assert!(of(&[10, 50, 100, 100, 104, 104]).to_string().contains("memory is flat"));
-        // What does not divide by three belongs to the start.
-        assert_eq!(growth(&of(&[1, 10, 100, 100])), Some(0.0));
     }
 }

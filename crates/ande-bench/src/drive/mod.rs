@@ -25,10 +25,14 @@ pub(crate) use self::{
     outcome::{Outcome, percentile},
     watcher::Watcher,
 };
-use crate::{process::Usage, steps};
+use crate::{growth::Growth, process::Usage, steps};
 
 /// Pause between two looks at the head.
 pub(crate) const WATCH_EVERY: Duration = Duration::from_millis(5);
+/// Latencies are too high by up to one pause.
+const LONGEST_WATCH_PAUSE: Duration = Duration::from_millis(50);
+/// Time between two looks at the memory.
+const MEMORY_EVERY: Duration = Duration::from_secs(5);
 /// The chain may take this long for what it has acknowledged.
 const PATIENCE: Duration = Duration::from_secs(60);
 /// Longest wait for an answer about a lost transaction.
@@ -79,7 +83,11 @@ pub(crate) async fn drive(
     let mut found = Found::none_of(&transactions);
     let mut last_inclusion = start;
     let mut deadline = None;
+    let mut memory = vec![before.memory];
     loop {
+        if start.elapsed() >= MEMORY_EVERY * memory.len() as u32 {
+            memory.push(Usage::of_all(&plan.pids)?.memory);
+        }
         for (hash, at) in watcher.new_transactions().await? {
             if found.note(&hash).is_none() {
                 continue;
@@ -116,9 +124,7 @@ pub(crate) async fn drive(
                 }
             }
         }
-        // No more questions than transactions: they would be most of what is measured.
-        let between = plan.rate.and_then(|rate| Duration::from_secs(1).checked_div(rate));
-        tokio::time::sleep(WATCH_EVERY.max(between.unwrap_or_default())).await;
+        tokio::time::sleep(watch_pause(plan.batch, plan.rate)).await;
     }
     let after = Usage::of_all(&plan.pids)?;
     let own_after = Usage::of(std::process::id())?.cpu;
@@ -141,8 +147,15 @@ pub(crate) async fn drive(
         stages: after.stages_since(&before),
         own_cpu: own_after.saturating_sub(own_before),
         memory: (before.memory, after.memory),
+        memory_growth: Growth::of(&memory),
         blocks: watcher.height - first_block,
     })
+}
+
+/// No more questions than requests with transactions: they would be much of what is measured.
+fn watch_pause(batch: usize, rate: Option<u32>) -> Duration {
+    let between = rate.and_then(|rate| Duration::from_secs(batch as u64).checked_div(rate));
+    between.unwrap_or_default().clamp(WATCH_EVERY, LONGEST_WATCH_PAUSE)
 }
 
 /// What every endpoint says of a transaction.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::process::Stages;
+use crate::{growth::Growth, process::Stages};
 
 /// What was sent, and what became of it.
 #[derive(Clone, Debug)]
@@ -31,6 +31,8 @@ pub(crate) struct Outcome {
     pub(crate) own_cpu: Duration,
     /// Memory of the processes before and after.
     pub(crate) memory: (u64, u64),
+    /// How it went in between; none for a short time.
+    pub(crate) memory_growth: Option<Growth>,
     /// Blocks that were made meanwhile.
     pub(crate) blocks: u64,
 }
@@ -82,6 +84,7 @@ mod tests {
             stages: Stages::new(),
             own_cpu: Duration::ZERO,
             memory: (0, 0),
+            memory_growth: None,
             blocks: 4,
         };
         assert_eq!(outcome.latency(0.5), Duration::from_millis(51));
