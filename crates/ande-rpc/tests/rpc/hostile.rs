@@ -19,14 +19,14 @@ use crate::{
 };
 
 /// Longer than any test: calls that take it stay where they are.
-const FOR_EVER: Duration = Duration::from_secs(3600);
+pub(crate) const FOR_EVER: Duration = Duration::from_secs(3600);
 
 fn call(id: u64, method: &str, params: Value) -> Value {
     json!({"jsonrpc": "2.0", "id": id, "method": method, "params": params})
 }
 
 /// Pings come in between.
-async fn next_answer(socket: &mut WebSocketStream<MaybeTlsStream<TcpStream>>) -> Value {
+pub(crate) async fn next_answer(socket: &mut WebSocketStream<MaybeTlsStream<TcpStream>>) -> Value {
     loop {
         if let Message::Text(text) = socket.next().await.unwrap().unwrap() {
             return serde_json::from_str(&text).unwrap();

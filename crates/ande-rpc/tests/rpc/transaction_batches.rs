@@ -5,14 +5,15 @@ use std::time::Duration;
 use ande_consensus::SubmitError;
 use ande_primitives::MAX_TRANSACTION_BYTES;
 use ande_rpc::{RpcApis, RpcLimits};
+use futures::SinkExt as _;
 use serde_json::{Value, json};
+use tokio_tungstenite::{connect_async, tungstenite::Message};
 
 use crate::{
     fixture::{Node, transfer},
+    hostile::{FOR_EVER, next_answer},
     http::until,
 };
-
-const FOR_EVER: Duration = Duration::from_secs(3_600);
 
 fn call(id: impl Into<Value>, params: &Value) -> Value {
     json!({"jsonrpc": "2.0", "id": id.into(), "method": "eth_sendRawTransaction", "params": params})
@@ -92,6 +93,17 @@ async fn answers_and_metrics_are_those_of_single_calls() {
     assert_eq!(lists(&nodes[0]), vec![3; usual.len() + 1]);
     let counted = counts(&nodes[0]).await;
     assert_eq!((counted.len(), &counted), (5, &counts(&nodes[1]).await));
+}
+
+#[tokio::test]
+async fn a_websocket_takes_lists_too() {
+    let ([node, call_by_call], calls) =
+        (both(RpcLimits::default(), RpcApis::default()).await, transfers(3));
+    let mut socket = connect_async(format!("ws://{}", node.ws)).await.unwrap().0;
+    socket.send(Message::text(json!(calls).to_string())).await.unwrap();
+    let expected: Value = send(&call_by_call, &calls).await.parse().unwrap();
+    assert_eq!(next_answer(&mut socket).await, expected);
+    assert_eq!(lists(&node), [3]);
 }
 
 #[tokio::test]
