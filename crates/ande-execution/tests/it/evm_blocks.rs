@@ -344,6 +344,17 @@ async fn a_proposal_leaves_out_what_does_not_fit() {
     assert_eq!(twin.validate(&payload).await, PayloadStatus::Valid);
 }
 
+#[tokio::test]
+async fn the_evm_sees_plain_transfers_to_accounts_that_it_has_read_before() {
+    let (node, poor) = (Node::new(), wallet(FUNDED));
+    let refused = poor.transfer(0, FEE_RECIPIENT, 1);
+    let plain = |nonce| wallet(1).transfer(nonce, poor.address, 1);
+    let with_input = |nonce| wallet(1).call_with(nonce, poor.address, &lastCall {}, 30_000, 10);
+    let payload = node.build(vec![refused, plain(0), with_input(1), plain(2), with_input(3)]).await;
+    node.commit(&payload).await;
+    assert_eq!(node.reader().account(1, poor.address).unwrap().balance, U256::from(22));
+}
+
 fn blob_transaction() -> Bytes {
     let tx = alloy_consensus::TxEip4844 {
         chain_id: CHAIN_ID,
