@@ -51,7 +51,14 @@ pub(crate) fn run(profile: Profile) -> Result<()> {
                 "bindings of the contracts are current",
                 &mut generate::command(&["contracts", "--check"]),
             )?;
-            step_beside("build the contracts", forge(profile).args(["build", "--sizes"]))
+            step_beside("build the contracts", forge(profile).args(["build", "--sizes"]))?;
+            // Otherwise three tests of the documents compile them, at the same time and beside clusters.
+            step_beside(
+                "build the contracts from their own directory",
+                steps::forge()
+                    .args(["build", "src", "script"])
+                    .current_dir(root().join("contracts")),
+            )
         },
         || {
             let mut tasks = linting(cargo());

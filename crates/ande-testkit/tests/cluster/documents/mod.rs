@@ -14,7 +14,7 @@ use tokio::process::Command;
 
 /// Whole tokens of a newcomer.
 const STAKE: u64 = 1000;
-/// The contracts are compiled where nobody has yet, by up to three tests at a time.
+/// Enough to compile the contracts, for a test that runs without `cargo xtask test`.
 const LIMIT: Duration = Duration::from_secs(450);
 
 /// A document of the repository.
@@ -49,7 +49,7 @@ pub(crate) fn path() -> Result<String> {
     Ok(path.to_string_lossy().into_owned())
 }
 
-/// A copy of the contracts as Foundry builds them, so that nothing is left behind.
+/// A copy of the contracts and what is built of them, so that nothing is left behind.
 pub(crate) fn contracts(dir: &Path) -> Result<()> {
     let source = repository_root();
     fs::create_dir_all(dir.join("node_modules"))?;
