@@ -34,7 +34,9 @@ impl BlobBundles {
         }
         if self.running.as_ref().is_none_or(|(running, _)| *running != key) {
             let data = data.clone();
-            let computation = background::start(move || {
+            // Seconds of a core, which a busy machine would not leave over for minutes.
+            let set_up = move || form.make_tables();
+            let computation = background::start(set_up, move || {
                 let blobs = to_blobs(&data).map_err(|error| error.to_string())?;
                 BlobBundle::compute(blobs, form).map_err(|error| error.to_string())
             });

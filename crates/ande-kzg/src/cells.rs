@@ -24,7 +24,7 @@ const POWERS: usize = FIELD_ELEMENTS_PER_BLOB / PARTS;
 
 static ROOTS: LazyLock<Domain> = LazyLock::new(|| Domain::new(CELLS));
 /// Each `w_i` at each root: 20 MiB.
-static WEIGHTS: LazyLock<SetupTable<10>> = LazyLock::new(|| {
+pub(crate) static WEIGHTS: LazyLock<SetupTable<10>> = LazyLock::new(|| {
     SetupTable::of((0..PARTS).flat_map(|part| {
         let mut powers = vec![G1Projective::identity(); CELLS - POWERS];
         powers.extend(SETUP[part..].iter().step_by(PARTS).rev().map(G1Projective::from));

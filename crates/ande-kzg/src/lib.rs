@@ -14,7 +14,7 @@ use std::sync::LazyLock;
 use alloy_primitives::FixedBytes;
 use eip4844::{Context, VerifierError, constants::BYTES_PER_BLOB};
 
-pub use self::prover::{Proved, commit, commit_and_prove};
+pub use self::prover::{Proved, commit, commit_and_prove, make_tables};
 
 /// 4,096 elements of 32 bytes.
 pub type Blob = FixedBytes<BYTES_PER_BLOB>;

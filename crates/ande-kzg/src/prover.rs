@@ -27,6 +27,14 @@ pub struct Proved {
     pub cells: Vec<Point>,
 }
 
+/// Makes the tables of [`commit_and_prove`] now, unless they are there.
+pub fn make_tables(with_cells: bool) {
+    LazyLock::force(&TABLE);
+    if with_cells {
+        LazyLock::force(&cells::WEIGHTS);
+    }
+}
+
 /// Commitment of a blob.
 ///
 /// # Errors

@@ -34,6 +34,13 @@ pub enum BlobForm {
     Eip7594,
 }
 
+impl BlobForm {
+    /// Does the part of [`BlobBundle::compute`] that a process needs only once. Blocks.
+    pub fn make_tables(self) {
+        ande_kzg::make_tables(self == Self::Eip7594);
+    }
+}
+
 /// Commitment to a blob and the proof that it is this blob's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CommitmentAndProof {
