@@ -1,7 +1,7 @@
 //! Work of a block that all cores share.
 //!
 //! The calling thread takes part. With rayon's iterators it would sleep until a thread of the pool gets a core, and then wait
-//! for a core itself; on a busy machine that takes as long as the work.
+//! for a core itself.
 
 use parking_lot::Mutex;
 

@@ -2,7 +2,7 @@
 
 use alloy_consensus::{Header, Transaction as _};
 use alloy_evm::{
-    Database, EthEvm, Evm as _, EvmFactory as _,
+    Database, EthEvm, EvmFactory as _,
     block::{BlockExecutionError, BlockExecutor as _, BlockValidationError},
     eth::{EthBlockExecutionCtx, EthBlockExecutor, EthEvmFactory},
     precompiles::PrecompilesMap,
@@ -22,7 +22,7 @@ use super::{
     BlockReceipts, ExecutedReceipt,
     block_state::BlockState,
     database::{DatabaseError, StateDatabase},
-    plain_transfer::{PlainTransfers, TRANSFER_GAS},
+    plain_transfer::{self, TRANSFER_GAS},
     receipts::{WithoutBloom, log_bytes},
     senders::Candidate,
     spec::{Spec, next_base_fee},
@@ -105,7 +105,6 @@ pub(crate) fn run(
     let fault = |error: BlockExecutionError| RunError::Fault(error.to_string());
     let mut state =
         BlockState::new(database, database.accounts(named_accounts(header, candidates)));
-    let transfers = PlainTransfers::new(spec.fork, &spec.env(header));
     let mut executor = block_executor(&mut state, spec, header, candidates.len());
     executor.apply_pre_execution_changes().map_err(fault)?;
 
@@ -137,8 +136,8 @@ pub(crate) fn run(
                 continue;
             }
         }
-        let executed = match transfers.execute(executor.evm_mut().db_mut(), &candidate.tx, gas_left)
-        {
+        let plain = plain_transfer::execute(executor.evm_mut(), spec.fork, &candidate.tx, gas_left);
+        let executed = match plain {
             Some(transfer) => Ok(executor.commit_transaction(transfer)),
             None => executor.execute_transaction(&candidate.tx),
         };

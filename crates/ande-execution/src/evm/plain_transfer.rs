@@ -3,15 +3,16 @@
 //! Nothing is refused here: revm gets every transaction that is unusual or invalid in any way.
 
 use alloy_consensus::{Transaction as _, TxEnvelope, TxType, transaction::Recovered};
-use alloy_evm::{EvmEnv, eth::EthTxResult};
-use alloy_primitives::{Address, Bytes, U256};
+use alloy_evm::{Evm, eth::EthTxResult, precompiles::PrecompilesMap};
+use alloy_primitives::{Bytes, U256};
 use ande_forks::Fork;
 use revm::{
+    context::{BlockEnv, CfgEnv},
     context_interface::{
         Cfg as _,
         result::{ExecutionResult, HaltReason, Output, ResultAndState, ResultGas, SuccessReason},
     },
-    precompile::{PrecompileSpecId, Precompiles},
+    primitives::hardfork::SpecId,
     state::EvmState,
 };
 
@@ -20,70 +21,55 @@ use super::block_state::BlockState;
 /// Gas of a plain transfer. No transaction takes less.
 pub(super) const TRANSFER_GAS: u64 = 21_000;
 
-/// Executes the plain transfers of one block.
-pub(super) struct PlainTransfers {
-    chain_id: u64,
-    base_fee: u64,
-    beneficiary: Address,
-    max_gas_limit: u64,
-    precompiles: &'static Precompiles,
-}
-
-impl PlainTransfers {
-    pub(super) fn new(fork: Fork, env: &EvmEnv) -> Self {
-        // Does not compile with a new fork, which may give transfers another price, or a log.
-        let (Fork::Cancun | Fork::Prague | Fork::Osaka) = fork;
-        Self {
-            chain_id: env.cfg_env.chain_id,
-            base_fee: env.block_env.basefee,
-            beneficiary: env.block_env.beneficiary,
-            max_gas_limit: env.cfg_env.tx_gas_limit_cap(),
-            precompiles: Precompiles::new(PrecompileSpecId::from_spec_id(env.cfg_env.spec)),
-        }
+/// Changes the state as `evm` would, in a block with so much gas left, and gives what the receipt is made of.
+/// None, and no change, for a transaction that it has to run.
+pub(super) fn execute<'s, 'p: 's, D: 'p>(
+    evm: &mut impl Evm<
+        DB = &'s mut BlockState<'p, D>,
+        Spec = SpecId,
+        BlockEnv = BlockEnv,
+        Precompiles = PrecompilesMap,
+    >,
+    fork: Fork,
+    tx: &Recovered<TxEnvelope>,
+    gas_left: u64,
+) -> Option<EthTxResult<HaltReason, TxType>> {
+    // Does not compile with a new fork, which may give transfers another price, or a log.
+    let (Fork::Cancun | Fork::Prague | Fork::Osaka) = fork;
+    let to = tx.to().filter(|to| is_plain(tx) && evm.precompiles().get(to).is_none())?;
+    if !fits(tx, evm.cfg_env(), gas_left) {
+        return None;
     }
-
-    /// Changes the state as revm would, in a block with so much gas left, and gives what the receipt is made of.
-    /// None, and no change, for a transaction that revm has to run.
-    pub(super) fn execute<D>(
-        &self,
-        state: &mut BlockState<'_, D>,
-        tx: &Recovered<TxEnvelope>,
-        gas_left: u64,
-    ) -> Option<EthTxResult<HaltReason, TxType>> {
-        let to = tx.to().filter(|to| is_plain(tx) && !self.precompiles.contains(to))?;
-        if !self.fits(tx, gas_left) {
+    let BlockEnv { basefee, beneficiary, .. } = *evm.block();
+    let cost = |price: u128, gas: u64| price.checked_mul(gas.into()).map(U256::from);
+    let needed = cost(tx.max_fee_per_gas(), tx.gas_limit())?.checked_add(tx.value())?;
+    let tip = cost(tx.effective_tip_per_gas(basefee)?, TRANSFER_GAS)?;
+    let burnt = cost(basefee.into(), TRANSFER_GAS)?;
+    evm.db_mut().edit([tx.signer(), to, beneficiary], |[sender, recipient, beneficiary]| {
+        let has_code = sender.has_code() || recipient.has_code();
+        if has_code || sender.nonce != tx.nonce() || sender.balance < needed {
             return None;
         }
-        let cost = |price: u128, gas: u64| price.checked_mul(gas.into()).map(U256::from);
-        let needed = cost(tx.max_fee_per_gas(), tx.gas_limit())?.checked_add(tx.value())?;
-        let tip = cost(tx.effective_tip_per_gas(self.base_fee)?, TRANSFER_GAS)?;
-        let burnt = cost(self.base_fee.into(), TRANSFER_GAS)?;
-        state.edit([tx.signer(), to, self.beneficiary], |[sender, recipient, beneficiary]| {
-            let has_code = sender.has_code() || recipient.has_code();
-            if has_code || sender.nonce != tx.nonce() || sender.balance < needed {
-                return None;
-            }
-            sender.nonce = sender.nonce.checked_add(1)?;
-            sender.balance -= tx.value() + tip + burnt;
-            recipient.balance = recipient.balance.checked_add(tx.value())?;
-            beneficiary.balance = beneficiary.balance.checked_add(tip)?;
-            Some(())
-        })?;
-        let result = ExecutionResult::Success {
-            reason: SuccessReason::Stop,
-            gas: ResultGas::default().with_total_gas_spent(TRANSFER_GAS),
-            logs: Vec::new(),
-            output: Output::Call(Bytes::new()),
-        };
-        let result = ResultAndState { result, state: EvmState::default() };
-        Some(EthTxResult { result, blob_gas_used: 0, tx_type: tx.tx_type() })
-    }
+        sender.nonce = sender.nonce.checked_add(1)?;
+        sender.balance -= tx.value() + tip + burnt;
+        recipient.balance = recipient.balance.checked_add(tx.value())?;
+        beneficiary.balance = beneficiary.balance.checked_add(tip)?;
+        Some(())
+    })?;
+    let result = ExecutionResult::Success {
+        reason: SuccessReason::Stop,
+        gas: ResultGas::default().with_total_gas_spent(TRANSFER_GAS),
+        logs: Vec::new(),
+        output: Output::Call(Bytes::new()),
+    };
+    let result = ResultAndState { result, state: EvmState::default() };
+    Some(EthTxResult { result, blob_gas_used: 0, tx_type: tx.tx_type() })
+}
 
-    fn fits(&self, tx: &TxEnvelope, gas_left: u64) -> bool {
-        tx.chain_id().is_none_or(|id| id == self.chain_id)
-            && (TRANSFER_GAS..=gas_left.min(self.max_gas_limit)).contains(&tx.gas_limit())
-            && tx.priority_fee_or_price() <= tx.max_fee_per_gas()
-    }
+fn fits(tx: &TxEnvelope, config: &CfgEnv, gas_left: u64) -> bool {
+    tx.chain_id().is_none_or(|id| id == config.chain_id)
+        && (TRANSFER_GAS..=gas_left.min(config.tx_gas_limit_cap())).contains(&tx.gas_limit())
+        && tx.priority_fee_or_price() <= tx.max_fee_per_gas()
 }
 
 /// Whether a transaction carries nothing that costs gas.
@@ -99,8 +85,8 @@ mod tests {
         Header, SignableTransaction as _, TxEip1559, TxEip2930, TxEip7702, TxLegacy,
     };
     use alloy_eips::eip2930::{AccessList, AccessListItem};
-    use alloy_evm::{Evm as _, block::BlockExecutor as _};
-    use alloy_primitives::{Signature, TxKind, U160};
+    use alloy_evm::block::BlockExecutor as _;
+    use alloy_primitives::{Address, Signature, TxKind, U160};
     use ande_failpoint::test_support::Random;
     use revm::{
         Database as _,
@@ -185,8 +171,8 @@ mod tests {
     fn receipt_and_state_are_those_of_revm() {
         const CASES: usize = 30_000;
         let (random, mut taken) = (&mut Random(1), 0);
-        for case in 0..CASES {
-            let fork = [Fork::Cancun, Fork::Prague, Fork::Osaka][case % 3];
+        let forks = std::iter::once(Fork::Cancun).chain(Fork::TIMED);
+        for (case, fork) in forks.cycle().take(CASES).enumerate() {
             let spec = Spec { chain_id: 1, fork, deposit_contract: Address::ZERO };
             let tx = transaction(random);
             let parent = parent(random, &tx);
@@ -198,13 +184,12 @@ mod tests {
                 ..Header::default()
             };
             let named = [SENDER, tx.to().unwrap_or_default(), header.beneficiary];
-            let transfers = PlainTransfers::new(fork, &spec.env(&header));
-            let [ours, revms] = [Some(transfers), None].map(|transfers| {
+            let [ours, revms] = [true, false].map(|is_ours| {
                 let mut state = BlockState::new(&parent, std::iter::empty());
                 named.iter().for_each(|address| _ = state.basic(*address).unwrap());
                 let mut executor = block_executor(&mut state, spec, &header, 1);
-                let in_block = executor.evm_mut().db_mut();
-                let plain = transfers.and_then(|it| it.execute(in_block, &tx, header.gas_limit));
+                let evm = is_ours.then_some(executor.evm_mut());
+                let plain = evm.and_then(|evm| execute(evm, fork, &tx, header.gas_limit));
                 taken += usize::from(plain.is_some());
                 let result =
                     plain.or_else(|| executor.execute_transaction_without_commit(&tx).ok());
