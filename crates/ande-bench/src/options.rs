@@ -50,7 +50,7 @@ pub(crate) struct Options {
     /// Accounts that send.
     #[arg(long, default_value_t = 1_000)]
     pub(crate) senders: usize,
-    /// Transactions per request, each number in turn; the steady load uses the last.
+    /// Transactions per request, each number in turn; the steady load uses the last, --soak the first.
     #[arg(long, value_delimiter = ',', default_values_t = [1, 100])]
     pub(crate) batch: Vec<usize>,
     /// Open connections; batches of requests use at most 64.

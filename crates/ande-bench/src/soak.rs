@@ -103,7 +103,8 @@ pub(crate) async fn run(
     let mut env = NODE_LIMITS.to_vec();
     env.extend(history.as_deref().map(|blocks| ("ANDE_EVM__HISTORY", blocks)));
     let target = Target::cluster(dir, options.validators, options.block_time(), &env).await?;
-    let plan = options.drive(&target, 1, Some(options.rate))?;
+    let batch = options.batch.first().copied().unwrap_or(1);
+    let plan = options.drive(&target, batch, Some(options.rate))?;
     let time = Duration::from_secs(minutes * 60);
     let soak = soak(&target, &plan, options.senders, time, say).await;
     target.stop().await?;
