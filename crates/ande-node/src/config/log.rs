@@ -32,9 +32,10 @@ pub struct RawLog {
 
 impl Default for RawLog {
     fn default() -> Self {
-        // Gossip warns of each message that a slow peer does not get, with all its bytes.
+        // The consensus library tells of each vote of each validator. Gossip warns of each message that a slow peer does not
+        // get, with all its bytes.
         Self {
-            filter: "info,arc_malachitebft_network=warn,libp2p_gossipsub=error".into(),
+            filter: "info,arc_malachitebft=warn,libp2p_gossipsub=error".into(),
             format: LogFormat::Text,
         }
     }

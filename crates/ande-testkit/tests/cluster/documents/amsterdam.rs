@@ -161,5 +161,9 @@ async fn contracts_a_validator_and_a_batch_get_onto_a_chain_with_amsterdams_rule
     });
     let height = accepted.await.wrap_err_with(|| log(&newcomer))?;
     println!("a batch up to block {height} is on a chain with Amsterdam's rules");
+    // Nodes of clusters have a filter of their own.
+    let logged = fs::read_to_string(newcomer.join("node.log"))?;
+    let is_brief = logged.contains("block certified") && !logged.contains("Received vote");
+    ensure!(is_brief, "the default log has a line for blocks, not for votes; {}", log(&newcomer));
     Ok(())
 }

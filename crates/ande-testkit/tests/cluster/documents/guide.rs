@@ -61,10 +61,15 @@ pub(super) fn in_common(config: &ClusterConfig) -> [(String, String); 4] {
     .map(|(key, time)| (format!("ANDE_{key}_MS"), time.as_millis().to_string()))
 }
 
-/// The end of the log of the node that the guide started.
+/// The last warnings and the end of the log of the node that the guide started.
 pub(super) fn log(dir: &Path) -> String {
     let log = fs::read_to_string(dir.join("node.log")).unwrap_or_default();
-    format!("log:\n{}", &log[log.floor_char_boundary(log.len().saturating_sub(3_000))..])
+    let last = |is_wanted: fn(&&str) -> bool| {
+        let lines: Vec<&str> = log.lines().filter(is_wanted).collect();
+        lines[lines.len().saturating_sub(15)..].join("\n")
+    };
+    let warnings = last(|line| !line.contains(" INFO "));
+    format!("warnings:\n{warnings}\nlog:\n{}", last(|_| true))
 }
 
 /// Ends the node that the guide started, whatever happened.
