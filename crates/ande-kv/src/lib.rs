@@ -4,6 +4,8 @@
 //! again. Here a database is made beside its place and moved there when it is complete, so that it is
 //! whole or not there at all, whenever the process dies.
 
+mod tuning;
+
 use std::{
     fs::{self, File},
     io,
@@ -14,10 +16,8 @@ use std::{
     time::Duration,
 };
 
-use fjall::{
-    AbstractTree as _, Database, Keyspace, KeyspaceCreateOptions, PersistMode,
-    config::PartitioningPolicy,
-};
+use fjall::{AbstractTree as _, Database, Keyspace, PersistMode};
+pub use tuning::Reads;
 
 /// Appended to the name of the directory in which a database is made.
 const UNFINISHED: &str = "unfinished";
@@ -72,7 +72,7 @@ impl From<io::Error> for OpenError {
 pub fn open(
     dir: &Path,
     sizes: Sizes,
-    tables: &[&str],
+    tables: &[(&str, Reads)],
     added: &[&str],
 ) -> Result<(Database, Vec<Keyspace>), OpenError> {
     if is_absent(dir)? {
@@ -81,7 +81,7 @@ pub fn open(
     open_in_place(dir, sizes, tables, added)
 }
 
-fn make(dir: &Path, sizes: Sizes, tables: &[&str]) -> Result<(), OpenError> {
+fn make(dir: &Path, sizes: Sizes, tables: &[(&str, Reads)]) -> Result<(), OpenError> {
     let parent = match dir.parent() {
         Some(parent) if parent != Path::new("") => parent,
         _ => Path::new("."),
@@ -98,7 +98,8 @@ fn make(dir: &Path, sizes: Sizes, tables: &[&str]) -> Result<(), OpenError> {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error.into()),
         _ => {}
     }
-    let (database, tables) = open_in_place(&unfinished, sizes, tables, tables)?;
+    let all: Vec<_> = tables.iter().map(|(name, _)| *name).collect();
+    let (database, tables) = open_in_place(&unfinished, sizes, tables, &all)?;
     database.persist(PersistMode::SyncAll)?;
     drop(tables);
     drop(database);
@@ -110,7 +111,7 @@ fn make(dir: &Path, sizes: Sizes, tables: &[&str]) -> Result<(), OpenError> {
 fn open_in_place(
     dir: &Path,
     sizes: Sizes,
-    tables: &[&str],
+    tables: &[(&str, Reads)],
     may_lack: &[&str],
 ) -> Result<(Database, Vec<Keyspace>), OpenError> {
     let open = || {
@@ -128,20 +129,13 @@ fn open_in_place(
     };
     // The library would make it again, empty.
     let found = database.list_keyspace_names();
-    let is_lost =
-        |name: &&&str| !may_lack.contains(name) && !found.iter().any(|it| **it == ***name);
-    if let Some(name) = tables.iter().find(is_lost) {
+    let is_lost = |name: &str| !may_lack.contains(&name) && !found.iter().any(|it| **it == *name);
+    if let Some((name, _)) = tables.iter().find(|(name, _)| is_lost(name)) {
         return Err(OpenError::Lost((*name).to_owned()));
     }
-    // A table keeps the options that it was made with. Whole filters and indexes of a file are too large for the cache, and
-    // would be read for each key.
-    let options = || {
-        KeyspaceCreateOptions::default()
-            .max_memtable_size(sizes.memtable)
-            .filter_block_partitioning_policy(PartitioningPolicy::all(true))
-            .index_block_partitioning_policy(PartitioningPolicy::all(true))
-    };
-    let tables = tables.iter().map(|name| database.keyspace(name, options));
+    let tables = tables
+        .iter()
+        .map(|(name, reads)| database.keyspace(name, || tuning::options(*reads, sizes.memtable)));
     let tables = tables.collect::<Result<_, _>>()?;
     Ok((database, tables))
 }
@@ -199,16 +193,17 @@ fn is_absent(dir: &Path) -> Result<bool, OpenError> {
 mod tests {
     use super::*;
 
-    const SIZES: Sizes = Sizes { cache: 1 << 20, memtable: 1 << 20, journal: 64 << 20 };
+    const TABLES: [(&str, Reads); 2] = [("a", Reads::Many), ("b", Reads::Many)];
+    pub(crate) const SIZES: Sizes = Sizes { cache: 1 << 20, memtable: 1 << 20, journal: 64 << 20 };
 
     fn write(dir: &Path) {
-        let (database, tables) = open(dir, SIZES, &["a", "b"], &[]).unwrap();
+        let (database, tables) = open(dir, SIZES, &TABLES, &[]).unwrap();
         tables[1].insert("key", "value").unwrap();
         database.persist(PersistMode::SyncAll).unwrap();
     }
 
     fn check(dir: &Path) {
-        let (_database, tables) = open(dir, SIZES, &["a", "b"], &[]).unwrap();
+        let (_database, tables) = open(dir, SIZES, &TABLES, &[]).unwrap();
         assert_eq!(tables[0].get("key").unwrap(), None);
         assert_eq!(tables[1].get("key").unwrap().unwrap(), b"value");
     }
@@ -229,7 +224,7 @@ mod tests {
     #[test]
     fn a_full_table_does_not_wait_for_the_worker() {
         let dir = tempfile::tempdir().unwrap();
-        let (database, tables) = open(dir.path(), SIZES, &["a"], &[]).unwrap();
+        let (database, tables) = open(dir.path(), SIZES, &TABLES, &[]).unwrap();
         tables[0].insert("key", "value").unwrap();
         rotate_full(&database, &tables, SIZES).unwrap();
         assert!(tables[0].tree.active_memtable().size() > 0);
@@ -264,7 +259,7 @@ mod tests {
         let dir = parent.path().join("db");
         let opened: Vec<_> = std::thread::scope(|scope| {
             let makers: Vec<_> =
-                (0..4).map(|_| scope.spawn(|| open(&dir, SIZES, &["a"], &[]))).collect();
+                (0..4).map(|_| scope.spawn(|| open(&dir, SIZES, &TABLES, &[]))).collect();
             makers.into_iter().map(|maker| maker.join().unwrap()).collect()
         });
         assert_eq!(opened.iter().filter(|opened| opened.is_ok()).count(), 1);
@@ -276,7 +271,7 @@ mod tests {
     fn other_files_are_left_alone() {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join("photo.jpg"), "precious").unwrap();
-        let refusal = open(dir.path(), SIZES, &["a"], &[]).err().unwrap();
+        let refusal = open(dir.path(), SIZES, &TABLES, &[]).err().unwrap();
         assert!(matches!(refusal, OpenError::Occupied(_)), "{refusal}");
         assert_eq!(fs::read(dir.path().join("photo.jpg")).unwrap(), b"precious");
     }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use ande_kv::Sizes;
+use ande_kv::{Reads, Sizes};
 use fjall::{Database, Keyspace, PersistMode};
 
 use crate::{KvBatch, KvError, KvStore, KvWrite, Space};
@@ -32,7 +32,8 @@ impl FjallStore {
     /// # Errors
     /// The directory cannot be used or its content is damaged.
     pub fn open(dir: &Path) -> Result<Self, KvError> {
-        let (database, spaces) = ande_kv::open(dir, SIZES, &Space::ALL.map(Space::name), &[])
+        let tables = Space::ALL.map(|space| (space.name(), Reads::Keys));
+        let (database, spaces) = ande_kv::open(dir, SIZES, &tables, &[])
             .map_err(|source| KvError { doing: "open it", source: Box::new(source) })?;
         Ok(Self { database, spaces })
     }

@@ -10,7 +10,7 @@ use std::{
     },
 };
 
-use ande_kv::{OpenError, Sizes};
+use ande_kv::{OpenError, Reads, Sizes};
 use fjall::{Database, Guard, Keyspace, OwnedWriteBatch, PersistMode, Readable as _, Snapshot};
 use parking_lot::RwLock;
 
@@ -88,7 +88,11 @@ impl Disk {
     pub(super) fn open(dir: &Path, cache_bytes: u64) -> Result<Arc<Self>, StateError> {
         let sizes = Sizes { cache: cache_bytes, memtable: MEMTABLE_BYTES, journal: JOURNAL_BYTES };
         let parts = [Table::AccountParts, Table::StorageParts].map(Table::name);
-        let opened = ande_kv::open(dir, sizes, &Table::ALL.map(Table::name), &parts);
+        let tables = Table::ALL.map(|table| match table {
+            Table::AccountHistory | Table::StorageHistory => (table.name(), Reads::FewRanges),
+            _ => (table.name(), Reads::Many),
+        });
+        let opened = ande_kv::open(dir, sizes, &tables, &parts);
         let (database, tables) = opened.map_err(|error| match error {
             OpenError::InUse(path) => StateError::InUse { path },
             OpenError::Occupied(path) => StateError::Occupied { path },
