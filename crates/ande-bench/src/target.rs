@@ -106,16 +106,14 @@ pub(crate) async fn start(
         l1_behind: Duration::ZERO,
         keeps_l1: false,
         nodes: NodeSettings {
-            program: None,
             heartbeat: Duration::from_secs(10),
             batch_interval: Duration::from_secs(2),
             takeover: Duration::from_secs(10),
             l1_poll_interval: Duration::from_millis(250),
             drain: Duration::ZERO,
             propose_timeout: Some(Duration::from_secs(3)),
-            celestia: None,
-            log: "warn".to_owned(),
             env: env.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect(),
+            ..NodeSettings::local()
         },
         load_balancer: false,
         on_orphan: OnOrphan::Kill,

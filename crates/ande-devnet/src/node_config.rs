@@ -4,7 +4,7 @@ use std::{fmt::Write as _, path::PathBuf, time::Duration};
 
 use alloy::primitives::Address;
 use ande_l1::{Timing, TimingError, check_timing};
-use ande_node::config::Mode;
+use ande_node::config::{Mode, RawConfig};
 use ande_primitives::NodeId;
 
 use crate::{
@@ -86,7 +86,7 @@ impl NodeSettings {
             drain: Duration::from_millis(500),
             propose_timeout: None,
             celestia: None,
-            log: "info,arc_malachitebft=warn".to_owned(),
+            log: RawConfig::default().log.filter,
             env: Vec::new(),
             program: None,
         }

@@ -73,7 +73,7 @@ impl Default for Plan {
             l1_behind: Duration::ZERO,
             celestia: None,
             load_balancer: false,
-            log: "info,arc_malachitebft=warn".to_owned(),
+            log: NodeSettings::local().log,
             env: Vec::new(),
             program: None,
         }
