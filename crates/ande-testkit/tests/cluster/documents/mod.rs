@@ -55,7 +55,7 @@ pub(crate) fn contracts(dir: &Path) -> Result<()> {
     fs::create_dir_all(dir.join("node_modules"))?;
     for part in ["contracts", "foundry.toml", "node_modules/@openzeppelin"] {
         let mut copy = std::process::Command::new("cp");
-        let copied = copy.arg("-rpL").args([source.join(part), dir.join(part)]).status()?;
+        let copied = copy.arg("-RpH").args([source.join(part), dir.join(part)]).status()?;
         ensure!(copied.success(), "cannot copy {part}");
     }
     // The compiler behind it is found from where the script is.
