@@ -39,6 +39,8 @@ pub(crate) struct Row {
     pub(crate) stages_us: BTreeMap<&'static str, f64>,
     /// Time on the clock per transaction of each step of a block, microseconds.
     pub(crate) steps_us: BTreeMap<&'static str, f64>,
+    /// The same without what more cores could save.
+    pub(crate) serial_us: BTreeMap<&'static str, f64>,
     /// CPU time of the load generator per transaction, microseconds.
     pub(crate) own_cpu_us: f64,
     /// Memory of all processes before, MiB.
@@ -78,7 +80,8 @@ impl Row {
             p99_ms: outcome.latency(0.99).as_millis(),
             cpu_us: outcome.cpu_per_transaction().as_secs_f64() * 1e6,
             stages_us: outcome.stages.iter().map(|(stage, cpu)| (*stage, per(*cpu))).collect(),
-            steps_us: STEPS.into_iter().zip(outcome.steps.map(per)).collect(),
+            steps_us: STEPS.into_iter().zip(outcome.steps.whole.map(per)).collect(),
+            serial_us: STEPS.into_iter().zip(outcome.steps.serial().map(per)).collect(),
             own_cpu_us: per(outcome.own_cpu),
             memory_before_mib: outcome.memory.0 >> 20,
             memory_after_mib: outcome.memory.1 >> 20,
@@ -168,7 +171,8 @@ impl fmt::Display for Report {
             )?;
         }
         self.write_stages(f)?;
-        self.write_steps(f)?;
+        self.write_steps(f, "Steps of a block", |row| &row.steps_us)?;
+        self.write_steps(f, "Their serial part", |row| &row.serial_us)?;
         if let Some(ms) = self.settled_after_ms {
             writeln!(f, "\nall blocks of the steady load were posted {ms} ms after the last one")?;
         }
@@ -186,16 +190,17 @@ impl Report {
         Some((burst.per_second * f64::from(percent) / 100.0).ceil() as u32)
     }
 
-    fn write_steps(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn write_steps(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        title: &str,
+        steps: fn(&Row) -> &BTreeMap<&str, f64>,
+    ) -> fmt::Result {
         let names = STEPS.map(|step| format!(" {step:>9}")).concat();
-        writeln!(
-            f,
-            "\nSerial steps of a block per transaction, us\n{:>30}{names}  all allow tx/s",
-            "batch"
-        )?;
+        writeln!(f, "\n{title} per transaction, us\n{:>30}{names}  all allow tx/s", "batch")?;
         for row in self.rows.iter().filter(|row| !row.stages_us.is_empty()) {
-            let times = STEPS.map(|step| format!(" {:>9.1}", row.steps_us[step])).concat();
-            let rate = 1e6 / row.steps_us.values().sum::<f64>();
+            let times = STEPS.map(|step| format!(" {:>9.1}", steps(row)[step])).concat();
+            let rate = 1e6 / steps(row).values().sum::<f64>();
             writeln!(f, "{:<14} {:<9} {:>5}{times} {rate:>15.0}", row.target, row.work, row.batch)?;
         }
         Ok(())

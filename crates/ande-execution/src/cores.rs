@@ -3,7 +3,17 @@
 //! The calling thread takes part. With rayon's iterators it would sleep until a thread of the pool gets a core, and then wait
 //! for a core itself.
 
+use std::{
+    cell::Cell,
+    time::{Duration, Instant},
+};
+
 use parking_lot::Mutex;
+
+thread_local! {
+    /// See [`with_parallel_time`].
+    static PARALLEL_TIME: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+}
 
 /// What `work` makes of each piece, in their order. A single piece wakes no other thread.
 pub(crate) fn on_all_cores<T, R: Send>(
@@ -11,12 +21,14 @@ pub(crate) fn on_all_cores<T, R: Send>(
     work: impl Fn(T) -> R + Sync,
 ) -> Vec<R> {
     let threads = rayon::current_num_threads().min(pieces.len());
-    let mut results: Vec<Option<R>> = (0..pieces.len()).map(|_| None).collect();
+    let mut results: Vec<Option<(R, Duration)>> = (0..pieces.len()).map(|_| None).collect();
+    let (before, start) = (PARALLEL_TIME.get(), Instant::now());
     {
         let waiting = Mutex::new(pieces.zip(&mut results));
         let take_part = || {
             for (piece, result) in std::iter::from_fn(|| waiting.lock().next()) {
-                *result = Some(work(piece));
+                let start = Instant::now();
+                *result = Some((work(piece), start.elapsed()));
             }
         };
         rayon::in_place_scope(|scope| {
@@ -24,12 +36,21 @@ pub(crate) fn on_all_cores<T, R: Send>(
             take_part();
         });
     }
-    results.into_iter().flatten().collect()
+    let longest = results.iter().flatten().map(|(_, time)| *time).max().unwrap_or_default();
+    // Pieces that have pieces of their own do not count twice.
+    PARALLEL_TIME.set(before + start.elapsed().saturating_sub(longest));
+    results.into_iter().flatten().map(|(result, _)| result).collect()
+}
+
+/// Does work, and says how much sooner it would have ended with a core for each piece of [`on_all_cores`].
+pub(crate) fn with_parallel_time<R>(work: impl FnOnce() -> R) -> (R, Duration) {
+    let before = PARALLEL_TIME.get();
+    (work(), PARALLEL_TIME.get().saturating_sub(before))
 }
 
 #[cfg(test)]
 mod tests {
-    use std::{collections::HashSet, thread, time::Duration};
+    use std::{collections::HashSet, thread};
 
     use parking_lot::Condvar;
 
@@ -41,6 +62,21 @@ mod tests {
             let expected: Vec<u32> = (0..count).map(|piece| 2 * piece).collect();
             assert_eq!(on_all_cores(0..count, |piece| 2 * piece), expected);
         }
+    }
+
+    #[test]
+    fn only_pieces_that_wait_for_a_core_are_parallel_time() {
+        const PIECE: Duration = Duration::from_millis(20);
+        let one_core = rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap();
+        one_core.install(|| {
+            let start = Instant::now();
+            let (_, parallel) = with_parallel_time(|| {
+                thread::sleep(PIECE);
+                on_all_cores(0..2, |_| on_all_cores(0..2, |_| thread::sleep(PIECE)))
+            });
+            assert!(parallel >= 2 * PIECE, "the shorter outer piece: {parallel:?}");
+            assert!(start.elapsed() >= parallel + 3 * PIECE, "all else is serial: {parallel:?}");
+        });
     }
 
     #[test]

@@ -108,6 +108,11 @@ pub trait Executor: Send + Sync + 'static {
     /// genesis hash.
     fn genesis(&self) -> Payload;
 
+    /// Of the time that all blocks have taken so far, what more cores could have saved.
+    fn parallel_time(&self) -> Duration {
+        Duration::ZERO
+    }
+
     /// The block that the next one is built on.
     async fn head(&self) -> ExecHead;
 

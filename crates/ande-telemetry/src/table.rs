@@ -158,8 +158,12 @@ metrics! {
         "Gas used by blocks committed by this process";
     block_build: Histogram = "ande_block_build_duration_seconds", "seconds",
         "Time to choose, execute and store the transactions of an own proposal";
+    block_build_parallel: Histogram = "ande_block_build_parallel_seconds", "seconds",
+        "Of the time to build a block, what more cores could save";
     block_validate: Histogram = "ande_block_validate_duration_seconds", "seconds",
         "Time to check, execute and store the proposal of another validator";
+    block_validate_parallel: Histogram = "ande_block_validate_parallel_seconds", "seconds",
+        "Of the time to validate a block, what more cores could save";
     block_commit: Histogram = "ande_block_commit_duration_seconds", "seconds",
         "Time to store a certified block, apply it, and take it out of the pool";
     evm_txpool_pending: Gauge = "ande_evm_txpool_pending", "transactions",

@@ -25,7 +25,7 @@ pub(crate) use self::{
     outcome::{Outcome, percentile},
     watcher::Watcher,
 };
-use crate::{growth::Growth, process::Usage, steps};
+use crate::{growth::Growth, process::Usage, steps::StepTimes};
 
 /// Pause between two looks at the head.
 pub(crate) const WATCH_EVERY: Duration = Duration::from_millis(5);
@@ -63,7 +63,7 @@ pub(crate) async fn drive(
     plan: &Drive,
     transactions: Arc<Vec<SignedTransaction>>,
 ) -> Result<Outcome> {
-    let steps_before = steps::seconds(&plan.ops_urls).await?;
+    let steps_before = StepTimes::read(&plan.ops_urls).await?;
     let before = Usage::of_all(&plan.pids)?;
     let own_before = Usage::of(std::process::id())?.cpu;
     let sent = Arc::new(Sent::of(transactions.len()));
@@ -131,11 +131,9 @@ pub(crate) async fn drive(
     latencies.sort_unstable();
     let sending = Duration::from_nanos(sent.last_answer.load(Ordering::Acquire));
     let acknowledged = sent.acknowledged.load(Ordering::Acquire);
-    let steps = steps::seconds(&plan.ops_urls).await?;
+    let steps = StepTimes::read(&plan.ops_urls).await?.since(steps_before);
     Ok(Outcome {
-        steps: std::array::from_fn(|step| {
-            Duration::from_secs_f64(steps[step] - steps_before[step])
-        }),
+        steps,
         nodes: plan.pids.len(),
         included: found.count(),
         refused: sent.refused.load(Ordering::Acquire),

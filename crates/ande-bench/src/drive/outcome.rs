@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::{growth::Growth, process::Stages};
+use crate::{growth::Growth, process::Stages, steps::StepTimes};
 
 /// What was sent, and what became of it.
 #[derive(Clone, Debug)]
@@ -25,8 +25,8 @@ pub(crate) struct Outcome {
     pub(crate) cpu: Duration,
     /// That of their threads by what they do.
     pub(crate) stages: Stages,
-    /// Time of each of the [`STEPS`](crate::steps::STEPS) of all blocks.
-    pub(crate) steps: [Duration; 3],
+    /// Of all blocks.
+    pub(crate) steps: StepTimes,
     /// CPU time of this program.
     pub(crate) own_cpu: Duration,
     /// Memory of the processes before and after.

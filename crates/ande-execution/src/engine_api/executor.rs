@@ -111,6 +111,10 @@ impl Executor for ExecutionClientExecutor {
         self.inner.embedded.genesis()
     }
 
+    fn parallel_time(&self) -> Duration {
+        self.inner.embedded.parallel_time()
+    }
+
     async fn head(&self) -> ExecHead {
         self.inner.embedded.head().await
     }

@@ -7,6 +7,7 @@ use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
 use alloy_primitives::{B256, Bytes};
 use ande_primitives::Transactions;
 use async_trait::async_trait;
+use parking_lot::Mutex;
 
 use super::{
     EvmConfig, EvmReader, SenderSource,
@@ -15,7 +16,7 @@ use super::{
 };
 use crate::{
     Attributes, ExecHead, ExecutionError, Executor, ForcedInput, Payload, PayloadStatus, Recovery,
-    header::tip_header, state::BlockMeta,
+    cores::with_parallel_time, header::tip_header, state::BlockMeta,
 };
 
 /// Runs blocks with revm on the state of this node.
@@ -25,6 +26,7 @@ use crate::{
 #[derive(Clone, Debug)]
 pub struct EmbeddedExecutor {
     processor: Arc<BlockProcessor>,
+    parallel_time: Arc<Mutex<Duration>>,
 }
 
 impl EmbeddedExecutor {
@@ -35,7 +37,8 @@ impl EmbeddedExecutor {
     /// chain.
     pub fn open(config: EvmConfig, senders: Arc<dyn SenderSource>) -> Result<Self, ExecutionError> {
         let chain = Arc::new(Chain::open(config)?);
-        Ok(Self { processor: Arc::new(BlockProcessor::new(chain, senders)) })
+        let processor = Arc::new(BlockProcessor::new(chain, senders));
+        Ok(Self { processor, parallel_time: Arc::default() })
     }
 
     /// Reads the state and the blocks of this executor.
@@ -65,9 +68,12 @@ impl EmbeddedExecutor {
         work: impl FnOnce(&BlockProcessor) -> Result<T, ExecutionError> + Send + 'static,
     ) -> Result<T, ExecutionError> {
         let processor = self.processor.clone();
-        tokio::task::spawn_blocking(move || work(&processor))
+        let working = tokio::task::spawn_blocking(move || with_parallel_time(|| work(&processor)));
+        let (result, parallel_time) = working
             .await
-            .map_err(|error| ExecutionError::Unavailable(format!("execution stopped: {error}")))?
+            .map_err(|error| ExecutionError::Unavailable(format!("execution stopped: {error}")))?;
+        *self.parallel_time.lock() += parallel_time;
+        result
     }
 }
 
@@ -75,6 +81,10 @@ impl EmbeddedExecutor {
 impl Executor for EmbeddedExecutor {
     fn genesis(&self) -> Payload {
         self.processor.chain.genesis.payload()
+    }
+
+    fn parallel_time(&self) -> Duration {
+        *self.parallel_time.lock()
     }
 
     async fn head(&self) -> ExecHead {

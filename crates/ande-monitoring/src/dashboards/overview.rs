@@ -107,6 +107,10 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                             "rate(ande_block_commit_duration_seconds_sum{instance=~\"$instance\"}[$__rate_interval])",
                             "commit {{instance}}",
                         ),
+                        q(
+                            "rate(ande_block_build_parallel_seconds_sum{instance=~\"$instance\"}[$__rate_interval]) + rate(ande_block_validate_parallel_seconds_sum{instance=~\"$instance\"}[$__rate_interval])",
+                            "more cores could save {{instance}}",
+                        ),
                     ],
                 ),
                 lines(

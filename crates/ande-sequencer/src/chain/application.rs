@@ -70,12 +70,16 @@ impl Application for Chain {
     }
 
     async fn build(&self, turn: &Turn, deadline: Instant) -> Result<Block, AppError> {
-        timed(&self.parts.metrics.block_build, self.build_once(turn, deadline)).await
+        let metrics = &self.parts.metrics;
+        let building = timed(&metrics.block_build, self.build_once(turn, deadline));
+        self.parallel_timed(&metrics.block_build_parallel, building).await
     }
 
     async fn validate(&self, start: &StartHeight, candidate: &Candidate) -> Verdict {
-        let judging = self.judge(start, candidate, Stage::Candidate);
-        match timed(&self.parts.metrics.block_validate, judging).await {
+        let metrics = &self.parts.metrics;
+        let judging =
+            timed(&metrics.block_validate, self.judge(start, candidate, Stage::Candidate));
+        match self.parallel_timed(&metrics.block_validate_parallel, judging).await {
             Ok(()) => Verdict::Valid,
             Err(verdict) => {
                 warn!(
@@ -137,6 +141,16 @@ impl Application for Chain {
         if let Err(error) = self.parts.store.put_evidence(&evidence).await {
             warn!(error = with_causes(&error), "evidence could not be stored");
         }
+    }
+}
+
+impl Chain {
+    /// Rivals that are executed at the same time count each other's time.
+    async fn parallel_timed<T>(&self, times: &Histogram, step: impl Future<Output = T>) -> T {
+        let before = self.parts.executor.parallel_time();
+        let result = step.await;
+        times.observe(self.parts.executor.parallel_time().saturating_sub(before));
+        result
     }
 }
 

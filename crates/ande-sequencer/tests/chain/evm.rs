@@ -50,6 +50,23 @@ async fn blocks_are_ordered_by_tip_and_nonce_and_another_node_agrees() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_part_of_building_and_validating_counts_as_parallel() {
+    let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (a, b) = (Node::evm_with_sets(dir_a.path()).await, Node::evm_with_sets(dir_b.path()).await);
+    a.pool.admit(wallet(0).tip(0, 1)).await.unwrap();
+    let (start, block) = a.build(Round(0)).await;
+    assert_eq!(b.chain.validate(&start, &candidate(block, Round(0))).await, Verdict::Valid);
+    for (node, step) in [(a, "build"), (b, "validate")] {
+        let page = node.metrics.render("");
+        let [parallel, whole] = ["parallel", "duration"].map(|kind| {
+            let name = format!("ande_block_{step}_{kind}_seconds_sum ");
+            page.lines().find_map(|line| line.strip_prefix(&name)).unwrap().parse::<f64>().unwrap()
+        });
+        assert!(0.0 < parallel && parallel < whole, "{step}: {parallel} of {whole}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_proposal_in_another_order_is_invalid() {
     let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (a, b) = (Node::evm_with_sets(dir_a.path()).await, Node::evm_with_sets(dir_b.path()).await);
