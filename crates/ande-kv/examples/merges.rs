@@ -2,8 +2,8 @@
 //!
 //!     TMPDIR=/dev/shm cargo run --release --package ande-kv --example merges
 //!
-//! A model of the index of 60 million transactions: entries, memory and files are a 64th of a node's, so each entry is
-//! merged as often as there.
+//! A model of the index of 60 million transactions: entries, memtable and files are a 64th of a node's, so each entry is
+//! merged as often as there. The time of merges includes the library's pause of 1 ms after each flush.
 
 use std::{
     error::Error,
