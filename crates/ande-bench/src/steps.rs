@@ -2,6 +2,7 @@
 
 use std::{array, time::Duration};
 
+use ande_telemetry::sample;
 use eyre::{Result, eyre};
 
 /// One node builds, all others validate, all commit.
@@ -32,9 +33,8 @@ impl StepTimes {
         for page in pages {
             for (index, step) in STEPS.iter().enumerate() {
                 let time = |kind| {
-                    let name = format!("ande_block_{step}_{kind}_seconds_sum ");
-                    let value = page.lines().find_map(|line| line.strip_prefix(&name))?;
-                    Some(Duration::from_secs_f64(value.parse().ok()?) / doers[index] as u32)
+                    let seconds = sample(page, &format!("ande_block_{step}_{kind}_seconds_sum"))?;
+                    Some(Duration::from_secs_f64(seconds) / doers[index] as u32)
                 };
                 times.whole[index] +=
                     time("duration").ok_or_else(|| eyre!("a node tells no time to {step}"))?;

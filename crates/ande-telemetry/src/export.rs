@@ -1,6 +1,6 @@
 //! From the registry to what Prometheus scrapes, and to the reference document.
 
-use std::fmt::Write as _;
+use std::{fmt::Write as _, str::FromStr};
 
 use crate::{METRICS, Metrics};
 
@@ -20,6 +20,12 @@ impl Metrics {
         out.push_str(&openmetrics_to_text(extra));
         out
     }
+}
+
+/// The value of a series in an export. Its name includes its labels, as they are written there.
+#[must_use]
+pub fn sample<T: FromStr>(export: &str, series: &str) -> Option<T> {
+    export.lines().find_map(|line| line.strip_prefix(series)?.strip_prefix(' ')?.parse().ok())
 }
 
 /// Rewrites an OpenMetrics export into the older text format: counter families are named with

@@ -13,7 +13,7 @@ mod repeats;
 mod table;
 
 pub use error::TelemetryError;
-pub use export::{METRICS_CONTENT_TYPE, metrics_markdown, openmetrics_to_text};
+pub use export::{METRICS_CONTENT_TYPE, metrics_markdown, openmetrics_to_text, sample};
 pub use handles::{Counter, CounterFamily, FloatGauge, Gauge, GaugeFamily, Histogram, Labels};
 pub use labels::{
     BatchStateLabels, BuildLabels, DaLabels, HeadLabels, MethodLabels, PeerLabels, PoolDropLabels,

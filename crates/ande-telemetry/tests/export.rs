@@ -4,11 +4,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 use ande_telemetry::{
     BuildLabels, HeadLabels, METRICS, MethodLabels, Metrics, metrics_markdown, openmetrics_to_text,
+    sample,
 };
-
-fn sample(export: &str, series: &str) -> Option<f64> {
-    export.lines().find_map(|line| line.strip_prefix(series)?.strip_prefix(' ')?.parse().ok())
-}
 
 #[test]
 fn export_declares_exactly_the_table() {

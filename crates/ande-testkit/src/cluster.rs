@@ -179,9 +179,8 @@ impl TestCluster {
     /// # Errors
     /// When the node does not answer, or has none of this name.
     pub async fn counter(&self, index: usize, name: &str) -> Result<u64> {
-        let text = self.metrics(index).await?;
-        let value = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
-        Ok(value.wrap_err_with(|| format!("no metric {name}"))?.parse()?)
+        ande_telemetry::sample(&self.metrics(index).await?, name)
+            .wrap_err_with(|| format!("no metric {name}"))
     }
 
     /// Consensus data of a node.

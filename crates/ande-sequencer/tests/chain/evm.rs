@@ -59,8 +59,8 @@ async fn a_part_of_building_and_validating_counts_as_parallel() {
     for (node, step) in [(a, "build"), (b, "validate")] {
         let page = node.metrics.render("");
         let [parallel, whole] = ["parallel", "duration"].map(|kind| {
-            let name = format!("ande_block_{step}_{kind}_seconds_sum ");
-            page.lines().find_map(|line| line.strip_prefix(&name)).unwrap().parse::<f64>().unwrap()
+            ande_telemetry::sample::<f64>(&page, &format!("ande_block_{step}_{kind}_seconds_sum"))
+                .unwrap()
         });
         assert!(0.0 < parallel && parallel < whole, "{step}: {parallel} of {whole}");
     }
