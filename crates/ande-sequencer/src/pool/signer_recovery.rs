@@ -5,7 +5,7 @@ use std::{collections::VecDeque, sync::Arc};
 use ande_ecdsa::AT_ONCE;
 use ande_pool::{PoolError, SigningChain, is_set_code};
 use ande_telemetry::Metrics;
-use parking_lot::Mutex;
+use parking_lot::{Condvar, Mutex};
 use tokio::sync::oneshot;
 
 use super::{
@@ -43,6 +43,8 @@ struct Waiting {
     jobs: VecDeque<Job>,
     /// The place in line that was reached.
     reached: u64,
+    /// No more will come.
+    is_closed: bool,
 }
 
 impl Waiting {
@@ -71,7 +73,7 @@ impl Waiting {
         outcomes
     }
 
-    /// Pieces that are done together; none when an earlier call took all.
+    /// Pieces that are done together.
     fn next(&mut self) -> Vec<Job> {
         let mut cost = 0;
         let count = self.jobs.iter().take_while(|job| {
@@ -86,11 +88,33 @@ impl Waiting {
     }
 }
 
+/// Where the threads sleep. Between jobs of rayon's own queue they would spin for as long as a short list takes.
+#[derive(Default)]
+struct Queue {
+    waiting: Mutex<Waiting>,
+    changed: Condvar,
+}
+
+impl Queue {
+    /// Waits for the next pieces; none when it is closed.
+    fn take(&self) -> Option<Vec<Job>> {
+        let mut waiting = self.waiting.lock();
+        self.changed.wait_while(&mut waiting, |it| it.jobs.is_empty() && !it.is_closed);
+        (!waiting.is_closed).then(|| waiting.next())
+    }
+}
+
 /// Recovers senders on threads of its own, one per core, and remembers them.
 pub(crate) struct SignerRecovery {
-    threads: rayon::ThreadPool,
-    waiting: Arc<Mutex<Waiting>>,
+    queue: Arc<Queue>,
     pub(super) signers: Arc<Signers>,
+}
+
+impl Drop for SignerRecovery {
+    fn drop(&mut self) {
+        self.queue.waiting.lock().is_closed = true;
+        self.queue.changed.notify_all();
+    }
 }
 
 impl SignerRecovery {
@@ -99,21 +123,17 @@ impl SignerRecovery {
         chain: SigningChain,
         metrics: &Metrics,
     ) -> Result<Self, SequencerError> {
-        let threads = rayon::ThreadPoolBuilder::new()
-            .thread_name(|index| format!("ande-recover-{index}"))
-            .start_handler(|_| {
-                // Only on Linux does `nice` apply to one thread.
-                if cfg!(target_os = "linux")
-                    && let Err(error) = rustix::process::nice(AFTER_BLOCKS)
-                {
-                    tracing::debug!(%error, "signatures are recovered with the priority of blocks");
-                }
-            })
-            .build()
-            .map_err(|error| SequencerError::Threads(error.to_string()))?;
         let signers =
             Arc::new(Signers { cache, chain, confirmed: metrics.gossip_confirmed.clone() });
-        Ok(Self { threads, waiting: Arc::default(), signers })
+        let threads = rayon::ThreadPoolBuilder::new()
+            .thread_name(|index| format!("ande-recover-{index}"))
+            .build()
+            .map_err(|error| SequencerError::Threads(error.to_string()))?;
+        let queue = Arc::<Queue>::default();
+        let recovery = Self { queue: queue.clone(), signers: signers.clone() };
+        // A panic there ends the process. Otherwise lists would wait for ever.
+        threads.spawn_broadcast(move |_| work_off(&queue, &signers));
+        Ok(recovery)
     }
 
     /// Decodes and checks transactions, in order.
@@ -126,18 +146,14 @@ impl SignerRecovery {
         }
         let mut recovered = Vec::with_capacity(arrived.len());
         let pieces = {
-            let mut waiting = self.waiting.lock();
+            let mut waiting = self.queue.waiting.lock();
             if waiting.len() >= MAX_WAITING {
                 return Err(Busy);
             }
             waiting.push(arrived)
         };
         for _ in &pieces {
-            let (waiting, signers) = (self.waiting.clone(), self.signers.clone());
-            self.threads.spawn(move || {
-                let jobs = waiting.lock().next();
-                work(jobs, &signers);
-            });
+            self.queue.changed.notify_one();
         }
         for piece in pieces {
             recovered.extend(piece.await.map_err(|_| Busy)?);
@@ -157,6 +173,18 @@ fn without_courier(mut recovered: Vec<Recovered>, chain: SigningChain) -> Vec<Re
     recovered
 }
 
+fn work_off(queue: &Queue, signers: &Signers) {
+    // Only on Linux does `nice` apply to one thread.
+    if cfg!(target_os = "linux")
+        && let Err(error) = rustix::process::nice(AFTER_BLOCKS)
+    {
+        tracing::debug!(%error, "signatures are recovered with the priority of blocks");
+    }
+    while let Some(jobs) = queue.take() {
+        work(jobs, signers);
+    }
+}
+
 fn work(mut jobs: Vec<Job>, signers: &Signers) {
     // Nobody may be waiting any more.
     jobs.retain(|job| !job.reply.is_closed());
@@ -167,7 +195,6 @@ fn work(mut jobs: Vec<Job>, signers: &Signers) {
             (arrived, (length, reply))
         })
         .unzip();
-    // Nothing here may wait for other threads of the pool: it would take up further jobs meanwhile.
     let mut recovered = signers.find_once(lists.into_iter().flatten().collect()).into_iter();
     for (length, reply) in replies {
         let _ = reply.send(recovered.by_ref().take(length).collect());
@@ -176,6 +203,8 @@ fn work(mut jobs: Vec<Job>, signers: &Signers) {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use alloy_primitives::{B256, Bytes};
     use ande_ecdsa::Hint;
     use ande_pool::PooledTransaction;
@@ -233,6 +262,23 @@ mod tests {
         let answer = answer.try_recv().unwrap();
         let found: Vec<_> = answer.iter().flatten().map(|it| Some(it.sender())).collect();
         assert_eq!(found, [Some(in_block.sender()), remembered]);
+    }
+
+    #[tokio::test]
+    async fn the_threads_answer_all_pieces_and_end_with_their_owner() {
+        let recovery =
+            SignerRecovery::new(Arc::new(SenderCache::new()), 1.into(), &Metrics::new()).unwrap();
+        let queue = Arc::downgrade(&recovery.queue);
+        let used = async move {
+            for length in [1, 5 * AT_ONCE + 1, 1] {
+                assert_eq!(recovery.recover(list(1, length)).await.unwrap().len(), length);
+            }
+            drop(recovery);
+            while queue.strong_count() > 0 {
+                tokio::task::yield_now().await;
+            }
+        };
+        assert!(tokio::time::timeout(Duration::from_secs(30), used).await.is_ok());
     }
 
     #[test]
