@@ -122,8 +122,7 @@ impl Journal {
             waste: 0,
         };
         for id in row_ids(readers).await? {
-            let transactions = read_row(readers, id).await?;
-            owner.adopt(id, transactions.iter().map(|(hash, raw)| (*hash, raw.len())));
+            owner.adopt(id, &read_row(readers, id).await?);
         }
         let (sender, receiver) = mpsc::channel(QUEUE);
         let task = tokio::spawn(owner.run(receiver));
@@ -245,28 +244,36 @@ impl Owner {
                 limit: MAX_JOURNAL_BYTES as u64,
             });
         }
+        let groups = groups(&fresh);
+        if groups.len() == 1 && self.dead.is_empty() {
+            // One statement commits by itself, which saves two ways to the database's thread and back.
+            let id = insert_row(&self.writer, &fresh).await?;
+            self.adopt(id, &fresh);
+            return Ok(());
+        }
         let failed = || StoreError::sql("write the transaction journal");
         let mut tx = self.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
         let dead = std::mem::take(&mut self.dead);
         delete_rows(&mut tx, &dead).await?;
         let mut written = Vec::new();
-        for group in groups(&fresh) {
-            written.push((insert_row(&mut tx, group).await?, group));
+        for group in groups {
+            written.push((insert_row(&mut *tx, group).await?, group));
         }
         tx.commit().await.map_err(failed())?;
         for (id, group) in written {
-            self.adopt(id, group.iter().map(|(hash, raw)| (*hash, raw.len())));
+            self.adopt(id, group);
         }
         Ok(())
     }
 
     /// Takes over a row that is in the database.
-    fn adopt(&mut self, id: i64, transactions: impl Iterator<Item = (B256, usize)>) {
+    fn adopt(&mut self, id: i64, transactions: &[(B256, Bytes)]) {
         let mut row = RowState::default();
-        for (hash, bytes) in transactions {
+        for (hash, raw) in transactions {
+            let bytes = raw.len();
             row.bytes += bytes;
             // One that was dropped and sent again is twice in the database, and stands at its later place.
-            match self.pending.insert(hash, (id, bytes)) {
+            match self.pending.insert(*hash, (id, bytes)) {
                 Some((earlier, _)) if earlier == id => continue,
                 Some(earlier) => self.finish(earlier),
                 None => {}
@@ -345,7 +352,7 @@ impl Owner {
         delete_rows(&mut tx, &self.dead).await?;
         let mut written = Vec::new();
         for group in groups(&kept) {
-            written.push((insert_row(&mut tx, group).await?, group));
+            written.push((insert_row(&mut *tx, group).await?, group));
         }
         tx.commit().await.map_err(failed())?;
         self.dead.clear();
@@ -358,7 +365,7 @@ impl Owner {
             for (hash, _) in group {
                 self.pending.remove(hash);
             }
-            self.adopt(id, group.iter().map(|(hash, raw)| (*hash, raw.len())));
+            self.adopt(id, group);
         }
         Ok(())
     }

@@ -38,8 +38,8 @@ pub(super) fn groups(mut transactions: &[(B256, Bytes)]) -> Vec<&[(B256, Bytes)]
     groups
 }
 
-pub(super) async fn insert_row(
-    tx: &mut SqliteConnection,
+pub(super) async fn insert_row<'c>(
+    into: impl sqlx::SqliteExecutor<'c>,
     group: &[(B256, Bytes)],
 ) -> Result<i64, StoreError> {
     let mut body = Vec::new();
@@ -49,7 +49,7 @@ pub(super) async fn insert_row(
     let done = sqlx::query("INSERT INTO journal (count, body) VALUES (?, ?)")
         .bind(count)
         .bind(KeyBytes::new().int(count).at(TABLE).seal(body))
-        .execute(tx)
+        .execute(into)
         .await
         .map_err(StoreError::sql("write the transaction journal"))?;
     Ok(done.last_insert_rowid())
