@@ -39,6 +39,8 @@ pub struct View {
     pub round: Round,
     /// When that round started; none before the first one of the height.
     pub round_since: Option<Instant>,
+    /// A block time after the last height started: about then the next block is built, at the earliest.
+    pub next_block: Option<Instant>,
     /// How long that round waits for its proposer before the next one starts.
     pub proposer_wait: Duration,
     /// Whether that round's proposal came from its proposer. Votes on it have no timeout before

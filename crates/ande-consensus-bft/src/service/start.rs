@@ -21,7 +21,7 @@ use crate::{context::ValidatorSet, timeouts::RoundTimeouts};
 
 impl Service {
     pub(super) fn start(&mut self, start: StartHeight, own_work: bool) {
-        let height = start.height;
+        let (height, since) = (start.height, Instant::now());
         let handed_over = self.handed_over(&start);
         if handed_over > 0 {
             self.state.leaders.on_pass(height, self.shared.address);
@@ -32,7 +32,7 @@ impl Service {
         self.state.late_votes.prune(height);
         self.state.running = Some(Running {
             start,
-            since: Instant::now(),
+            since,
             timeouts: RoundTimeouts::default(),
             handed_over,
             round: Round(0),
@@ -44,7 +44,10 @@ impl Service {
             ahead: Vec::new(),
             decided: false,
         });
-        self.shared.view.send_modify(|view| view.phase = EnginePhase::Deciding);
+        self.shared.view.send_modify(|view| {
+            view.phase = EnginePhase::Deciding;
+            view.next_block = Some(since + self.shared.config.block_time);
+        });
         debug!(height = height.0, own_work, "height started");
         self.start_engine_if_due();
         for proposal in std::mem::take(&mut self.state.early_proposals) {

@@ -65,9 +65,13 @@ pub async fn idles_without_work(factory: Arc<dyn EngineFactory>) {
     cluster.wait_height(&ALL, 1).await;
     for (transaction, node) in [("a", 0), ("b", 1), ("c", 2), ("d", 3)] {
         let tip = quiet(&cluster, block_time).await;
+        let before = Instant::now();
         // Gossip brought it to all nodes.
         cluster.submit(&ALL, transaction);
         cluster.wait_height(&ALL, tip + 1).await;
+        let next_block = cluster.view(node).next_block.map(Instant::from_std);
+        let expected = Some(before + block_time)..=Some(Instant::now() + block_time);
+        assert!(expected.contains(&next_block), "{next_block:?} is not in {expected:?}");
         let tip = quiet(&cluster, block_time).await;
         // Gossip failed: the others must still notice that there is work.
         cluster.submit(&[node], &format!("only {transaction}"));

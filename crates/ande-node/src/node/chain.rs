@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ande_consensus::BatchRoom;
+use ande_consensus::{BatchRoom, View};
 use ande_execution::MIN_CLIENT_BLOCK_TIME;
 use ande_forks::{Fork, ForkOutlook};
 use ande_pool::{Pool, PoolLimits};
@@ -38,7 +38,11 @@ pub(super) struct ChainServices {
 ///
 /// # Errors
 /// What is stored is damaged or another chain's, or the execution client cannot be used.
-pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices, NodeError> {
+pub(super) async fn open(
+    node: &Node,
+    genesis: Genesis,
+    view: watch::Receiver<View>,
+) -> Result<ChainServices, NodeError> {
     let Node { config, keys, store, metrics, .. } = node;
     let sequencer = sequencer_config(config, &genesis);
     let senders = Arc::new(SenderCache::new());
@@ -60,6 +64,7 @@ pub(super) async fn open(node: &Node, genesis: Genesis) -> Result<ChainServices,
         node.directory.targets(),
         node.directory.book(),
         config.chain.block_time,
+        view,
         metrics,
         node.stop.clone(),
     );

@@ -129,9 +129,9 @@ async fn assemble(
         Validators::open(&config, &keys, &genesis, &mut storage, &mut services, &stop).await?;
     let (shares, handed) = mpsc::channel(WAITING_SHARES);
     let node = Node::new(config, keys, block_zero, storage, &validators, shares, stop.clone())?;
-    let chain = chain::open(&node, genesis).await?;
     let engine = consensus::engine(&node, handed)?;
     let view = engine.view();
+    let chain = chain::open(&node, genesis, view.clone()).await?;
     let checkpoints = match validators {
         Validators::OfContract(settlement) => {
             Some(batches::start(&node, &chain, settlement, draining.clone(), &mut services).await?)

@@ -10,6 +10,7 @@ use std::{
 };
 
 use alloy_primitives::Bytes;
+use ande_consensus::View;
 use ande_peer::{Hello, PeerClient, PeerTarget};
 use ande_primitives::NodeId;
 use ande_telemetry::{Counter, Metrics};
@@ -48,6 +49,7 @@ struct Link {
     peers: watch::Receiver<Vec<PeerTarget>>,
     book: watch::Receiver<BTreeMap<NodeId, Hello>>,
     block_time: Duration,
+    view: watch::Receiver<View>,
     dropped: Counter,
 }
 
@@ -58,19 +60,21 @@ struct Pushed {
 }
 
 impl Gossip {
-    /// Starts the workers; they follow the peer list and end with `shutdown`. The `book` says who takes hints.
+    /// Starts the workers; they follow the peer list and end with `shutdown`. The `book` says who takes hints,
+    /// the `view` when the next block comes.
     #[must_use]
     pub fn spawn(
         client: Arc<PeerClient>,
         peers: watch::Receiver<Vec<PeerTarget>>,
         book: watch::Receiver<BTreeMap<NodeId, Hello>>,
         block_time: Duration,
+        view: watch::Receiver<View>,
         metrics: &Metrics,
         shutdown: CancellationToken,
     ) -> Self {
         let ((queue, incoming), dropped) = (mpsc::channel(QUEUE), metrics.gossip_dropped.clone());
         tokio::spawn(dispatch(
-            Link { client, peers: peers.clone(), book, block_time, dropped: dropped.clone() },
+            Link { client, peers: peers.clone(), book, block_time, view, dropped: dropped.clone() },
             incoming,
             shutdown,
         ));
@@ -178,7 +182,7 @@ async fn send_all(
         // First a free slot: while there is none, the next batch grows.
         let next = async {
             let slot = slots.clone().acquire_owned().await;
-            (slot, incoming.gather(due(last, peers, link.block_time)).await)
+            (slot, incoming.gather(due(last, peers, link.block_time, &link.view)).await)
         };
         let (slot, batch) = tokio::select! {
             () = stop.cancelled() => return,
@@ -284,6 +288,7 @@ mod tests {
             targets,
             watch::channel([].into()).1,
             Duration::ZERO,
+            watch::channel(Default::default()).1,
             &metrics,
             CancellationToken::new(),
         );
@@ -316,6 +321,7 @@ mod tests {
             targets,
             watch::channel([].into()).1,
             Duration::ZERO,
+            watch::channel(Default::default()).1,
             &Metrics::new(),
             CancellationToken::new(),
         );

@@ -1,10 +1,13 @@
 //! When a peer gets a list of transactions that is not full.
 //!
-//! A request costs as much as dozens of transactions, so a busy node sends few. One that is not busy sends at once.
+//! A request costs as much as dozens of transactions, so a node sends few while it is busy or the next block is far.
+//! After a pause it sends at once.
 
 use std::time::Duration;
 
+use ande_consensus::View;
 use tokio::{
+    sync::watch,
     task::JoinHandle,
     time::{Instant, sleep_until, timeout_at},
 };
@@ -17,8 +20,10 @@ const GATHER_PER_PEER: Duration = Duration::from_millis(2);
 const LONG: usize = 32;
 /// Long lists in the time of a block.
 const LONG_PER_BLOCK: u32 = 5;
-/// How long a long list holds the next one back at most.
-const GATHER_LONG: Duration = Duration::from_millis(250);
+/// A list waits for so small a part of the time until the next block: that is an estimate, and the way takes time too.
+const PART_OF_REST: u32 = 3;
+/// How long a long list or a far block holds a list back at most.
+const GATHER_MOST: Duration = Duration::from_millis(250);
 
 /// A list on its way.
 pub(super) struct Request {
@@ -28,52 +33,90 @@ pub(super) struct Request {
 }
 
 /// Resolves when the next list follows the `last` one.
-pub(super) async fn due(last: Option<Request>, peers: usize, block_time: Duration) {
+pub(super) async fn due(
+    last: Option<Request>,
+    peers: usize,
+    block_time: Duration,
+    view: &watch::Receiver<View>,
+) {
     let Some(Request { sent, transactions, answer }) = last else { return };
-    sleep_until(sent + gather_time(transactions, peers, block_time)).await;
+    let next_block = view.borrow().next_block.map_or(sent, Instant::from_std);
+    let rest = next_block.saturating_duration_since(sent);
+    sleep_until(sent + gather_time(transactions, peers, block_time, rest)).await;
     if transactions >= LONG {
         // Before the answer it would only wait there.
-        let _ = timeout_at(sent + GATHER_LONG, answer).await;
+        let _ = timeout_at(sent + GATHER_MOST, answer).await;
     }
 }
 
-/// After a list of so many transactions.
-fn gather_time(transactions: usize, peers: usize, block_time: Duration) -> Duration {
+/// After a list of so many transactions, which left the `rest` of time before the next block.
+fn gather_time(
+    transactions: usize,
+    peers: usize,
+    block_time: Duration,
+    rest: Duration,
+) -> Duration {
     let least = GATHER.max(GATHER_PER_PEER.saturating_mul(peers.try_into().unwrap_or(u32::MAX)));
-    if transactions < LONG {
-        least
-    } else {
-        least.max(GATHER_LONG.min(block_time / LONG_PER_BLOCK))
-    }
+    let busy = if transactions < LONG { Duration::ZERO } else { block_time / LONG_PER_BLOCK };
+    busy.max(rest / PART_OF_REST).min(GATHER_MOST).max(least)
 }
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt as _;
+
     use super::*;
 
     #[test]
     fn a_busy_node_sends_at_most_500_requests_a_second_that_are_not_full() {
-        let requests =
-            |peers| peers as u128 * 1_000 / gather_time(LONG, peers, Duration::ZERO).as_millis();
+        let requests = |peers| {
+            peers as u128 * 1_000
+                / gather_time(LONG, peers, Duration::ZERO, Duration::ZERO).as_millis()
+        };
         assert_eq!([3, 25, 99, 255].map(requests), [60, 500, 500, 500]);
     }
 
     #[test]
     fn long_lists_are_a_fifth_of_a_block_apart_within_bounds() {
         let apart = |length| {
-            [100, 1_000, 12_000]
-                .map(|block| gather_time(length, 3, Duration::from_millis(block)).as_millis())
+            [100, 1_000, 12_000].map(|block| {
+                gather_time(length, 3, Duration::from_millis(block), Duration::ZERO).as_millis()
+            })
         };
         assert_eq!([LONG - 1, LONG].map(apart), [[50, 50, 50], [50, 200, 250]]);
     }
 
+    #[test]
+    fn short_lists_get_more_frequent_as_the_next_block_comes_near() {
+        let block_time = Duration::from_secs(2);
+        let (mut rest, mut apart) = (block_time, Vec::new());
+        while !rest.is_zero() {
+            let time = gather_time(1, 3, block_time, rest);
+            apart.push(time.as_millis());
+            rest = rest.saturating_sub(time);
+        }
+        assert_eq!(apart, [250, 250, 250, 250, 250, 250, 166, 111, 74, 50, 50, 50]);
+    }
+
+    #[tokio::test]
+    async fn a_far_block_holds_back_only_a_list_that_follows_another() {
+        let (sent, far) = (Instant::now(), Duration::from_secs(3_600));
+        let (_, view) =
+            watch::channel(View { next_block: Some((sent + far).into_std()), ..View::default() });
+        assert!(due(None, 3, far, &view).now_or_never().is_some());
+        let last = Request { sent, transactions: 1, answer: tokio::spawn(async {}) };
+        due(Some(last), 3, far, &view).await;
+        assert!(sent.elapsed() >= GATHER_MOST);
+    }
+
     #[tokio::test]
     async fn only_the_answer_to_a_long_list_is_waited_for() {
+        let (_, view) = watch::channel(View::default());
         let is_prompt = async |transactions, answer| {
             let sent = Instant::now();
             // Timers end in their order, however busy the machine is.
-            let between = sleep_until(sent + (GATHER + GATHER_LONG) / 2);
-            let due = due(Some(Request { sent, transactions, answer }), 3, Duration::ZERO);
+            let between = sleep_until(sent + (GATHER + GATHER_MOST) / 2);
+            let due = due(Some(Request { sent, transactions, answer }), 3, Duration::ZERO, &view);
             tokio::select! {
                 biased;
                 () = due => true,
@@ -84,7 +127,8 @@ mod tests {
         assert!(is_prompt(LONG - 1, never()).await);
         assert!(is_prompt(LONG, tokio::spawn(async {})).await);
         let sent = Instant::now();
-        due(Some(Request { sent, transactions: LONG, answer: never() }), 3, Duration::ZERO).await;
-        assert!(sent.elapsed() >= GATHER_LONG);
+        due(Some(Request { sent, transactions: LONG, answer: never() }), 3, Duration::ZERO, &view)
+            .await;
+        assert!(sent.elapsed() >= GATHER_MOST);
     }
 }

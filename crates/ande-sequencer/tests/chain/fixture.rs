@@ -367,6 +367,7 @@ pub fn ingress_of(node: &Node) -> Ingress {
         nobody,
         watch::channel([].into()).1,
         Duration::ZERO,
+        watch::channel(Default::default()).1,
         &node.metrics,
         CancellationToken::new(),
     );

@@ -63,8 +63,15 @@ fn connect(
     let (targeting, targets) = watch::channel(vec![other]);
     let client = PeerClient::new(key.clone(), L2_CHAIN, PeerTimeouts::default()).unwrap();
     let stop = CancellationToken::new();
-    let gossip =
-        Gossip::spawn(Arc::new(client), targets, book, Duration::ZERO, &node.metrics, stop.clone());
+    let gossip = Gossip::spawn(
+        Arc::new(client),
+        targets,
+        book,
+        Duration::ZERO,
+        watch::channel(Default::default()).1,
+        &node.metrics,
+        stop.clone(),
+    );
     let ingress = Arc::new(Ingress::new(node.pool.clone(), gossip));
     tokio::spawn(ingress.clone().regossip(Duration::ZERO, stop.clone()));
     let app = router(PeerAuth::new(key, L2_CHAIN, allowed), Arc::new(Service(ingress.clone())));
