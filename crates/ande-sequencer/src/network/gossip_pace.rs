@@ -20,7 +20,7 @@ const GATHER_PER_PEER: Duration = Duration::from_millis(2);
 const LONG: usize = 32;
 /// Long lists in the time of a block.
 const LONG_PER_BLOCK: u32 = 5;
-/// A list waits for so small a part of the time until the next block: that is an estimate, and the way takes time too.
+/// A list waits only for a part of the time until the next block: that is an estimate, and the way takes time too.
 const PART_OF_REST: u32 = 3;
 /// How long a long list or a far block holds a list back at most.
 const GATHER_MOST: Duration = Duration::from_millis(250);
@@ -58,6 +58,8 @@ fn gather_time(
 ) -> Duration {
     let least = GATHER.max(GATHER_PER_PEER.saturating_mul(peers.try_into().unwrap_or(u32::MAX)));
     let busy = if transactions < LONG { Duration::ZERO } else { block_time / LONG_PER_BLOCK };
+    // A list leaves just before the block, however busy the node is.
+    let busy = if rest > GATHER { busy.min(rest.saturating_sub(GATHER)) } else { busy };
     busy.max(rest / PART_OF_REST).min(GATHER_MOST).max(least)
 }
 
@@ -86,16 +88,26 @@ mod tests {
         assert_eq!([LONG - 1, LONG].map(apart), [[50, 50, 50], [50, 200, 250]]);
     }
 
-    #[test]
-    fn short_lists_get_more_frequent_as_the_next_block_comes_near() {
+    /// Milliseconds between lists of this length, from one block to the next.
+    fn apart_in_a_block(length: usize) -> Vec<u128> {
         let block_time = Duration::from_secs(2);
         let (mut rest, mut apart) = (block_time, Vec::new());
         while !rest.is_zero() {
-            let time = gather_time(1, 3, block_time, rest);
+            let time = gather_time(length, 3, block_time, rest);
             apart.push(time.as_millis());
             rest = rest.saturating_sub(time);
         }
-        assert_eq!(apart, [250, 250, 250, 250, 250, 250, 166, 111, 74, 50, 50, 50]);
+        apart
+    }
+
+    #[test]
+    fn short_lists_get_more_frequent_as_the_next_block_comes_near() {
+        assert_eq!(apart_in_a_block(1), [250, 250, 250, 250, 250, 250, 166, 111, 74, 50, 50, 50]);
+    }
+
+    #[test]
+    fn a_long_list_leaves_just_before_the_next_block() {
+        assert_eq!(apart_in_a_block(LONG), [250, 250, 250, 250, 250, 250, 250, 200, 250]);
     }
 
     #[tokio::test]
