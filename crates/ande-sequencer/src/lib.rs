@@ -19,5 +19,5 @@ pub use chain::{
 };
 pub use config::SequencerConfig;
 pub use error::SequencerError;
-pub use network::{Gossip, PeerDirectory};
+pub use network::{Gossip, GossipPace, PeerDirectory};
 pub use pool::{EvmAccounts, Ingress, Novelty, Refusal, SenderCache, Taken, TransactionPool};

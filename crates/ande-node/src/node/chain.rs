@@ -8,7 +8,8 @@ use ande_forks::{Fork, ForkOutlook};
 use ande_pool::{Pool, PoolLimits};
 use ande_primitives::MAX_COMMITTEE;
 use ande_sequencer::{
-    Chain, ChainParts, Gossip, Ingress, Membership, SenderCache, SequencerConfig, TransactionPool,
+    Chain, ChainParts, Gossip, GossipPace, Ingress, Membership, SenderCache, SequencerConfig,
+    TransactionPool,
 };
 use tokio::sync::watch;
 
@@ -63,8 +64,7 @@ pub(super) async fn open(
         node.peer_client.clone(),
         node.directory.targets(),
         node.directory.book(),
-        config.chain.block_time,
-        view,
+        GossipPace { block_time: config.chain.block_time, view },
         metrics,
         node.stop.clone(),
     );

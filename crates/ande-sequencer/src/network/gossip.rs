@@ -10,7 +10,6 @@ use std::{
 };
 
 use alloy_primitives::Bytes;
-use ande_consensus::View;
 use ande_peer::{Hello, PeerClient, PeerTarget};
 use ande_primitives::NodeId;
 use ande_telemetry::{Counter, Metrics};
@@ -22,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
 use super::{
-    gossip_pace::{Request, due},
+    gossip_pace::{GossipPace, Request},
     gossip_queue::{self, BATCH, QUEUE},
     hinted,
 };
@@ -48,8 +47,7 @@ struct Link {
     client: Arc<PeerClient>,
     peers: watch::Receiver<Vec<PeerTarget>>,
     book: watch::Receiver<BTreeMap<NodeId, Hello>>,
-    block_time: Duration,
-    view: watch::Receiver<View>,
+    pace: GossipPace,
     dropped: Counter,
 }
 
@@ -60,21 +58,19 @@ struct Pushed {
 }
 
 impl Gossip {
-    /// Starts the workers; they follow the peer list and end with `shutdown`. The `book` says who takes hints,
-    /// the `view` when the next block comes.
+    /// Starts the workers; they follow the peer list and end with `shutdown`. The `book` says who takes hints.
     #[must_use]
     pub fn spawn(
         client: Arc<PeerClient>,
         peers: watch::Receiver<Vec<PeerTarget>>,
         book: watch::Receiver<BTreeMap<NodeId, Hello>>,
-        block_time: Duration,
-        view: watch::Receiver<View>,
+        pace: GossipPace,
         metrics: &Metrics,
         shutdown: CancellationToken,
     ) -> Self {
         let ((queue, incoming), dropped) = (mpsc::channel(QUEUE), metrics.gossip_dropped.clone());
         tokio::spawn(dispatch(
-            Link { client, peers: peers.clone(), book, block_time, view, dropped: dropped.clone() },
+            Link { client, peers: peers.clone(), book, pace, dropped: dropped.clone() },
             incoming,
             shutdown,
         ));
@@ -182,7 +178,7 @@ async fn send_all(
         // First a free slot: while there is none, the next batch grows.
         let next = async {
             let slot = slots.clone().acquire_owned().await;
-            (slot, incoming.gather(due(last, peers, link.block_time, &link.view)).await)
+            (slot, incoming.gather(link.pace.due(last, peers)).await)
         };
         let (slot, batch) = tokio::select! {
             () = stop.cancelled() => return,
@@ -287,8 +283,7 @@ mod tests {
             client,
             targets,
             watch::channel([].into()).1,
-            Duration::ZERO,
-            watch::channel(Default::default()).1,
+            GossipPace::default(),
             &metrics,
             CancellationToken::new(),
         );
@@ -320,8 +315,7 @@ mod tests {
             Arc::new(client),
             targets,
             watch::channel([].into()).1,
-            Duration::ZERO,
-            watch::channel(Default::default()).1,
+            GossipPace::default(),
             &Metrics::new(),
             CancellationToken::new(),
         );

@@ -32,20 +32,32 @@ pub(super) struct Request {
     pub(super) answer: JoinHandle<()>,
 }
 
-/// Resolves when the next list follows the `last` one.
-pub(super) async fn due(
-    last: Option<Request>,
-    peers: usize,
-    block_time: Duration,
-    view: &watch::Receiver<View>,
-) {
-    let Some(Request { sent, transactions, answer }) = last else { return };
-    let next_block = view.borrow().next_block.map_or(sent, Instant::from_std);
-    let rest = next_block.saturating_duration_since(sent);
-    sleep_until(sent + gather_time(transactions, peers, block_time, rest)).await;
-    if transactions >= LONG {
-        // Before the answer it would only wait there.
-        let _ = timeout_at(sent + GATHER_MOST, answer).await;
+/// What gossip knows of the blocks to come. Without any of it, lists are as frequent as they may be.
+#[derive(Clone, Debug)]
+pub struct GossipPace {
+    /// Time between blocks.
+    pub block_time: Duration,
+    /// Says when the next one comes.
+    pub view: watch::Receiver<View>,
+}
+
+impl Default for GossipPace {
+    fn default() -> Self {
+        Self { block_time: Duration::ZERO, view: watch::channel(View::default()).1 }
+    }
+}
+
+impl GossipPace {
+    /// Resolves when the next list follows the `last` one.
+    pub(super) async fn due(&self, last: Option<Request>, peers: usize) {
+        let Some(Request { sent, transactions, answer }) = last else { return };
+        let next_block = self.view.borrow().next_block.map_or(sent, Instant::from_std);
+        let rest = next_block.saturating_duration_since(sent);
+        sleep_until(sent + gather_time(transactions, peers, self.block_time, rest)).await;
+        if transactions >= LONG {
+            // Before the answer it would only wait there.
+            let _ = timeout_at(sent + GATHER_MOST, answer).await;
+        }
     }
 }
 
@@ -58,7 +70,7 @@ fn gather_time(
 ) -> Duration {
     let least = GATHER.max(GATHER_PER_PEER.saturating_mul(peers.try_into().unwrap_or(u32::MAX)));
     let busy = if transactions < LONG { Duration::ZERO } else { block_time / LONG_PER_BLOCK };
-    // A list leaves just before the block, however busy the node is.
+    // The pause for a long list ends in time for the block.
     let busy = if rest > GATHER { busy.min(rest.saturating_sub(GATHER)) } else { busy };
     busy.max(rest / PART_OF_REST).min(GATHER_MOST).max(least)
 }
@@ -106,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_list_leaves_just_before_the_next_block() {
+    fn the_pause_after_a_long_list_ends_before_the_next_block() {
         assert_eq!(apart_in_a_block(LONG), [250, 250, 250, 250, 250, 250, 250, 200, 250]);
     }
 
@@ -115,20 +127,21 @@ mod tests {
         let (sent, far) = (Instant::now(), Duration::from_secs(3_600));
         let (_, view) =
             watch::channel(View { next_block: Some((sent + far).into_std()), ..View::default() });
-        assert!(due(None, 3, far, &view).now_or_never().is_some());
+        let pace = GossipPace { block_time: far, view };
+        assert!(pace.due(None, 3).now_or_never().is_some());
         let last = Request { sent, transactions: 1, answer: tokio::spawn(async {}) };
-        due(Some(last), 3, far, &view).await;
+        pace.due(Some(last), 3).await;
         assert!(sent.elapsed() >= GATHER_MOST);
     }
 
     #[tokio::test]
     async fn only_the_answer_to_a_long_list_is_waited_for() {
-        let (_, view) = watch::channel(View::default());
+        let pace = GossipPace::default();
         let is_prompt = async |transactions, answer| {
             let sent = Instant::now();
             // Timers end in their order, however busy the machine is.
             let between = sleep_until(sent + (GATHER + GATHER_MOST) / 2);
-            let due = due(Some(Request { sent, transactions, answer }), 3, Duration::ZERO, &view);
+            let due = pace.due(Some(Request { sent, transactions, answer }), 3);
             tokio::select! {
                 biased;
                 () = due => true,
@@ -139,8 +152,7 @@ mod tests {
         assert!(is_prompt(LONG - 1, never()).await);
         assert!(is_prompt(LONG, tokio::spawn(async {})).await);
         let sent = Instant::now();
-        due(Some(Request { sent, transactions: LONG, answer: never() }), 3, Duration::ZERO, &view)
-            .await;
+        pace.due(Some(Request { sent, transactions: LONG, answer: never() }), 3).await;
         assert!(sent.elapsed() >= GATHER_MOST);
     }
 }

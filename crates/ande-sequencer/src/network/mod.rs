@@ -14,6 +14,7 @@ pub(crate) mod test_support;
 
 pub use gossip::Gossip;
 pub(crate) use gossip_horizon::GossipHorizon;
+pub use gossip_pace::GossipPace;
 pub use peer_directory::PeerDirectory;
 pub(crate) use peer_quota::{PeerQuotas, Worth};
 pub(crate) use regossip::{Regossip, for_peers};

@@ -185,6 +185,7 @@ fn work_off(queue: &Queue, signers: &Signers) {
     }
 }
 
+/// Must not wait for other threads of its pool: they take no jobs of rayon.
 fn work(mut jobs: Vec<Job>, signers: &Signers) {
     // Nobody may be waiting any more.
     jobs.retain(|job| !job.reply.is_closed());

@@ -27,7 +27,7 @@ use ande_primitives::{
     Member, NodeKey, QuorumFraction, Round, ScheduleMode, ScheduleRules, ValidatorKey,
 };
 use ande_sequencer::{
-    Chain, ChainParts, EvmAccounts, Gossip, Ingress, Novelty, Ordering, SenderCache,
+    Chain, ChainParts, EvmAccounts, Gossip, GossipPace, Ingress, Novelty, Ordering, SenderCache,
     SequencerConfig, StoreIndex, TransactionPool,
 };
 use ande_store::{ChainIdentity, Store};
@@ -366,8 +366,7 @@ pub fn ingress_of(node: &Node) -> Ingress {
         Arc::new(client),
         nobody,
         watch::channel([].into()).1,
-        Duration::ZERO,
-        watch::channel(Default::default()).1,
+        GossipPace::default(),
         &node.metrics,
         CancellationToken::new(),
     );

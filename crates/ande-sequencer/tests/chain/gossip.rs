@@ -11,7 +11,7 @@ use ande_peer::{
 };
 use ande_pool::{PoolLimits, UnrecoveredTransaction};
 use ande_primitives::{Height, NodeId, NodeKey, Signature};
-use ande_sequencer::{Gossip, Ingress};
+use ande_sequencer::{Gossip, GossipPace, Ingress};
 use async_trait::async_trait;
 use serde_json::json;
 use tokio::{net::TcpListener, sync::watch};
@@ -67,8 +67,7 @@ fn connect(
         Arc::new(client),
         targets,
         book,
-        Duration::ZERO,
-        watch::channel(Default::default()).1,
+        GossipPace::default(),
         &node.metrics,
         stop.clone(),
     );
