@@ -180,7 +180,7 @@ impl TestCluster {
     /// When the node does not answer, or has none of this name.
     pub async fn counter(&self, index: usize, name: &str) -> Result<u64> {
         ande_telemetry::sample(&self.metrics(index).await?, name)
-            .wrap_err_with(|| format!("no metric {name}"))
+            .wrap_err_with(|| format!("no metric {name} with a whole number"))
     }
 
     /// Consensus data of a node.
