@@ -1,10 +1,13 @@
 //! Signed L2 transactions of the three supported types.
 
 use alloy::{
-    consensus::{SignableTransaction, TxEip1559, TxEip2930, TxEnvelope, TxLegacy},
+    consensus::{
+        SignableTransaction, TxEip1559, TxEip2930, TxEnvelope, TxLegacy,
+        crypto::secp256k1::sign_message,
+    },
     eips::eip2718::Encodable2718 as _,
     primitives::{Address, B256, Bytes, TxKind, U256},
-    signers::{Signature, SignerSync as _, local::PrivateKeySigner},
+    signers::{Signature, local::PrivateKeySigner},
 };
 use eyre::Result;
 
@@ -112,7 +115,8 @@ where
     TxEnvelope: From<alloy::consensus::Signed<T>>,
 {
     let nonce = tx.nonce();
-    let signature = key.sign_hash_sync(&tx.signature_hash())?;
+    // The same signature as the key itself makes, but by libsecp256k1: a load takes hundreds of thousands.
+    let signature = sign_message(key.to_bytes(), tx.signature_hash())?;
     let envelope = TxEnvelope::from(tx.into_signed(signature));
     Ok(SignedTransaction {
         raw: envelope.encoded_2718().into(),
