@@ -66,10 +66,12 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
     if let (Some(&batch), true) = (options.batch.last(), options.sustained > 0) {
         let kind = Kind::Nodes(options.validators);
         let name = kind.name();
-        let rate = match options.percent {
-            Some(percent) => report.part_of_burst(&name, percent).wrap_err("no burst")?,
-            None => options.rate,
+        let rate = match (options.percent, options.percent_of_anvil) {
+            (Some(percent), _) => report.part_of_burst(&name, percent),
+            (_, Some(percent)) => report.part_of_burst(&Kind::Anvil.name(), percent),
+            (None, None) => Some(options.rate),
         };
+        let rate = rate.wrap_err("no burst")?;
         say(&format!("{name}: {rate} tx/s for {} s, {batch} per request", options.sustained));
         let dir = dir.join("sustained");
         std::fs::create_dir_all(&dir)?;

@@ -45,8 +45,11 @@ pub(crate) struct Options {
     #[arg(long, default_value_t = 5_000)]
     pub(crate) rate: u32,
     /// In place of --rate: so many percent of the transfers per second that the cluster took in its last burst.
-    #[arg(long, value_parser = clap::value_parser!(u8).range(1..=100), conflicts_with_all = ["rate", "soak", "blobs"])]
-    pub(crate) percent: Option<u8>,
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=100), conflicts_with_all = ["rate", "soak", "blobs"])]
+    pub(crate) percent: Option<u16>,
+    /// In place of --rate: so many percent of the transfers per second that anvil took in its last burst.
+    #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["rate", "percent", "without_anvil", "soak", "blobs"])]
+    pub(crate) percent_of_anvil: Option<u16>,
     /// Accounts that send.
     #[arg(long, default_value_t = 1_000)]
     pub(crate) senders: usize,

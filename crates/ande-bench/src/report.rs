@@ -185,7 +185,7 @@ impl fmt::Display for Report {
 
 impl Report {
     /// So many percent of the transfers per second that a target took in its last burst.
-    pub(crate) fn part_of_burst(&self, target: &str, percent: u8) -> Option<u32> {
+    pub(crate) fn part_of_burst(&self, target: &str, percent: u16) -> Option<u32> {
         let burst = self.rows.iter().rfind(|row| row.target == target && row.work == "transfer")?;
         Some((burst.per_second * f64::from(percent) / 100.0).ceil() as u32)
     }
