@@ -4,14 +4,10 @@
 //! together in the next one, many in one row, so the cost of durability is shared. A row is removed
 //! when none of its transactions is pending any more; rows with few pending ones are rewritten.
 
+mod contents;
 mod rows;
 
-use std::collections::BTreeMap;
-
-use alloy_primitives::{
-    B256, Bytes,
-    map::{B256Map, B256Set},
-};
+use alloy_primitives::{B256, Bytes, map::B256Set};
 use ande_primitives::{MAX_TRANSACTION_BYTES, with_causes};
 use parking_lot::Mutex;
 use sqlx::SqlitePool;
@@ -21,7 +17,10 @@ use tokio::{
 };
 
 pub use self::rows::MAX_JOURNAL_GROUP_BYTES;
-use self::rows::{delete_rows, groups, insert_row, read_row, row_ids};
+use self::{
+    contents::Contents,
+    rows::{delete_rows, groups, insert_row, read_row, row_ids},
+};
 use crate::{Store, StoreError};
 
 /// Largest journal: well above what a pool holds, so that only a fault reaches it.
@@ -32,8 +31,6 @@ const QUEUE: usize = 1024;
 const GATHER_BYTES: usize = 8 << 20;
 /// Finished rows that may wait for the next write to remove them.
 const MAX_DEAD_ROWS: usize = 64;
-/// Bytes of finished transactions in unfinished rows below which nothing is rewritten.
-const REWRITE_BYTES: usize = 8 << 20;
 
 type Ack = oneshot::Sender<Result<(), StoreError>>;
 
@@ -114,15 +111,9 @@ impl Journal {
         writer: SqlitePool,
         readers: &SqlitePool,
     ) -> Result<Self, StoreError> {
-        let mut owner = Owner {
-            writer,
-            rows: BTreeMap::new(),
-            pending: B256Map::default(),
-            dead: Vec::new(),
-            waste: 0,
-        };
+        let mut owner = Owner { writer, contents: Contents::default() };
         for id in row_ids(readers).await? {
-            owner.adopt(id, &read_row(readers, id).await?);
+            owner.contents.adopt(id, &read_row(readers, id).await?);
         }
         let (sender, receiver) = mpsc::channel(QUEUE);
         let task = tokio::spawn(owner.run(receiver));
@@ -146,25 +137,10 @@ impl Journal {
     }
 }
 
-/// What is known of a row without reading it.
-#[derive(Debug, Default)]
-struct RowState {
-    /// Transactions of the row that are pending.
-    live: usize,
-    live_bytes: usize,
-    bytes: usize,
-}
-
 #[derive(Debug)]
 struct Owner {
     writer: SqlitePool,
-    rows: BTreeMap<i64, RowState>,
-    /// Row and size of every pending transaction.
-    pending: B256Map<(i64, usize)>,
-    /// Rows without pending transactions that are still in the database.
-    dead: Vec<i64>,
-    /// Bytes of finished transactions in rows that have pending ones.
-    waste: usize,
+    contents: Contents,
 }
 
 impl Owner {
@@ -213,10 +189,10 @@ impl Owner {
         let mut fresh = Vec::new();
         let mut acks = Vec::with_capacity(requests.len());
         for (raws, ack) in requests {
-            fresh.extend(
-                raws.into_iter()
-                    .filter(|(hash, _)| !self.pending.contains_key(hash) && seen.insert(*hash)),
-            );
+            fresh
+                .extend(raws.into_iter().filter(|(hash, _)| {
+                    self.contents.row_of(hash).is_none() && seen.insert(*hash)
+                }));
             acks.push(ack);
         }
         let result = if fresh.is_empty() { Ok(()) } else { self.write(fresh).await };
@@ -236,7 +212,7 @@ impl Owner {
 
     async fn write(&mut self, fresh: Vec<(B256, Bytes)>) -> Result<(), StoreError> {
         let size: usize = fresh.iter().map(|(_, raw)| raw.len()).sum();
-        let stored: usize = self.rows.values().map(|row| row.bytes).sum();
+        let stored = self.contents.bytes();
         if stored + size > MAX_JOURNAL_BYTES {
             return Err(StoreError::TooLarge {
                 what: "the transaction journal",
@@ -245,15 +221,15 @@ impl Owner {
             });
         }
         let groups = groups(&fresh);
-        if groups.len() == 1 && self.dead.is_empty() {
+        if groups.len() == 1 && self.contents.dead.is_empty() {
             // One statement commits by itself, which saves two ways to the database's thread and back.
             let id = insert_row(&self.writer, &fresh).await?;
-            self.adopt(id, &fresh);
+            self.contents.adopt(id, &fresh);
             return Ok(());
         }
         let failed = || StoreError::sql("write the transaction journal");
         let mut tx = self.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
-        let dead = std::mem::take(&mut self.dead);
+        let dead = std::mem::take(&mut self.contents.dead);
         delete_rows(&mut tx, &dead).await?;
         let mut written = Vec::new();
         for group in groups {
@@ -261,57 +237,16 @@ impl Owner {
         }
         tx.commit().await.map_err(failed())?;
         for (id, group) in written {
-            self.adopt(id, group);
+            self.contents.adopt(id, group);
         }
         Ok(())
     }
 
-    /// Takes over a row that is in the database.
-    fn adopt(&mut self, id: i64, transactions: &[(B256, Bytes)]) {
-        let mut row = RowState::default();
-        for (hash, raw) in transactions {
-            let bytes = raw.len();
-            row.bytes += bytes;
-            // One that was dropped and sent again is twice in the database, and stands at its later place.
-            match self.pending.insert(*hash, (id, bytes)) {
-                Some((earlier, _)) if earlier == id => continue,
-                Some(earlier) => self.finish(earlier),
-                None => {}
-            }
-            row.live += 1;
-            row.live_bytes += bytes;
-        }
-        if row.live == 0 {
-            self.dead.push(id);
-        } else {
-            self.waste += row.bytes - row.live_bytes;
-            self.rows.insert(id, row);
-        }
-    }
-
-    /// A transaction of so many bytes is not pending in a row any more.
-    fn finish(&mut self, (id, bytes): (i64, usize)) {
-        let Some(row) = self.rows.get_mut(&id) else { return };
-        row.live -= 1;
-        row.live_bytes -= bytes;
-        self.waste += bytes;
-        if row.live == 0 {
-            self.waste -= row.bytes;
-            self.rows.remove(&id);
-            self.dead.push(id);
-        }
-    }
-
     async fn prune(&mut self, gone: &[B256]) -> Result<(), StoreError> {
-        for hash in gone {
-            if let Some(place) = self.pending.remove(hash) {
-                self.finish(place);
-            }
-        }
-        let live: usize = self.rows.values().map(|row| row.live_bytes).sum();
-        if self.waste > REWRITE_BYTES.max(live) {
-            self.rewrite().await
-        } else if self.dead.len() > MAX_DEAD_ROWS {
+        gone.iter().for_each(|hash| self.contents.finish(hash));
+        if let Some(old) = self.contents.to_rewrite() {
+            self.rewrite(&old).await
+        } else if self.contents.dead.len() > MAX_DEAD_ROWS {
             self.remove_dead().await
         } else {
             Ok(())
@@ -319,65 +254,51 @@ impl Owner {
     }
 
     async fn remove_dead(&mut self) -> Result<(), StoreError> {
-        if self.dead.is_empty() {
+        if self.contents.dead.is_empty() {
             return Ok(());
         }
         let failed = || StoreError::sql("prune the transaction journal");
         let mut tx = self.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
-        delete_rows(&mut tx, &self.dead).await?;
+        delete_rows(&mut tx, &self.contents.dead).await?;
         tx.commit().await.map_err(failed())?;
-        self.dead.clear();
+        self.contents.dead.clear();
         Ok(())
     }
 
     /// Moves the pending transactions of mostly finished rows into new rows.
-    async fn rewrite(&mut self) -> Result<(), StoreError> {
+    async fn rewrite(&mut self, old: &[i64]) -> Result<(), StoreError> {
         let failed = || StoreError::sql("rewrite the transaction journal");
-        let old: Vec<i64> = self
-            .rows
-            .iter()
-            .filter(|(_, row)| row.live_bytes * 2 <= row.bytes)
-            .map(|(id, _)| *id)
-            .collect();
         let mut tx = self.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
         let mut kept = Vec::new();
-        for id in &old {
+        for id in old {
             for (hash, raw) in read_row(&mut *tx, *id).await? {
-                if self.pending.get(&hash).is_some_and(|(row, _)| row == id) {
+                if self.contents.row_of(&hash) == Some(*id) {
                     kept.push((hash, raw));
                 }
             }
         }
-        delete_rows(&mut tx, &old).await?;
-        delete_rows(&mut tx, &self.dead).await?;
+        delete_rows(&mut tx, old).await?;
+        delete_rows(&mut tx, &self.contents.dead).await?;
         let mut written = Vec::new();
         for group in groups(&kept) {
             written.push((insert_row(&mut *tx, group).await?, group));
         }
         tx.commit().await.map_err(failed())?;
-        self.dead.clear();
-        for id in old {
-            if let Some(row) = self.rows.remove(&id) {
-                self.waste -= row.bytes - row.live_bytes;
-            }
-        }
+        // First the old rows end: a new one may have got the id of one of them.
+        kept.iter().for_each(|(hash, _)| self.contents.finish(hash));
+        self.contents.dead.clear();
         for (id, group) in written {
-            for (hash, _) in group {
-                self.pending.remove(hash);
-            }
-            self.adopt(id, group);
+            self.contents.adopt(id, group);
         }
         Ok(())
     }
 
     async fn load(&self) -> Result<Vec<(B256, Bytes)>, StoreError> {
-        let mut stored = Vec::with_capacity(self.pending.len());
-        for id in self.rows.keys() {
-            let row = read_row(&self.writer, *id).await?;
-            stored.extend(
-                row.into_iter()
-                    .filter(|(hash, _)| self.pending.get(hash).is_some_and(|(row, _)| row == id)),
-            );
+        let mut stored = Vec::new();
+        for id in self.contents.rows() {
+            let row = read_row(&self.writer, id).await?;
+            stored
+                .extend(row.into_iter().filter(|(hash, _)| self.contents.row_of(hash) == Some(id)));
         }
         Ok(stored)
     }
