@@ -23,9 +23,9 @@ use crate::{
     token,
 };
 
-/// Transactions before the clock starts, enough for blobs. With the first of those the settlement
-/// chain loads a setup that takes two seconds of a core, which would be half of a short measurement.
-const WARM_UP: usize = 2_000;
+/// Transactions before the clock starts, enough for blobs also when they fall into three batches. With its first blob the
+/// settlement chain loads a setup and stands still for seconds.
+const WARM_UP: usize = 4_000;
 /// Time of each measurement of the signature bound.
 const PROBE: Duration = Duration::from_secs(2);
 
