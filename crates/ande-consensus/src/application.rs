@@ -166,7 +166,8 @@ pub trait Application: Send + Sync + 'static {
     fn paused(&self) -> watch::Receiver<bool>;
 
     /// Builds the block of a turn by executing it. Durable before it is returned; the same turn
-    /// gives the same block, also after a restart.
+    /// gives the same block, also after a restart. It should take half of the time until the `deadline`
+    /// at most: the others have to get and execute the block too.
     async fn build(&self, turn: &Turn, deadline: Instant) -> Result<Block, AppError>;
 
     /// Judges a candidate by executing it on its parent. A valid candidate is stored before this

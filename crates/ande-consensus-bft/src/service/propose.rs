@@ -30,8 +30,8 @@ use crate::{
     wire::{CHUNK_BYTES, Init, ProposalPart, StreamKey},
 };
 
-/// Part of the propose timeout that building may take; the rest is for streaming and executing.
-const BUILD_SHARE: f64 = 0.4;
+/// Part of the propose timeout after which building is given up. Until then a late block may still get its votes.
+const BUILD_SHARE: f64 = 0.8;
 /// Longest wait of a proposer that was called for the work to arrive.
 const MAX_GRACE: Duration = Duration::from_millis(250);
 

@@ -44,7 +44,8 @@ async fn replaces_a_leader_that_brings_no_block() {
 async fn keeps_a_leader_whose_blocks_suddenly_take_long() {
     let slow = Arc::new(AtomicBool::new(false));
     let options = Options {
-        propose_timeout: PROPOSE_TIMEOUT,
+        // Blocks take more than the 40 % of it that they should.
+        propose_timeout: Duration::from_secs(7),
         block_time: Duration::from_secs(1),
         ..Options::three()
     };

@@ -44,10 +44,7 @@ impl Chain {
         {
             return Ok(built.block);
         }
-        let building = self.build_new(turn, Pace::of(turn, deadline));
-        let block = tokio::time::timeout_at(deadline.into(), building)
-            .await
-            .map_err(|_| AppError::Unavailable("building took longer than the round".into()))??;
+        let block = self.build_until(turn, deadline).await?;
         failpoint("build-after-execute").await;
         let candidate =
             Candidate { block, round: turn.round, valid_round: None, proposer: self.parts.signer };
@@ -57,6 +54,16 @@ impl Chain {
             .map_err(fatal("storing this node's own proposal"))?;
         failpoint("build-after-store").await;
         Ok(candidate.block)
+    }
+
+    /// Builds a new block, and learns how large the next may be.
+    async fn build_until(&self, turn: &Turn, deadline: Instant) -> Result<Block, AppError> {
+        let pace = Pace::of(turn, deadline, *self.timely_bytes.lock());
+        let building = tokio::time::timeout_at(deadline.into(), self.build_new(turn, pace));
+        let block = building.await.ok().transpose()?;
+        let bytes = block.as_ref().map_or_else(|| self.room(pace), |it| it.transactions.length());
+        self.timely_bytes.lock().note(turn.round, bytes, pace.took());
+        block.ok_or_else(|| AppError::Unavailable("building took longer than the round".into()))
     }
 
     async fn build_new(&self, turn: &Turn, pace: Pace) -> Result<Block, AppError> {

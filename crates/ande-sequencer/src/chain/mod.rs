@@ -42,6 +42,7 @@ pub use store_index::StoreIndex;
 
 use crate::{SequencerConfig, SequencerError, TransactionPool};
 use forced_entries::Insistence;
+use pace::TimelyBytes;
 use tip::Tip;
 use unposted::Unposted;
 
@@ -97,6 +98,7 @@ pub struct Chain {
     parts: ChainParts,
     tip: Mutex<Tip>,
     unposted: Mutex<Unposted>,
+    timely_bytes: Mutex<TimelyBytes>,
     insistence: Insistence,
 }
 
@@ -120,6 +122,7 @@ impl Chain {
             parts,
             tip: Mutex::new(tip),
             unposted: Mutex::new(unposted),
+            timely_bytes: Mutex::new(TimelyBytes::ANY),
             insistence: Insistence::default(),
         })
     }

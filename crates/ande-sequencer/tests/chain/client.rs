@@ -1,19 +1,24 @@
 //! A chain whose proposer has an execution client that builds.
 
-use std::{path::Path, sync::Arc, time::Duration};
+use std::{
+    path::Path,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use alloy_primitives::{B256, Bytes};
-use ande_consensus::{Application as _, Verdict};
+use ande_consensus::{Application as _, Turn, Verdict};
 use ande_execution::{
     Attributes, EmbeddedExecutor, ExecHead, ExecutionError, Executor, ForcedInput, Payload,
     PayloadStatus, Recovery,
 };
 use ande_primitives::Round;
+use ande_sequencer::SequencerConfig;
 use async_trait::async_trait;
 use tokio::sync::Mutex;
 
 use crate::{
-    fixture::{Admit as _, Node, candidate, courier, wallet},
+    fixture::{Admit as _, L2_CHAIN, Node, candidate, courier, wallet},
     forced::{final_on, now, queue},
 };
 
@@ -257,4 +262,25 @@ async fn a_block_ends_when_its_time_is_up_and_the_rest_stays_in_the_pool() {
         assert_eq!(verdict, Verdict::Valid);
     }
     assert_eq!(proposer.pool.status().pending, 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_block_that_took_too_long_the_next_are_smaller_and_grow_again() {
+    let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let Pair { proposer, answer, .. } = Pair::open(dir_a.path(), dir_b.path()).await;
+    let fitting = SequencerConfig::new(L2_CHAIN).max_block_bytes / 120_200;
+    for nonce in 0..2 * fitting as u64 {
+        let large = wallet(0).raw(|tx| {
+            (tx.nonce, tx.gas_limit, tx.input) = (nonce, 600_000, vec![0; 120_000].into());
+        });
+        proposer.pool.admit(large).await.unwrap();
+    }
+    let turn = Turn { start: proposer.chain.start_height().await.unwrap(), round: Round(0) };
+    let stall = answer.lock().await;
+    let late = proposer.chain.build(&turn, Instant::now() + Duration::from_millis(200)).await;
+    assert!(late.unwrap_err().to_string().contains("took longer"));
+    drop(stall);
+    let smaller = proposer.decide().await.block.transactions.len();
+    assert!((1..fitting / 2).contains(&smaller), "{smaller} of {fitting}");
+    assert!(proposer.decide().await.block.transactions.len() > smaller);
 }
