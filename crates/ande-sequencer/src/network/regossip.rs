@@ -3,15 +3,15 @@
 //! Gossip gets lost: peers restart, are out of reach or too busy. That shows when a transaction that could be in a block
 //! stays. The later ones of its sender are then likely to be missing elsewhere too. Where a load balancer has dealt them
 //! to several nodes, they wait behind gaps on each; sent only when they could be in a block, they would get there one at
-//! a time.
+//! a time. So they go along with the one that stays. While blocks have room they also go by themselves, a few times.
 
-use std::{ops::RangeInclusive, time::Duration};
+use std::{ops::RangeInclusive, sync::Arc, time::Duration};
 
 use alloy_primitives::{
     B256, Bytes,
-    map::{AddressSet, B256Set},
+    map::{AddressSet, B256Map, B256Set},
 };
-use ande_pool::{BlockRoom, Pool};
+use ande_pool::{BlockRoom, Pool, PooledTransaction};
 
 /// Transactions looked at: those that the next blocks should take, within these bounds. Who is not one of them has time.
 const LOOKED_AT: RangeInclusive<usize> = 128..=1_000;
@@ -19,6 +19,10 @@ const LOOKED_AT: RangeInclusive<usize> = 128..=1_000;
 const MAX_BYTES: usize = 1 << 20;
 /// The same for all peers together. Every node sends again when a block is late, while the next proposer needs its link.
 const MAX_SENT_BYTES: usize = 8 * MAX_BYTES;
+/// Bytes of transactions behind gaps that go by themselves. They cost their senders nothing.
+const QUEUED_BYTES: usize = 16 << 10;
+/// The looks at such a transaction that send it.
+const QUEUED_LOOKS: [u8; 2] = [2, 4];
 /// Time after which a look no longer waits for blocks.
 const STALLED: Duration = Duration::from_secs(3);
 
@@ -29,6 +33,8 @@ pub(crate) struct Regossip {
     seen: Vec<B256>,
     /// Not even the best one was taken: it is not for lack of room that the others stay.
     is_ignored: bool,
+    /// Looks in a row at transactions behind gaps.
+    queued: B256Map<u8>,
 }
 
 impl Regossip {
@@ -55,16 +61,38 @@ impl Regossip {
         let seen: B256Set = seen.into_iter().collect();
         let stayed = best.iter().filter(|it| seen.contains(&it.hash()));
         let mut senders = AddressSet::default();
-        let later = stayed.clone().filter(|it| senders.insert(it.sender())).flat_map(|it| {
-            let behind_gap = pool.of_sender(it.sender()).filter(|(_, is_ready)| !is_ready);
-            behind_gap.map(|(later, _)| later).take_while(|later| may_follow(&later.hash()))
-        });
+        let behind_gap = |sender| {
+            let later = pool.of_sender(sender).filter(|(_, is_ready)| !is_ready);
+            later.map(|(later, _)| later).take_while(|later| may_follow(&later.hash()))
+        };
+        let of_stayed = stayed.clone().map(|it| it.sender()).filter(|it| senders.insert(*it));
+        let mut later: Vec<_> = of_stayed.flat_map(behind_gap).collect();
+        if best.len() < *LOOKED_AT.start() {
+            let others = pool.senders().filter(|it| !senders.contains(it));
+            later.extend(self.due_of_queued(others.flat_map(behind_gap)));
+        }
         let mut bytes = 0;
         let fitting = stayed.chain(later).take_while(|it| {
             bytes += it.size();
             bytes <= MAX_BYTES
         });
         fitting.map(|it| it.raw().clone()).collect()
+    }
+
+    fn due_of_queued<'a>(
+        &mut self,
+        queued: impl Iterator<Item = &'a Arc<PooledTransaction>>,
+    ) -> Vec<&'a Arc<PooledTransaction>> {
+        let (before, mut due) = (std::mem::take(&mut self.queued), Vec::new());
+        let mut room = QUEUED_BYTES;
+        for transaction in queued.take(*LOOKED_AT.end()) {
+            let Some(rest) = room.checked_sub(transaction.size()) else { continue };
+            room = rest;
+            let looks = before.get(&transaction.hash()).map_or(1, |it| it.saturating_add(1));
+            self.queued.insert(transaction.hash(), looks);
+            due.extend(QUEUED_LOOKS.contains(&looks).then_some(transaction));
+        }
+        due
     }
 }
 
@@ -80,8 +108,6 @@ pub(crate) fn for_peers(due: Vec<Bytes>, peers: usize) -> impl Iterator<Item = B
 
 #[cfg(test)]
 mod tests {
-    use std::{sync::Arc, time::Duration};
-
     use alloy_primitives::{Address, U256};
     use ande_forks::Fork;
     use ande_pool::{Account, AccountError, AccountSource, PoolLimits};
@@ -139,13 +165,29 @@ mod tests {
 
     #[test]
     fn what_stays_is_sent_again_with_what_its_sender_has_behind_a_gap() {
-        let pool = pool_of([(1, 0), (1, 2), (1, 5), (1, 9), (2, 3)]);
+        let pool = pool_of([(1, 0), (1, 2), (1, 5), (1, 9)]);
         let too_far = transaction(1, 9).hash();
         let mut regossip = Regossip::default();
         let mut look = || regossip.look(&pool, BLOCK, 0, |hash| *hash != too_far);
         assert!(look().is_empty(), "nothing has stayed yet");
-        // Nothing says that anybody lacks that of the second sender.
         assert_eq!(look(), [0, 2, 5].map(|nonce| transaction(1, nonce).raw().clone()));
+    }
+
+    #[test]
+    fn what_waits_behind_a_gap_goes_twice_by_itself_while_blocks_have_room() {
+        let sent = |pool: Pool| {
+            let mut regossip = Regossip::default();
+            [(); 6].map(|()| regossip.look(&pool, BLOCK, 0, |_| true))
+        };
+        let waiting = transaction(255, 3);
+        let times = |ready| {
+            let pool = pool_of((0..ready).map(|sender| (sender, 0)).chain([(255, 3)]));
+            sent(pool).map(|raws| raws.iter().filter(|raw| *raw == waiting.raw()).count())
+        };
+        assert_eq!([0, 128].map(times), [[0, 1, 0, 1, 0, 0], [0; 6]]);
+        let many = sent(pool_of((0..250).flat_map(|sender| [(sender, 3), (sender, 4)])));
+        let bytes: usize = many[1].iter().map(|raw| raw.len()).sum();
+        assert!((QUEUED_BYTES / 2..=QUEUED_BYTES).contains(&bytes), "{bytes}");
     }
 
     #[test]
