@@ -183,7 +183,7 @@ impl Checker {
         }
         if build_ms.saturating_mul(5) >= propose_ms.saturating_mul(2) || build_ms >= 15_000 {
             self.remarks.push(format!(
-                "with execution_client.build_timeout_ms = {build_ms} a slow client costs the turn: a proposer plans 40 % of \
+                "with execution_client.build_timeout_ms = {build_ms} a slow client leaves no time for a block: a proposer plans 40 % of \
                  consensus.propose_timeout_ms = {propose_ms} to build, and a block that took 15 s gets no votes"
             ));
         }

@@ -61,7 +61,8 @@ impl Chain {
         let pace = Pace::of(turn, deadline, *self.timely_bytes.lock());
         let building = tokio::time::timeout_at(deadline.into(), self.build_new(turn, pace));
         let block = building.await.ok().transpose()?;
-        let bytes = block.as_ref().map_or_else(|| self.room(pace), |it| it.transactions.length());
+        let at_most = || self.room(pace).min(self.parts.pool.status().bytes);
+        let bytes = block.as_ref().map_or_else(at_most, |it| it.transactions.length());
         self.timely_bytes.lock().note(turn.round, bytes, pace.took());
         block.ok_or_else(|| AppError::Unavailable("building took longer than the round".into()))
     }

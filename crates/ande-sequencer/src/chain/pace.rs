@@ -34,10 +34,12 @@ impl TimelyBytes {
     /// Learns from a block of so many bytes, which `took` this part of its time.
     pub(super) fn note(&mut self, round: Round, bytes: usize, took: f64) {
         let fitting = (bytes as f64 * AIM / took) as usize;
-        if took > 1.0 {
+        let is_late = took > 1.0;
+        // A small block was late for another reason.
+        if is_late && bytes > LEAST_BYTES {
             self.0 = fitting.max(LEAST_BYTES);
             info!(bytes, next_bytes = self.0, "building was slow, the next blocks are limited");
-        } else if round == Round(0) {
+        } else if !is_late && round == Round(0) {
             // In later rounds the node is quicker, since it has finished with the block before.
             self.0 = fitting.max(self.0.saturating_add(self.0 / GROWTH));
         }
@@ -119,7 +121,9 @@ mod tests {
     #[test]
     fn a_stall_is_forgotten_also_where_every_block_takes_most_of_its_time() {
         let mut timely = TimelyBytes::ANY;
-        timely.note(Round(0), 0, f64::INFINITY);
+        timely.note(Round(0), LEAST_BYTES, f64::INFINITY);
+        assert!(timely.0 >= FULL, "that of a small block does not count");
+        timely.note(Round(0), FULL, f64::INFINITY);
         let sizes = blocks(&mut timely, 50, |_| 0.9);
         assert_eq!([sizes[0], sizes[49]], [LEAST_BYTES, FULL]);
     }
