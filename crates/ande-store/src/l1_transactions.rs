@@ -1,5 +1,7 @@
 //! This node's transactions on the settlement chain, stored before they are broadcast.
 
+use std::{collections::BTreeMap, ops::RangeInclusive};
+
 use alloy_primitives::{Address, B256, Bytes};
 use sqlx::{SqliteConnection, sqlite::SqliteRow};
 
@@ -148,26 +150,40 @@ impl Store {
         tx.commit().await.map_err(failed())
     }
 
-    /// Transactions of a sender that are prepared, broadcast or mined, by nonce, oldest first.
+    /// The nonces of a sender with transactions that are prepared, broadcast or mined, and the latest block that has one.
+    /// Reads none of them: with blobs, those that wait for finality can be hundreds of megabytes.
     ///
     /// # Errors
-    /// The database cannot be read or a row is damaged.
-    pub async fn open_l1_txs(&self, sender: Address) -> Result<Vec<L1TxRow>, StoreError> {
-        self.open_l1_txs_from(sender, 0).await
-    }
-
-    /// Those of them from a nonce on.
-    ///
-    /// # Errors
-    /// The database cannot be read or a row is damaged.
-    pub async fn open_l1_txs_from(
+    /// The database cannot be read.
+    pub async fn open_l1_nonces(
         &self,
         sender: Address,
-        nonce: u64,
+    ) -> Result<BTreeMap<u64, Option<u64>>, StoreError> {
+        let rows = sqlx::query(
+            "SELECT nonce, max(mined_block) AS block FROM l1_transactions
+             WHERE sender = ? AND state <= 2 GROUP BY nonce",
+        )
+        .bind(sender.to_vec())
+        .fetch_all(&self.inner.readers)
+        .await
+        .map_err(StoreError::sql("read settlement transactions"))?;
+        let rows = rows.iter().map(|row| RowReader { table: TABLE, row });
+        rows.map(|row| Ok((row.unsigned("nonce")?, row.int("block")?.try_into().ok()))).collect()
+    }
+
+    /// The first 1024 such transactions with these nonces, by nonce, oldest first.
+    ///
+    /// # Errors
+    /// The database cannot be read or a row is damaged.
+    pub async fn open_l1_txs(
+        &self,
+        sender: Address,
+        nonces: RangeInclusive<u64>,
     ) -> Result<Vec<L1TxRow>, StoreError> {
-        let nonce = to_sql("nonce", nonce)?;
-        let clause = "WHERE sender = ? AND nonce >= ? AND state <= 2 ORDER BY nonce, id LIMIT 1024";
-        self.l1_txs(clause, |query| query.bind(sender.to_vec()).bind(nonce)).await
+        let first = to_sql("nonce", *nonces.start())?;
+        let last = i64::try_from(*nonces.end()).unwrap_or(i64::MAX);
+        let clause = "WHERE sender = ? AND nonce BETWEEN ? AND ? AND state <= 2 ORDER BY nonce, id LIMIT 1024";
+        self.l1_txs(clause, |query| query.bind(sender.to_vec()).bind(first).bind(last)).await
     }
 
     /// The newest 1024 transactions for a purpose, newest first.

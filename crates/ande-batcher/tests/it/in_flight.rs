@@ -21,7 +21,7 @@ async fn waiting(data: DataChoice) -> (Cluster, Vec<L1TxRow>) {
     cluster.blocks(16).await;
     let node = &cluster.nodes[0];
     eventually("the fourth is certified", async || node.row(4).await?.qc).await;
-    let sent = node.store().open_l1_txs(node.validator.key.address()).await.unwrap();
+    let sent = node.store().open_l1_txs(node.validator.key.address(), 0..=u64::MAX).await.unwrap();
     assert_eq!(sent.iter().map(|row| row.state).collect::<Vec<_>>(), [L1TxState::Broadcast; 3]);
     (cluster, sent)
 }

@@ -190,7 +190,7 @@ async fn to_be_slower_than_another_poster_is_no_failure() {
     for node in &cluster.nodes {
         let key = node.validator.key.address();
         eventually("everybody has sent the batch", async || {
-            let sent = node.store().open_l1_txs(key).await.unwrap();
+            let sent = node.store().open_l1_txs(key, 0..=u64::MAX).await.unwrap();
             sent.into_iter().find(|row| row.state == L1TxState::Broadcast)
         })
         .await;

@@ -61,7 +61,8 @@ async fn relay(
     cluster.blocks(blocks).await;
     let (node, client) = (&cluster.nodes[0], cluster.l1.client());
     let seen = eventually("the batch is in the pool", async || {
-        let sent = node.store().open_l1_txs(node.validator.key.address()).await.unwrap();
+        let sent =
+            node.store().open_l1_txs(node.validator.key.address(), 0..=u64::MAX).await.unwrap();
         let sent = sent.iter().rfind(|row| {
             row.state == L1TxState::Broadcast && row.purpose.starts_with(&format!("batch:{index}:"))
         })?;

@@ -35,7 +35,8 @@ async fn large_block(blobs: usize, max_in_flight: usize) -> Cluster {
 async fn waiting(cluster: &Cluster, count: usize) -> Vec<L1TxRow> {
     let node = &cluster.nodes[0];
     eventually("transactions are under way", async || {
-        let mut rows = node.store().open_l1_txs(node.validator.key.address()).await.unwrap();
+        let mut rows =
+            node.store().open_l1_txs(node.validator.key.address(), 0..=u64::MAX).await.unwrap();
         rows.retain(|row| row.state == L1TxState::Broadcast);
         (rows.len() == count).then_some(rows)
     })

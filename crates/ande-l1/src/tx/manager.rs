@@ -198,25 +198,23 @@ impl TxManager {
     /// Marks what is mined or final and returns the open nonces.
     async fn look(&self, final_block: u64) -> Result<BTreeMap<u64, Slot>, TxError> {
         let Inner { client, store, .. } = self.inner.as_ref();
-        let rows = store.open_l1_txs(self.address()).await?;
-        if rows.is_empty() {
+        let nonces = store.open_l1_nonces(self.address()).await?;
+        if nonces.is_empty() {
             return Ok(BTreeMap::new());
         }
         // What the reader knows to be final, unless the caller knows more.
         let read = store.l1_cursor().await?.map_or(0, |cursor| cursor.number);
         let final_block = final_block.max(read);
         let used = client.mined_nonce(self.address()).await?;
-        let mut slots: BTreeMap<u64, Slot> = BTreeMap::new();
-        for row in rows {
-            slots.entry(row.nonce).or_default().push(row);
-        }
         let mut open = BTreeMap::new();
-        for (nonce, slot) in slots {
+        for (nonce, mined) in nonces {
             // In a block and not final: nothing to find out, without asking for every receipt.
-            let waits = slot
-                .iter()
-                .any(|row| matches!(row.state, L1TxState::Mined { block } if block > final_block));
-            if waits && nonce < used {
+            if nonce < used && mined.is_some_and(|block| block > final_block) {
+                continue;
+            }
+            let mut slot = store.open_l1_txs(self.address(), nonce..=nonce).await?;
+            // A write whose caller stopped waiting may have closed it since.
+            if slot.is_empty() {
                 continue;
             }
             if let Some((row, receipt)) = self.mined_of(&slot).await? {
@@ -239,7 +237,6 @@ impl TxManager {
                 }
                 continue;
             }
-            let mut slot = slot;
             for row in &mut slot {
                 if matches!(row.state, L1TxState::Mined { .. }) {
                     warn!(purpose = %row.purpose, nonce, "settlement transaction fell out of the chain");

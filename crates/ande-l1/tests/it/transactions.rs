@@ -272,6 +272,26 @@ async fn an_open_nonce_is_used_for_the_next_purpose() {
 }
 
 #[tokio::test]
+async fn an_open_transaction_is_found_behind_many_that_wait_for_finality() {
+    const WAITING: u64 = 1_024;
+    let setup = Setup::new().await;
+    setup.l1.automine(false).await;
+    let manager = setup.manager(quick());
+    setup.l1.rpc("anvil_setNonce", (manager.address(), U256::from(WAITING))).await;
+    setup.l1.mine(1).await;
+    given_up(&setup, &manager, "open", &setup.approve(5)).await;
+    let open = setup.broadcast("open").await;
+    for nonce in 0..WAITING {
+        let (hash, state) = (U256::from(nonce).into(), L1TxState::Mined { block: 1 });
+        setup.store.put_l1_tx(&L1TxRow { nonce, hash, state, ..open.clone() }).await.unwrap();
+    }
+    setup.l1.rpc("anvil_dropTransaction", (open.hash,)).await;
+    manager.reconcile(0).await.unwrap();
+    setup.l1.mine(1).await;
+    assert_eq!(setup.allowance().await, 5);
+}
+
+#[tokio::test]
 async fn a_foreign_transaction_costs_a_nonce_and_nothing_else() {
     let setup = Setup::new().await;
     setup.l1.automine(false).await;
@@ -620,7 +640,7 @@ async fn what_no_pool_has_taken_gives_its_nonce_away_at_the_usual_fees() {
         offered.push((row.nonce, envelope.max_fee_per_gas()));
     }
     assert_eq!(offered, [offered[0]; 3]);
-    assert_eq!(setup.store.open_l1_txs(manager.address()).await.unwrap().len(), 1);
+    assert_eq!(setup.store.open_l1_txs(manager.address(), 0..=u64::MAX).await.unwrap().len(), 1);
     pool.tell(Lie::None);
     let outcome = setup.manager_over(&pool, quick()).send("call", &nothing(None)).await.unwrap();
     assert_eq!(outcome.nonce, 0);

@@ -156,7 +156,7 @@ async fn settlement_transactions_are_kept_through_replacements() {
     store.close().await;
 
     let store = open(dir.path()).await;
-    let open_rows = store.open_l1_txs(sender).await.unwrap();
+    let open_rows = store.open_l1_txs(sender, 0..=u64::MAX).await.unwrap();
     let states: Vec<_> = open_rows.iter().map(|row| (row.id, row.state)).collect();
     assert_eq!(
         states,
@@ -167,11 +167,14 @@ async fn settlement_transactions_are_kept_through_replacements() {
         ]
     );
     assert_eq!(open_rows[1].raw, l1_tx(5, 2).raw);
+    assert_eq!(store.open_l1_txs(sender, 5..=5).await.unwrap(), open_rows[..2]);
+    assert_eq!(store.open_l1_nonces(sender).await.unwrap(), [(5, Some(12)), (6, None)].into());
     store.set_l1_tx_state(bumped, L1TxState::Final).await.unwrap();
     store.set_l1_tx_state(bumped, L1TxState::Final).await.expect("the same again");
     store.set_l1_tx_state(first, L1TxState::Replaced).await.unwrap();
     store.set_l1_tx_state(next, L1TxState::Dropped).await.unwrap();
-    assert!(store.open_l1_txs(sender).await.unwrap().is_empty());
+    assert!(store.open_l1_txs(sender, 0..=u64::MAX).await.unwrap().is_empty());
+    assert!(store.open_l1_nonces(sender).await.unwrap().is_empty());
     let late = store.set_l1_tx_state(bumped, L1TxState::Dropped).await.unwrap_err();
     assert!(matches!(late, StoreError::NonceUsed { nonce: 5, .. }), "{late}");
     let rival = store.put_l1_tx(&l1_tx(5, 9)).await.unwrap_err();
