@@ -1,8 +1,8 @@
 //! The data of batches in blobs: computed by the poster, checked by who signs, read back by all.
 
-use std::{collections::VecDeque, sync::Arc};
+use std::{collections::VecDeque, io, sync::Arc};
 
-use alloy_primitives::{B256, Bytes, keccak256};
+use alloy_primitives::{B256, Bytes};
 use ande_batch::{from_blobs, to_blobs};
 use ande_l1::{BlobBundle, BlobForm, CommitmentAndProof, KzgError};
 use ande_primitives::DaPointer;
@@ -12,12 +12,32 @@ use crate::{BatcherError, MAX_IN_FLIGHT, background};
 
 type Computed = Result<BlobBundle, String>;
 
-/// The blobs of the data posted last, and those being computed, which takes up to seconds. A
-/// computation goes on when nobody waits for it any more.
+/// A computation, which ends with its next blob when this is dropped.
+#[derive(Debug)]
+struct Running {
+    index: u64,
+    data: Bytes,
+    result: oneshot::Receiver<Computed>,
+}
+
+impl Running {
+    fn start(index: u64, data: &Bytes, form: BlobForm) -> io::Result<Self> {
+        // Seconds of a core, which a busy machine would not leave over for minutes.
+        let (set_up, input) = (move || form.make_tables(), data.clone());
+        let result = background::start(set_up, move |is_wanted| {
+            let blobs = to_blobs(&input).map_err(|error| error.to_string())?;
+            BlobBundle::compute_while(blobs, form, is_wanted).map_err(|error| error.to_string())
+        })?;
+        Ok(Self { index, data: data.clone(), result })
+    }
+}
+
+/// The blobs of the batches under way, and those being computed, which takes up to seconds. A
+/// computation goes on when nobody waits for it, until another begins or its batch is accepted.
 #[derive(Debug, Default)]
 pub(crate) struct BlobBundles {
-    last: VecDeque<(B256, Arc<BlobBundle>)>,
-    running: Option<(B256, oneshot::Receiver<Computed>)>,
+    last: VecDeque<(u64, Bytes, Arc<BlobBundle>)>,
+    running: Option<Running>,
 }
 
 impl BlobBundles {
@@ -28,36 +48,28 @@ impl BlobBundles {
         data: &Bytes,
         form: BlobForm,
     ) -> Result<Arc<BlobBundle>, BatcherError> {
-        let key = keccak256(data);
-        if let Some((_, bundle)) = self.last.iter().find(|(known, _)| *known == key) {
+        if let Some((.., bundle)) = self.last.iter().find(|(_, known, _)| known == data) {
             return Ok(Arc::clone(bundle));
         }
-        if self.running.as_ref().is_none_or(|(running, _)| *running != key) {
-            let data = data.clone();
-            // Seconds of a core, which a busy machine would not leave over for minutes.
-            let set_up = move || form.make_tables();
-            let computation = background::start(set_up, move || {
-                let blobs = to_blobs(&data).map_err(|error| error.to_string())?;
-                BlobBundle::compute(blobs, form).map_err(|error| error.to_string())
-            });
-            let computation = computation.map_err(|error| BatcherError::Blobs {
-                index,
-                reason: format!("no thread for them: {error}"),
-            })?;
-            self.running = Some((key, computation));
-        }
-        let computed = match &mut self.running {
-            Some((_, computation)) => computation.await,
-            None => return Err(BatcherError::Blobs { index, reason: "not computed".to_owned() }),
+        let failed = |reason| BatcherError::Blobs { index, reason };
+        let running = match self.running.take().filter(|it| it.data == *data) {
+            Some(running) => running,
+            None => Running::start(index, data, form)
+                .map_err(|error| failed(format!("no thread for them: {error}")))?,
         };
+        let computed = (&mut self.running.insert(running).result).await;
         self.running = None;
-        let bundle = computed
-            .unwrap_or_else(|_| Err("interrupted".to_owned()))
-            .map_err(|reason| BatcherError::Blobs { index, reason })?;
-        let bundle = Arc::new(bundle);
+        let computed = computed.unwrap_or_else(|_| Err("interrupted".to_owned()));
+        let bundle = Arc::new(computed.map_err(failed)?);
         self.last.truncate(MAX_IN_FLIGHT);
-        self.last.push_front((key, Arc::clone(&bundle)));
+        self.last.push_front((index, data.clone(), Arc::clone(&bundle)));
         Ok(bundle)
+    }
+
+    /// Forgets the blobs of batches that are accepted.
+    pub(crate) fn forget_up_to(&mut self, accepted: u64) {
+        self.running.take_if(|it| it.index <= accepted);
+        self.last.retain(|(index, ..)| *index > accepted);
     }
 }
 
@@ -115,6 +127,19 @@ mod tests {
 
     fn bundle(data: &[u8]) -> BlobBundle {
         BlobBundle::compute(to_blobs(data).unwrap(), BlobForm::Eip4844).unwrap()
+    }
+
+    #[tokio::test]
+    async fn blobs_are_kept_until_their_batch_is_accepted() {
+        let (mut bundles, data) = (BlobBundles::default(), Bytes::from_static(b"data"));
+        let bundle = Arc::downgrade(&bundles.of(1, &data, BlobForm::Eip4844).await.unwrap());
+        let (computation, result) = oneshot::channel();
+        bundles.running = Some(Running { index: 2, data, result });
+        let kept = [0, 1, 2].map(|accepted| {
+            bundles.forget_up_to(accepted);
+            (bundle.upgrade().is_some(), !computation.is_closed())
+        });
+        assert_eq!(kept, [(true, true), (false, true), (false, false)]);
     }
 
     #[test]

@@ -70,6 +70,7 @@ impl Poster {
         let index = tip.index + 1;
         let accepted = self.queued.extract_if(..index, |_| true).count();
         self.metrics.settlement_included.inc_by(accepted as u64);
+        self.preparer.bundles.get_mut().forget_up_to(tip.index);
         let store = self.ledger.store();
         let Some(BatchSummary { header, da, created_at_ms, .. }) =
             store.batch_summary(index).await?
@@ -99,7 +100,18 @@ impl Poster {
         if rank > 0 {
             info!(batch = index, rank, "taking over a batch that was not posted");
         }
-        let Some((row, bundle)) = self.preparer.placed(row, &set).await? else { return Ok(false) };
+        let placed = tokio::select! {
+            placed = self.preparer.placed(row, &set) => placed?,
+            // Blobs can take longer than another poster needs, and the next batch may be this node's.
+            () = self.submitter.until_accepted(index) => {
+                if !self.queued.contains(&index) {
+                    info!(batch = index, "batch is accepted, its data is not needed from here");
+                    self.metrics.contract_already_known.inc();
+                }
+                return Ok(false);
+            }
+        };
+        let Some((row, bundle)) = placed else { return Ok(false) };
         let row = self.preparer.certified(row, &set, &view, bundle.as_deref()).await?;
         let Some(row) = row else { return Ok(true) };
         let posted = self.post(&row, bundle.as_ref()).await.inspect_err(|_| {

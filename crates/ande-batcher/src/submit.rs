@@ -181,10 +181,8 @@ impl Submitter {
         let index = row.header.batch_index;
         let content = row.header.content_hash();
         self.note_submitted(row).await?;
-        let mut view = self.view.clone();
-        // Gives no guard back: one that lives across the match would pin this task to its thread.
         let accepted = async {
-            let _ = view.wait_for(|view| view.tip.is_some_and(|tip| tip.index >= index)).await;
+            self.until_accepted(index).await;
             // Mostly it is the own one, whose receipt comes at any moment.
             tokio::time::sleep(self.transactions.poll_interval() + OWN_RECEIPT).await;
         };
@@ -235,8 +233,12 @@ impl Submitter {
 
     /// The reader sees the block a moment later; until then the batch would look unposted.
     async fn wait_for_view(&self, index: u64) {
+        let _ = tokio::time::timeout(MAX_UNSEEN, self.until_accepted(index)).await;
+    }
+
+    /// Resolves when the reader sees a batch accepted, or has ended.
+    pub(crate) async fn until_accepted(&self, index: u64) {
         let mut view = self.view.clone();
-        let seen = view.wait_for(|view| view.tip.is_some_and(|tip| tip.index >= index));
-        let _ = tokio::time::timeout(MAX_UNSEEN, seen).await;
+        let _ = view.wait_for(|view| view.tip.is_some_and(|tip| tip.index >= index)).await;
     }
 }

@@ -26,6 +26,9 @@ static BLOBS: LazyLock<Context> = LazyLock::new(Context::default);
 /// Why blobs have no commitment, or another than claimed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KzgError {
+    /// Who asked for the proofs has given them up.
+    #[error("the proofs are no longer wanted")]
+    Unwanted,
     /// Not a blob or not a point.
     #[error("malformed blob, commitment or proof: {0}")]
     Malformed(String),

@@ -1,13 +1,24 @@
 //! Batches whose data is on Celestia, on a real settlement chain.
 
+use std::{
+    future::pending,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::SeqCst},
+    },
+    time::Duration,
+};
+
 use alloy_primitives::{B256, Bytes};
 use ande_batch::decode;
 use ande_batcher::{BatcherConfig, DataChoice};
 use ande_celestia::test_support::{Fault, LocalNode};
+use ande_consensus::{DataLayer, DataLayerError};
 use ande_l1::test_support::eventually;
 use ande_peer::PeerRefusal;
 use ande_primitives::{Block, DaKind, DaPointer, Height};
 use ande_store::BatchState;
+use async_trait::async_trait;
 
 use crate::common::{Cluster, celestia_layer, config, history::history, log, on_celestia, request};
 
@@ -153,4 +164,50 @@ async fn only_data_that_was_read_there_is_signed_for() {
     }
     ask(1, request(&row, good, Bytes::new(), 0)).await.unwrap();
     ask(2, request(&row, good, Bytes::new(), 0)).await.unwrap();
+}
+
+/// Says that it was asked, and never answers.
+#[derive(Debug, Default)]
+struct Stuck(AtomicBool);
+
+#[async_trait]
+impl DataLayer for Stuck {
+    async fn height(&self) -> Result<u64, DataLayerError> {
+        self.0.store(true, SeqCst);
+        pending().await
+    }
+
+    async fn find(&self, _: &Bytes, _: u64, _: u64) -> Result<Option<DaPointer>, DataLayerError> {
+        pending().await
+    }
+
+    async fn put(&self, _: &Bytes, _: u64) -> Result<DaPointer, DataLayerError> {
+        pending().await
+    }
+
+    async fn get(&self, _: &DaPointer) -> Result<Bytes, DataLayerError> {
+        pending().await
+    }
+}
+
+#[tokio::test]
+async fn a_poster_leaves_the_data_of_a_batch_that_another_has_posted() {
+    log();
+    let mut cluster = Cluster::start(4, config()).await;
+    let (slow, layer) = (cluster.proposer(4).await, Arc::new(Stuck::default()));
+    cluster.nodes[slow].stop().await;
+    cluster.nodes[slow].config.data = DataChoice::Celestia;
+    cluster.nodes[slow].layer = Some(layer.clone());
+    cluster.restart(slow).await;
+    cluster.blocks(4).await;
+    eventually("it has begun", async || layer.0.load(SeqCst).then_some(())).await;
+
+    let quick = (slow + 1) % 4;
+    cluster.nodes[quick].stop().await;
+    cluster.nodes[quick].config.takeover = Duration::from_millis(100);
+    cluster.restart(quick).await;
+    let metrics = &cluster.nodes[slow].running.as_ref().unwrap().metrics;
+    eventually("it has left", async || (metrics.contract_already_known.get() == 1).then_some(()))
+        .await;
+    assert_eq!((cluster.tip().await, metrics.post_failures.get()), (1, 0));
 }

@@ -98,7 +98,22 @@ impl BlobBundle {
     /// # Errors
     /// [`KzgError::Malformed`] when an element of a blob is none.
     pub fn compute(blobs: Vec<Blob>, form: BlobForm) -> Result<Self, KzgError> {
+        Self::compute_while(blobs, form, &|| true)
+    }
+
+    /// The same, asking before each blob whether the result `is_wanted`.
+    ///
+    /// # Errors
+    /// Also [`KzgError::Unwanted`].
+    pub fn compute_while(
+        blobs: Vec<Blob>,
+        form: BlobForm,
+        is_wanted: &(dyn Fn() -> bool + Sync),
+    ) -> Result<Self, KzgError> {
         let prove = |blob| {
+            if !is_wanted() {
+                return Err(KzgError::Unwanted);
+            }
             let Proved { commitment, proof, cells } =
                 ande_kzg::commit_and_prove(blob, form == BlobForm::Eip7594)?;
             Ok((CommitmentAndProof { commitment, proof }, cells))
@@ -241,6 +256,8 @@ mod tests {
         let bad = Blob::repeat_byte(0xff);
         assert!(matches!(BlobBundle::hash_of(&bad), Err(KzgError::Malformed(_))));
         assert!(BlobBundle::compute(vec![bad], BlobForm::Eip4844).is_err());
+        let unwanted = BlobBundle::compute_while(vec![bad], BlobForm::Eip4844, &|| false);
+        assert!(matches!(unwanted, Err(KzgError::Unwanted)), "it is not even read");
     }
 
     #[test]
