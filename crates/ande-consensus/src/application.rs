@@ -105,6 +105,11 @@ pub struct Turn {
 }
 
 impl Turn {
+    /// Percent of the propose timeout that building should take at most: the others have to get and execute the block too.
+    pub const BUILD_PERCENT: u32 = 40;
+    /// After so many times that, building is given up. Until then a late block may still get its votes.
+    pub const OVERTIME: u32 = 2;
+
     /// Skip count that the block's header must carry.
     #[must_use]
     pub const fn skip(&self) -> Skip {
@@ -166,8 +171,8 @@ pub trait Application: Send + Sync + 'static {
     fn paused(&self) -> watch::Receiver<bool>;
 
     /// Builds the block of a turn by executing it. Durable before it is returned; the same turn
-    /// gives the same block, also after a restart. It should take half of the time until the `deadline`
-    /// at most: the others have to get and execute the block too.
+    /// gives the same block, also after a restart. The engine drops the call at the `deadline`, which
+    /// includes [`Turn::OVERTIME`].
     async fn build(&self, turn: &Turn, deadline: Instant) -> Result<Block, AppError>;
 
     /// Judges a candidate by executing it on its parent. A valid candidate is stored before this

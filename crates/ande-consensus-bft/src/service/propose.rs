@@ -30,8 +30,6 @@ use crate::{
     wire::{CHUNK_BYTES, Init, ProposalPart, StreamKey},
 };
 
-/// Part of the propose timeout after which building is given up. Until then a late block may still get its votes.
-const BUILD_SHARE: f64 = 0.8;
 /// Longest wait of a proposer that was called for the work to arrive.
 const MAX_GRACE: Duration = Duration::from_millis(250);
 
@@ -51,7 +49,7 @@ impl Service {
         if self.is_too_late_for(height) || is_paused && self.is_decided_by_others(height) {
             return;
         }
-        let deadline = Instant::now() + timeout.mul_f64(BUILD_SHARE);
+        let deadline = Instant::now() + timeout / 100 * Turn::BUILD_PERCENT * Turn::OVERTIME;
         let Some(running) = self.state.open(height) else {
             return;
         };

@@ -181,9 +181,11 @@ impl Checker {
                  block of the client is judged before it is proposed"
             ));
         }
-        if build_ms.saturating_mul(5) >= propose_ms.saturating_mul(2) || build_ms >= 15_000 {
+        let percent = u64::from(ande_consensus::Turn::BUILD_PERCENT);
+        if build_ms.saturating_mul(100) >= propose_ms.saturating_mul(percent) || build_ms >= 15_000
+        {
             self.remarks.push(format!(
-                "with execution_client.build_timeout_ms = {build_ms} a slow client leaves no time for a block: a proposer plans 40 % of \
+                "with execution_client.build_timeout_ms = {build_ms} a slow client leaves no time for a block: a proposer plans {percent} % of \
                  consensus.propose_timeout_ms = {propose_ms} to build, and a block that took 15 s gets no votes"
             ));
         }

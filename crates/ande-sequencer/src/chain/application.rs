@@ -156,7 +156,7 @@ impl Chain {
 
 async fn timed<T>(durations: &Histogram, step: impl Future<Output = T>) -> T {
     let start = Instant::now();
-    let result = step.await;
-    durations.observe(start.elapsed());
-    result
+    // Also when it is given up: those are the slowest.
+    scopeguard::defer!(durations.observe(start.elapsed()));
+    step.await
 }

@@ -10,6 +10,7 @@ use ande_execution::{Attributes, Payload};
 use ande_failpoint::failpoint;
 use ande_forks::Fork;
 use ande_primitives::{Block, Header};
+use scopeguard::ScopeGuard;
 use tracing::{debug, warn};
 
 use super::{
@@ -56,15 +57,19 @@ impl Chain {
         Ok(candidate.block)
     }
 
-    /// Builds a new block, and learns how large the next may be.
+    /// Builds a new block, and learns how large the next may be, also when the engine gives it up.
     async fn build_until(&self, turn: &Turn, deadline: Instant) -> Result<Block, AppError> {
         let pace = Pace::of(turn, deadline, *self.timely_bytes.lock());
-        let building = tokio::time::timeout_at(deadline.into(), self.build_new(turn, pace));
-        let block = building.await.ok().transpose()?;
-        let at_most = || self.room(pace).min(self.parts.pool.status().bytes);
-        let bytes = block.as_ref().map_or_else(at_most, |it| it.transactions.length());
-        self.timely_bytes.lock().note(turn.round, bytes, pace.took());
-        block.ok_or_else(|| AppError::Unavailable("building took longer than the round".into()))
+        let note = |bytes| self.timely_bytes.lock().note(turn.round, bytes, pace.took());
+        let unfinished = scopeguard::guard((), |()| {
+            if Instant::now() >= deadline {
+                note(self.room(pace).min(self.parts.pool.status().bytes));
+            }
+        });
+        let block = self.build_new(turn, pace).await?;
+        ScopeGuard::into_inner(unfinished);
+        note(block.transactions.length());
+        Ok(block)
     }
 
     async fn build_new(&self, turn: &Turn, pace: Pace) -> Result<Block, AppError> {

@@ -20,7 +20,8 @@ const WHOLE_BYTES: usize = 16_000_000;
 const LEAST_BYTES: usize = MAX_TRANSACTION_BYTES + 8;
 /// Of the time for a block, the part that one of [`TimelyBytes`] should take.
 const AIM: f64 = 0.75;
-/// These grow at least by one in so many with each block in time: its size may not be what takes the time.
+/// These grow at least by one in so many with each block in time: its size may not be what takes the time. At most they
+/// double: one quick block says little.
 const GROWTH: usize = 16;
 
 /// Bytes of transactions that this node can build a block of in time; any, until it was late. The clock ends only the
@@ -41,7 +42,8 @@ impl TimelyBytes {
             info!(bytes, next_bytes = self.0, "building was slow, the next blocks are limited");
         } else if !is_late && round == Round(0) {
             // In later rounds the node is quicker, since it has finished with the block before.
-            self.0 = fitting.max(self.0.saturating_add(self.0 / GROWTH));
+            self.0 =
+                fitting.clamp(self.0.saturating_add(self.0 / GROWTH), self.0.saturating_mul(2));
         }
     }
 }
@@ -67,7 +69,7 @@ impl Pace {
         let begun = Instant::now();
         Self {
             begun,
-            planned: deadline.saturating_duration_since(begun) / 2,
+            planned: deadline.saturating_duration_since(begun) / Turn::OVERTIME,
             gas: (turn.round >= CAUTIOUS_ROUND).then_some(QUICK_GAS),
             bytes: bytes.min(timely.0),
         }
@@ -115,7 +117,8 @@ mod tests {
         assert_eq!(blocks(&mut timely, 3, |_| 0.99), [FULL; 3]);
         let slow = blocks(&mut timely, 50, |bytes| bytes as f64 / 500_000.0);
         assert!(slow[1..].iter().all(|bytes| (370_000..540_000).contains(bytes)), "{slow:?}");
-        assert_eq!(blocks(&mut timely, 2, |bytes| bytes as f64 / 4_000_000.0)[1], FULL);
+        let quick = blocks(&mut timely, 4, |bytes| bytes as f64 / 4_000_000.0);
+        assert_eq!([quick[1], quick[3]], [2 * quick[0], FULL]);
     }
 
     #[test]

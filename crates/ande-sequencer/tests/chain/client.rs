@@ -277,8 +277,9 @@ async fn after_a_block_that_took_too_long_the_next_are_smaller_and_grow_again() 
     }
     let turn = Turn { start: proposer.chain.start_height().await.unwrap(), round: Round(0) };
     let stall = answer.lock().await;
-    let late = proposer.chain.build(&turn, Instant::now() + Duration::from_millis(200)).await;
-    assert!(late.unwrap_err().to_string().contains("took longer"));
+    let deadline = Instant::now() + Duration::from_millis(200);
+    let building = proposer.chain.build(&turn, deadline);
+    tokio::time::timeout_at(deadline.into(), building).await.unwrap_err();
     drop(stall);
     let smaller = proposer.decide().await.block.transactions.len();
     assert!((1..fitting / 2).contains(&smaller), "{smaller} of {fitting}");
