@@ -36,6 +36,7 @@ pub struct PooledTransaction {
     /// Accounts that it may delegate, each once.
     pub(crate) authorities: Box<[Address]>,
     hint: Option<Box<Hint>>,
+    is_copy: bool,
 }
 
 /// A transaction that is right in every way that needs no signature recovery.
@@ -172,6 +173,18 @@ impl PooledTransaction {
         Self { hint: hint.map(Box::new), ..self }
     }
 
+    /// Whether it came from another node, not from a client of this one.
+    #[must_use]
+    pub const fn is_copy(&self) -> bool {
+        self.is_copy
+    }
+
+    /// The same as a [copy](Self::is_copy).
+    #[must_use]
+    pub fn into_copy(self) -> Self {
+        Self { is_copy: true, ..self }
+    }
+
     /// Size in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
@@ -245,6 +258,7 @@ impl UnrecoveredTransaction {
             floor_gas: floor_gas(&tx),
             authorities: authorities(&tx, chain)?,
             hint: None,
+            is_copy: false,
             // A 64-bit and a 128-bit number: only the sum can overflow.
             cost: (U256::from(gas) * U256::from(max_fee_per_gas)).saturating_add(tx.value()),
         };

@@ -17,4 +17,4 @@ pub(crate) use gossip_horizon::GossipHorizon;
 pub use gossip_pace::GossipPace;
 pub use peer_directory::PeerDirectory;
 pub(crate) use peer_quota::{PeerQuotas, Worth};
-pub(crate) use regossip::{Regossip, for_peers};
+pub(crate) use regossip::Regossip;

@@ -4,6 +4,9 @@
 //! stays. The later ones of its sender are then likely to be missing elsewhere too. Where a load balancer has dealt them
 //! to several nodes, they wait behind gaps on each; sent only when they could be in a block, they would get there one at
 //! a time. So they go along with the one that stays. While blocks have room they also go by themselves, a few times.
+//!
+//! When a block is late, every node has the same transactions that stay. So each sends those of its own clients, and they
+//! take turns with their copies: otherwise the cost for one node would grow with the number of all.
 
 use std::{ops::RangeInclusive, sync::Arc, time::Duration};
 
@@ -23,6 +26,8 @@ const MAX_SENT_BYTES: usize = 8 * MAX_BYTES;
 const QUEUED_BYTES: usize = 16 << 10;
 /// The looks at such a transaction that send it.
 const QUEUED_LOOKS: [u8; 2] = [2, 4];
+/// Peers from which a node gets a copy again at one look, on average.
+const COPIES: usize = 3;
 /// Time after which a look no longer waits for blocks.
 const STALLED: Duration = Duration::from_secs(3);
 
@@ -35,9 +40,16 @@ pub(crate) struct Regossip {
     is_ignored: bool,
     /// Looks in a row at transactions behind gaps.
     queued: B256Map<u8>,
+    /// Counts the looks.
+    turn: usize,
 }
 
 impl Regossip {
+    /// Nodes should differ in their first `turn`.
+    pub(crate) fn new(turn: u16) -> Self {
+        Self { turn: turn.into(), ..Self::default() }
+    }
+
     /// Whether to look again, after this time and so many blocks. The first may have been built before the last look; and
     /// blocks that are late because all are busy would only get later.
     pub(crate) fn is_due(block_time: Duration, time: Duration, blocks: u64) -> bool {
@@ -51,6 +63,7 @@ impl Regossip {
         pool: &Pool,
         block: BlockRoom,
         next_blocks: usize,
+        peers: usize,
         may_follow: impl Fn(&B256) -> bool,
     ) -> Vec<Bytes> {
         let wanted = if self.is_ignored { usize::MAX } else { next_blocks };
@@ -71,12 +84,10 @@ impl Regossip {
             let others = pool.senders().filter(|it| !senders.contains(it));
             later.extend(self.due_of_queued(others.flat_map(behind_gap)));
         }
-        let mut bytes = 0;
-        let fitting = stayed.chain(later).take_while(|it| {
-            bytes += it.size();
-            bytes <= MAX_BYTES
-        });
-        fitting.map(|it| it.raw().clone()).collect()
+        self.turn += 1;
+        let sends_copies = self.turn.is_multiple_of(peers.div_ceil(COPIES).max(1));
+        let due = stayed.chain(later).filter(|it| sends_copies || !it.is_copy());
+        for_peers(due.map(|it| it.raw().clone()), peers).collect()
     }
 
     fn due_of_queued<'a>(
@@ -97,12 +108,12 @@ impl Regossip {
 }
 
 /// The first of these transactions that so many peers get, at least one.
-pub(crate) fn for_peers(due: Vec<Bytes>, peers: usize) -> impl Iterator<Item = Bytes> {
-    let mut sent = 0;
+fn for_peers(due: impl IntoIterator<Item = Bytes>, peers: usize) -> impl Iterator<Item = Bytes> {
+    let (mut sent, room) = (0, MAX_BYTES.min(MAX_SENT_BYTES / peers.max(1)));
     due.into_iter().take_while(move |raw| {
         let is_first = sent == 0;
-        sent += raw.len() * peers;
-        is_first || sent <= MAX_SENT_BYTES
+        sent += raw.len();
+        is_first || sent <= room
     })
 }
 
@@ -157,10 +168,31 @@ mod tests {
         let sent =
             |bytes, count, peers| for_peers(vec![vec![0; bytes].into(); count], peers).count();
         assert_eq!(
-            [0, 3, 8, 256].map(|peers| sent(1_024, 1_024, peers)),
+            [0, 3, 8, 256].map(|peers| sent(1_024, 2_000, peers)),
             [1_024, 1_024, 1_024, 32]
         );
         assert_eq!(sent(128 << 10, 8, 256), 1);
+    }
+
+    #[test]
+    fn a_node_always_sends_what_its_clients_brought_and_copies_in_turn() {
+        let (own, copy) = (transaction(1, 0), transaction(2, 0).into_copy());
+        let mut pool = pool_of([(1, 0)]);
+        pool.insert(copy.clone(), Duration::ZERO).unwrap();
+        for peers in [3, 30, 99] {
+            let mut nodes: Vec<_> = (0..peers as u16).map(Regossip::new).collect();
+            let mut look = || -> Vec<_> {
+                nodes.iter_mut().map(|it| it.look(&pool, BLOCK, 0, peers, |_| true)).collect()
+            };
+            look();
+            let looks: Vec<_> = (0..peers / COPIES).map(|_| look()).collect();
+            for sent in &looks {
+                let senders = |raw| sent.iter().filter(|it| it.contains(raw)).count();
+                assert_eq!([own.raw(), copy.raw()].map(senders), [peers, COPIES]);
+            }
+            let had_turn = |node: usize| looks.iter().any(|sent| sent[node].contains(copy.raw()));
+            assert!((0..peers).all(had_turn));
+        }
     }
 
     #[test]
@@ -168,7 +200,7 @@ mod tests {
         let pool = pool_of([(1, 0), (1, 2), (1, 5), (1, 9)]);
         let too_far = transaction(1, 9).hash();
         let mut regossip = Regossip::default();
-        let mut look = || regossip.look(&pool, BLOCK, 0, |hash| *hash != too_far);
+        let mut look = || regossip.look(&pool, BLOCK, 0, 3, |hash| *hash != too_far);
         assert!(look().is_empty(), "nothing has stayed yet");
         assert_eq!(look(), [0, 2, 5].map(|nonce| transaction(1, nonce).raw().clone()));
     }
@@ -177,7 +209,7 @@ mod tests {
     fn what_waits_behind_a_gap_goes_twice_by_itself_while_blocks_have_room() {
         let sent = |pool: Pool| {
             let mut regossip = Regossip::default();
-            [(); 6].map(|()| regossip.look(&pool, BLOCK, 0, |_| true))
+            [(); 6].map(|()| regossip.look(&pool, BLOCK, 0, 3, |_| true))
         };
         let waiting = transaction(255, 3);
         let times = |ready| {
@@ -196,7 +228,7 @@ mod tests {
             let (mut pool, mut regossip) =
                 (pool_of((0..250).map(|it| (it, 0))), Regossip::default());
             let counts = [0, 1, 2, 3].map(|first| {
-                let count = regossip.look(&pool, BLOCK, 2, |_| true).len();
+                let count = regossip.look(&pool, BLOCK, 2, 3, |_| true).len();
                 if is_taken {
                     pool.remove_included(&[transaction(first, 0).hash()]);
                 }

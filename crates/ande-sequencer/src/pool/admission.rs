@@ -197,6 +197,7 @@ impl TransactionPool {
         let mut checked = Vec::with_capacity(fresh.len());
         for (arrival, recovered) in fresh.into_iter().zip(recovered) {
             match recovered {
+                Ok(copy) if origin == Origin::Peer => checked.push((arrival, copy.into_copy())),
                 Ok(transaction) => checked.push((arrival, transaction)),
                 Err(error) => outcomes[arrival.place] = Err(error.into()),
             }

@@ -20,7 +20,7 @@ use super::{
     inclusion::Inclusion,
     submit_queue::SubmitQueue,
 };
-use crate::network::{Gossip, PeerQuotas, Regossip, Worth, for_peers};
+use crate::network::{Gossip, PeerQuotas, Regossip, Worth};
 
 /// Time between two looks for what the other validators lack.
 const REGOSSIP_INTERVAL: Duration = Duration::from_secs(1);
@@ -57,7 +57,7 @@ impl Ingress {
     /// Sends transactions whose turn has come near, until `shutdown`. Those that a block should have
     /// taken by now are sent again: the others may have restarted or been unreachable.
     pub async fn regossip(self: Arc<Self>, block_time: Duration, shutdown: CancellationToken) {
-        let (mut regossip, mut since) = (Regossip::default(), Instant::now());
+        let (mut regossip, mut since) = (Regossip::new(rand::random()), Instant::now());
         let mut seen = self.pool.store.latest();
         loop {
             tokio::select! {
@@ -71,7 +71,7 @@ impl Ingress {
             if !Regossip::is_due(block_time, since.elapsed(), latest.0.saturating_sub(seen.0)) {
                 continue;
             }
-            for raw in for_peers(self.pool.due_again(&mut regossip), self.gossip.peers()) {
+            for raw in self.pool.due_again(&mut regossip, self.gossip.peers()) {
                 self.gossip.push(raw, false);
             }
             (since, seen) = (Instant::now(), latest);

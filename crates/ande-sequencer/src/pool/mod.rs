@@ -274,11 +274,11 @@ impl TransactionPool {
     }
 
     /// The transactions that the other validators seem to lack.
-    pub(crate) fn due_again(&self, regossip: &mut Regossip) -> Vec<Bytes> {
+    pub(crate) fn due_again(&self, regossip: &mut Regossip, peers: usize) -> Vec<Bytes> {
         let Held { pool, gossip_horizon, journaling, .. } = &*self.held.lock();
         let may_follow =
             |hash: &B256| !journaling.contains_key(hash) && gossip_horizon.covers(pool, hash);
-        regossip.look(pool, self.room, gossip_horizon.next_blocks(), may_follow)
+        regossip.look(pool, self.room, gossip_horizon.next_blocks(), peers, may_follow)
     }
 
     pub(crate) fn count_dropped(&self, reason: &'static str, count: usize) {

@@ -144,6 +144,11 @@ async fn only_a_node_that_takes_hints_gets_them_and_both_find_the_same_signers()
     }
     wait_pending(&nodes, 240).await;
     assert_eq!(nodes.each_ref().map(pooled), [signed(0..240), signed(0..240)]);
+    for (node, of_other) in nodes.iter().zip([120..240, 0..120]) {
+        let copies = node.pool.best_for(node.pool.room_within(usize::MAX), |it| it.is_copy());
+        let copies: BTreeSet<_> = copies.iter().map(|it| (it.sender(), it.raw().clone())).collect();
+        assert_eq!(copies, signed(of_other));
+    }
     let has_confirmed = nodes.map(|node| node.metrics.gossip_confirmed.get() > 0);
     assert_eq!(has_confirmed, [false, Hint::is_supported()]);
 }
