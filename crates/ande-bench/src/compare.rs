@@ -14,7 +14,7 @@ use eyre::{ContextCompat as _, Result, bail};
 use crate::{
     drive::{Drive, Outcome, drive},
     options::Options,
-    process::load_average,
+    process::{Usage, load_average},
     recovery_rate::recovery_rate,
     report::{Report, Row},
     request_rate::request_rate,
@@ -79,16 +79,24 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
         let plan = options.drive(&target, batch, Some(rate))?;
         let count = usize::try_from(u64::from(rate) * options.sustained)?;
         let outcome = measure(&target, &plan, options, false, count).await;
-        let settled = target.settled().await;
+        let settled = left_to_post(&target).await;
         target.stop().await?;
-        report.settled_after_ms = Some(settled?.as_millis());
-        let outcome = outcome?;
+        let (outcome, (time, cpu)) = (outcome?, settled?);
+        report.settled_after_ms = Some(time.as_millis());
+        report.settling_us = Some(cpu.as_secs_f64() * 1e6 / count as f64);
         report.memory_growth_percent = outcome.memory_growth;
         report.rows.push(Row::new(&name, "transfer", batch, Some(rate), bound()?, &outcome)?);
     }
     report.block_time = options.block_time();
     report.load_after = load_average()?;
     options.print(&report)
+}
+
+/// The time until all blocks are posted, and the processor time of the nodes meanwhile.
+async fn left_to_post(target: &Target) -> Result<(Duration, Duration)> {
+    let before = Usage::of_all(&target.pids())?.cpu;
+    let time = target.settled().await?;
+    Ok((time, Usage::of_all(&target.pids())?.cpu.saturating_sub(before)))
 }
 
 /// Signs so many transactions, sends them, and says what came of it.

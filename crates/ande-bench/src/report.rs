@@ -106,6 +106,8 @@ pub(crate) struct Report {
     pub(crate) block_time: Duration,
     /// From the last block of the steady load until the settlement chain accepted all of it.
     pub(crate) settled_after_ms: Option<u128>,
+    /// Processor time of the nodes meanwhile, for each transaction of that load. Its row leaves it out.
+    pub(crate) settling_us: Option<f64>,
     /// Of the nodes under the steady load.
     pub(crate) memory_growth_percent: Option<Growth>,
     /// Measurements in their order.
@@ -173,8 +175,11 @@ impl fmt::Display for Report {
         self.write_stages(f)?;
         self.write_steps(f, "Steps of a block", |row| &row.steps_us)?;
         self.write_steps(f, "Their serial part", |row| &row.serial_us)?;
-        if let Some(ms) = self.settled_after_ms {
-            writeln!(f, "\nall blocks of the steady load were posted {ms} ms after the last one")?;
+        if let Some((ms, us)) = self.settled_after_ms.zip(self.settling_us) {
+            writeln!(
+                f,
+                "\nall blocks of the steady load were posted {ms} ms after the last one, for {us:.1} us/tx more"
+            )?;
         }
         if let Some(growth) = self.memory_growth_percent {
             writeln!(f, "under that load memory is {growth}")?;
