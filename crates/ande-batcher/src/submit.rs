@@ -236,9 +236,12 @@ impl Submitter {
         let _ = tokio::time::timeout(MAX_UNSEEN, self.until_accepted(index)).await;
     }
 
-    /// Resolves when the reader sees a batch accepted, or has ended.
+    /// Resolves when the reader sees a batch accepted.
     pub(crate) async fn until_accepted(&self, index: u64) {
         let mut view = self.view.clone();
-        let _ = view.wait_for(|view| view.tip.is_some_and(|tip| tip.index >= index)).await;
+        if view.wait_for(|view| view.tip.is_some_and(|tip| tip.index >= index)).await.is_err() {
+            // The reader has ended, and the node ends with it.
+            std::future::pending().await
+        }
     }
 }
