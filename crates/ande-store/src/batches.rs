@@ -143,7 +143,7 @@ impl Store {
     /// The database cannot be read or a row is damaged.
     pub async fn batches(&self, from: u64, limit: usize) -> Result<Vec<BatchSummary>, StoreError> {
         let from = to_sql("batch index", from)?;
-        let limit = sql::size_to_sql(limit.min(MAX_LISTED));
+        let limit = sql::clamped(limit.min(MAX_LISTED));
         let rows = sqlx::query(sqlx::AssertSqlSafe(format!(
             "{WITHOUT_DATA} WHERE batch_index >= ? ORDER BY batch_index LIMIT ?"
         )))

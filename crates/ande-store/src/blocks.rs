@@ -9,7 +9,7 @@ use sqlx::{Row as _, SqliteConnection, SqlitePool, sqlite::SqliteRow};
 use crate::{
     Store, StoreError,
     checksum::KeyBytes,
-    sql::{RowReader, to_sql},
+    sql::{RowReader, clamped, to_sql},
 };
 
 pub(crate) const BLOCKS: &str = "blocks";
@@ -136,9 +136,7 @@ pub(crate) async fn read_range(
     max_bytes: usize,
 ) -> Result<Vec<Commit>, StoreError> {
     let doing = "read blocks";
-    // No block is above the signed range, so a higher end means "all".
-    let clamp = |height: Height| i64::try_from(height.0).unwrap_or(i64::MAX);
-    let (first, last) = (clamp(*range.start()), clamp(*range.end()));
+    let (first, last) = (clamped(range.start().0), clamped(range.end().0));
     let sizes = sqlx::query(
         "SELECT b.height AS height, length(d.body) AS size
          FROM blocks b LEFT JOIN bodies d ON d.id = b.body_id

@@ -181,7 +181,7 @@ impl Store {
         nonces: RangeInclusive<u64>,
     ) -> Result<Vec<L1TxRow>, StoreError> {
         let first = to_sql("nonce", *nonces.start())?;
-        let last = i64::try_from(*nonces.end()).unwrap_or(i64::MAX);
+        let last = sql::clamped(*nonces.end());
         let clause = "WHERE sender = ? AND nonce BETWEEN ? AND ? AND state <= 2 ORDER BY nonce, id LIMIT 1024";
         self.l1_txs(clause, |query| query.bind(sender.to_vec()).bind(first).bind(last)).await
     }
@@ -281,7 +281,7 @@ fn key(numbers: [i64; 5], hash: B256, sender: Address, purpose: &str) -> KeyByte
     numbers
         .bytes(hash.as_slice())
         .bytes(sender.as_slice())
-        .int(sql::size_to_sql(purpose.len()))
+        .int(sql::clamped(purpose.len()))
         .bytes(purpose.as_bytes())
 }
 

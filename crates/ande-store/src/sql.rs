@@ -82,9 +82,9 @@ pub(crate) fn to_sql(what: &'static str, value: u64) -> Result<i64, StoreError> 
     })
 }
 
-/// A size as SQLite stores it; no size in memory exceeds 63 bits.
-pub(crate) fn size_to_sql(value: usize) -> i64 {
-    i64::try_from(value).unwrap_or(i64::MAX)
+/// The nearest number that SQLite stores: for sizes and times, which never exceed 63 bits, and for the end of a range.
+pub(crate) fn clamped(value: impl TryInto<i64>) -> i64 {
+    value.try_into().unwrap_or(i64::MAX)
 }
 
 /// One row of a table, read with errors that name it.
@@ -140,12 +140,12 @@ impl RowReader<'_> {
 
 /// The time, for bookkeeping columns only.
 pub(crate) fn now() -> i64 {
-    i64::try_from(ande_clock::now_ms()).unwrap_or(i64::MAX)
+    clamped(ande_clock::now_ms())
 }
 
 /// Upper bound on the rows that one listing returns.
 pub(crate) fn limit_to_sql(limit: usize) -> i64 {
-    size_to_sql(limit)
+    clamped(limit)
 }
 
 /// Key of a block in its checksums.

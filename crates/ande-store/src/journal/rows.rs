@@ -45,7 +45,7 @@ pub(super) async fn insert_row<'c>(
     let mut body = Vec::new();
     let raws: Vec<&Bytes> = group.iter().map(|(_, raw)| raw).collect();
     alloy_rlp::encode_list::<_, Bytes>(&raws, &mut body);
-    let count = sql::size_to_sql(group.len());
+    let count = sql::clamped(group.len());
     let done = sqlx::query("INSERT INTO journal (count, body) VALUES (?, ?)")
         .bind(count)
         .bind(KeyBytes::new().int(count).at(TABLE).seal(body))
@@ -87,7 +87,7 @@ fn decode(row: &SqliteRow) -> Result<Vec<(B256, Bytes)>, StoreError> {
     let body = checksum.unseal(id, row.blob("body")?)?;
     let raws = Vec::<Bytes>::decode(&mut body.as_slice())
         .map_err(|error| checksum.corrupt(id, error.to_string()))?;
-    if sql::size_to_sql(raws.len()) != count {
+    if sql::clamped(raws.len()) != count {
         return Err(checksum.corrupt(id, "the number of transactions differs"));
     }
     Ok(raws.into_iter().map(|raw| (keccak256(&raw), raw)).collect())
