@@ -26,7 +26,7 @@ impl Running {
         let (set_up, input) = (move || form.make_tables(), data.clone());
         let result = background::start(set_up, move |is_wanted| {
             let blobs = to_blobs(&input).map_err(|error| error.to_string())?;
-            BlobBundle::compute_while(blobs, form, is_wanted).map_err(|error| error.to_string())
+            BlobBundle::compute(blobs, form, is_wanted).map_err(|error| error.to_string())
         })?;
         Ok(Self { index, data: data.clone(), result })
     }
@@ -126,7 +126,7 @@ mod tests {
     use super::*;
 
     fn bundle(data: &[u8]) -> BlobBundle {
-        BlobBundle::compute(to_blobs(data).unwrap(), BlobForm::Eip4844).unwrap()
+        BlobBundle::compute(to_blobs(data).unwrap(), BlobForm::Eip4844, &|| true).unwrap()
     }
 
     #[tokio::test]

@@ -162,12 +162,14 @@ async fn only_blobs_that_hold_the_data_are_signed() {
     let peer = cluster.nodes[0].validator.node.id();
     let row = eventually("the batch is cut", async || cluster.nodes[0].row(1).await).await;
     let running = cluster.nodes[1].that_knows_all().await;
-    let bundle = BlobBundle::compute(to_blobs(&row.data).unwrap(), BlobForm::Eip4844).unwrap();
+    let bundle =
+        BlobBundle::compute(to_blobs(&row.data).unwrap(), BlobForm::Eip4844, &|| true).unwrap();
     let proofs: Vec<u8> = bundle.proofs().iter().flat_map(CommitmentAndProof::to_bytes).collect();
     let da = DaPointer::blobs(&bundle.versioned_hashes(), row.data.len() as u32);
     let ask = async |request| running.service.checkpoint(peer, request).await;
 
-    let other = BlobBundle::compute(to_blobs(b"other data").unwrap(), BlobForm::Eip4844).unwrap();
+    let other =
+        BlobBundle::compute(to_blobs(b"other data").unwrap(), BlobForm::Eip4844, &|| true).unwrap();
     let others: Vec<u8> = other.proofs().iter().flat_map(CommitmentAndProof::to_bytes).collect();
     let elsewhere = DaPointer::blobs(&other.versioned_hashes(), row.data.len() as u32);
     let refused: [(&str, DaPointer, Bytes); 5] = [

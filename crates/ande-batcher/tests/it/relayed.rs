@@ -73,7 +73,7 @@ async fn relay(
     cluster.nodes[0].crash().await;
     cluster.l1.rpc("anvil_dropAllTransactions", ()).await;
     cluster.l1.automine(true).await;
-    let blobs = BlobBundle::compute(to_blobs(&data).unwrap(), BlobForm::Eip4844).unwrap();
+    let blobs = BlobBundle::compute(to_blobs(&data).unwrap(), BlobForm::Eip4844, &|| true).unwrap();
     let mut request = TxRequest {
         gas_limit: Some(1_000_000),
         blobs: Some(Arc::new(blobs)),

@@ -93,19 +93,12 @@ impl core::fmt::Debug for BlobBundle {
 }
 
 impl BlobBundle {
-    /// Computes commitments and proofs on all cores, with the caller's priority. Blocks.
+    /// Computes commitments and proofs on all cores, with the caller's priority, and asks before each blob whether the
+    /// result `is_wanted`. Blocks.
     ///
     /// # Errors
-    /// [`KzgError::Malformed`] when an element of a blob is none.
-    pub fn compute(blobs: Vec<Blob>, form: BlobForm) -> Result<Self, KzgError> {
-        Self::compute_while(blobs, form, &|| true)
-    }
-
-    /// The same, asking before each blob whether the result `is_wanted`.
-    ///
-    /// # Errors
-    /// Also [`KzgError::Unwanted`].
-    pub fn compute_while(
+    /// [`KzgError::Malformed`] when an element of a blob is none, and [`KzgError::Unwanted`].
+    pub fn compute(
         blobs: Vec<Blob>,
         form: BlobForm,
         is_wanted: &(dyn Fn() -> bool + Sync),
@@ -209,7 +202,7 @@ mod tests {
     #[test]
     fn commitments_are_proved_and_others_refused() {
         let blobs = vec![blob(1), blob(2)];
-        let bundle = BlobBundle::compute(blobs.clone(), BlobForm::Eip4844).unwrap();
+        let bundle = BlobBundle::compute(blobs.clone(), BlobForm::Eip4844, &|| true).unwrap();
         BlobBundle::verify(&blobs, bundle.proofs()).unwrap();
         let hashes = bundle.versioned_hashes();
         assert_eq!(
@@ -244,7 +237,7 @@ mod tests {
             names.filter(|name| name.trim_end() == NAME).count()
         };
         let compute = move || {
-            BlobBundle::compute(vec![blob(1)], BlobForm::Eip4844).unwrap();
+            BlobBundle::compute(vec![blob(1)], BlobForm::Eip4844, &|| true).unwrap();
             same_name()
         };
         let worker = std::thread::Builder::new().name(NAME.to_owned()).spawn(compute).unwrap();
@@ -255,16 +248,16 @@ mod tests {
     fn a_blob_of_bytes_that_are_no_elements_has_no_commitment() {
         let bad = Blob::repeat_byte(0xff);
         assert!(matches!(BlobBundle::hash_of(&bad), Err(KzgError::Malformed(_))));
-        assert!(BlobBundle::compute(vec![bad], BlobForm::Eip4844).is_err());
-        let unwanted = BlobBundle::compute_while(vec![bad], BlobForm::Eip4844, &|| false);
+        assert!(BlobBundle::compute(vec![bad], BlobForm::Eip4844, &|| true).is_err());
+        let unwanted = BlobBundle::compute(vec![bad], BlobForm::Eip4844, &|| false);
         assert!(matches!(unwanted, Err(KzgError::Unwanted)), "it is not even read");
     }
 
     #[test]
     fn the_form_decides_what_the_pools_get() {
-        let plain = BlobBundle::compute(vec![blob(3)], BlobForm::Eip4844).unwrap();
+        let plain = BlobBundle::compute(vec![blob(3)], BlobForm::Eip4844, &|| true).unwrap();
         assert!(matches!(plain.sidecar(), BlobTransactionSidecarVariant::Eip4844(_)));
-        let cells = BlobBundle::compute(vec![blob(3)], BlobForm::Eip7594).unwrap();
+        let cells = BlobBundle::compute(vec![blob(3)], BlobForm::Eip7594, &|| true).unwrap();
         match cells.sidecar() {
             BlobTransactionSidecarVariant::Eip7594(sidecar) => {
                 assert_eq!((sidecar.cell_proofs.len(), sidecar.commitments.len()), (128, 1));
@@ -274,7 +267,8 @@ mod tests {
         assert_eq!(plain.versioned_hashes(), cells.versioned_hashes());
 
         let three =
-            BlobBundle::compute(vec![blob(1), blob(2), blob(3)], BlobForm::Eip7594).unwrap();
+            BlobBundle::compute(vec![blob(1), blob(2), blob(3)], BlobForm::Eip7594, &|| true)
+                .unwrap();
         assert_eq!(Arc::new(three).split(2)[1..], [Arc::new(cells)]);
         let plain = Arc::new(plain);
         assert_eq!(plain.split(2), [plain]);

@@ -396,7 +396,7 @@ fn bundle(fill: u8, count: usize, form: BlobForm) -> Arc<BlobBundle> {
     for element in blob.0.as_chunks_mut::<32>().0 {
         element[1..].fill(fill);
     }
-    Arc::new(BlobBundle::compute(vec![blob; count], form).unwrap())
+    Arc::new(BlobBundle::compute(vec![blob; count], form, &|| true).unwrap())
 }
 
 #[tokio::test]
