@@ -112,6 +112,7 @@ impl Poster {
             }
         };
         let Some((row, bundle)) = placed else { return Ok(false) };
+        // Not given up like the data: signatures that have come must reach the search for equivocations.
         let row = self.preparer.certified(row, &set, &view, bundle.as_deref()).await?;
         let Some(row) = row else { return Ok(true) };
         let posted = self.post(&row, bundle.as_ref()).await.inspect_err(|_| {
