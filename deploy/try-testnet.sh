@@ -112,7 +112,13 @@ docker rm -f neighbour >/dev/null
 # A validator registers with cast, on the settlement chain's published port of its container.
 settlement() { try exec -T settlement "$@"; }
 consensus=$(jq -r .consensus "$work/testnet/testnet.json")
-call() { settlement cast call "$consensus" "$@" | awk '{ print $1 }'; }
+# Not `cast call`, which can make anvil hang: see docs/testnet.md.
+call() {
+    local data answer
+    data=$(settlement cast calldata "$@")
+    answer=$(settlement cast rpc eth_call "{\"to\":\"$consensus\",\"data\":\"$data\"}" latest | jq -r .)
+    settlement cast decode-abi "$1" "$answer" | awk '{ print $1 }'
+}
 token=$(call 'stakeToken()(address)')
 stake=1000000000000000000000
 # Accounts 0 and 9 of anvil: who has the token, and the new validator.

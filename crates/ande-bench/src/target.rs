@@ -9,8 +9,9 @@ use std::{
 };
 
 use ande_devnet::{
-    Cluster, ClusterConfig, Executor, L2_CHAIN_ID, Launch, Mode, NodeSettings, OnOrphan, Ports,
-    Process, Rpc, account_key, foundry_binary, genesis_file, wait_until, write_genesis,
+    Cluster, ClusterConfig, Executor, L1_CHAIN_ID, L2_CHAIN_ID, Launch, Mode, NodeSettings,
+    OnOrphan, Ports, Process, Rpc, account_key, foundry_binary, genesis_file, wait_until,
+    write_genesis,
 };
 use eyre::{ContextCompat as _, Result, eyre};
 
@@ -97,6 +98,7 @@ pub(crate) async fn start(
         dir: dir.to_path_buf(),
         stakes: vec![1000; validators],
         ports: Ports::free(validators)?,
+        l1_chain_id: L1_CHAIN_ID,
         l2_chain_id: L2_CHAIN_ID,
         executor: Executor::Evm,
         block_time,

@@ -17,7 +17,10 @@ use crate::{
     wait::wait_until,
 };
 
-/// Chain id of the settlement chain.
+/// Chain id of the settlement chain, unless another is asked for: the one that tools expect of anvil.
+///
+/// `cast call`, `cast run` and `forge script` ask a chain with this id for `anvil_nodeInfo`. anvil 1.7.1 takes two locks
+/// for that in the opposite order of its miner, and never answers again if a block is stored at that moment.
 pub const L1_CHAIN_ID: u64 = 31337;
 /// The first account of anvil's public test mnemonic: owner and bank of a local cluster. Worth
 /// nothing anywhere else.
@@ -34,6 +37,7 @@ const STOP_GRACE: Duration = Duration::from_secs(20);
 pub struct Anvil {
     dir: PathBuf,
     port: u16,
+    chain_id: u64,
     block_time_secs: u64,
     /// How far the clock of a new chain is behind this machine's.
     behind: Duration,
@@ -50,12 +54,20 @@ impl Anvil {
         Self {
             dir: dir.to_path_buf(),
             port,
+            chain_id: L1_CHAIN_ID,
             block_time_secs,
             behind: Duration::ZERO,
             is_kept: true,
             on_orphan,
             process: None,
         }
+    }
+
+    /// Sets the chain id. A chain that is continued must get the one that it had.
+    #[must_use]
+    pub const fn chain_id(mut self, chain_id: u64) -> Self {
+        self.chain_id = chain_id;
+        self
     }
 
     /// Sets the clock of a new chain back by whole seconds, so that what happens on it is old at
@@ -114,7 +126,7 @@ impl Anvil {
             "--port".into(),
             self.port.to_string(),
             "--chain-id".into(),
-            L1_CHAIN_ID.to_string(),
+            self.chain_id.to_string(),
             "--block-time".into(),
             self.block_time_secs.to_string(),
             // Two blocks below the head are final.

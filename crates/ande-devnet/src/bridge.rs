@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::{
     account::Account,
-    anvil::{BANK_KEY, L1_CHAIN_ID},
+    anvil::BANK_KEY,
     contracts::{STEPS, wei},
     genesis::{genesis_file, read_genesis},
 };
@@ -65,8 +65,8 @@ pub fn with_gate(genesis: &str, link: BridgeLink) -> Result<String> {
 }
 
 /// Adds the gate to the genesis in `dir`, and returns the new hash of block 0.
-pub(crate) fn add_gate(dir: &Path) -> Result<B256> {
-    let link = BridgeLink { l1_chain_id: L1_CHAIN_ID, bridge: BridgeContracts::local()?.bridge };
+pub(crate) fn add_gate(dir: &Path, l1_chain_id: u64) -> Result<B256> {
+    let link = BridgeLink { l1_chain_id, bridge: BridgeContracts::local()?.bridge };
     let text = with_gate(&fs::read_to_string(genesis_file(dir))?, link)?;
     fs::write(genesis_file(dir), &text)?;
     Ok(EvmGenesis::from_json(&text)?.hash())

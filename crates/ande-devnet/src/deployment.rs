@@ -82,6 +82,12 @@ impl Deployment {
         self.l1_chain_id != 0
     }
 
+    /// Chain id of the settlement chain, if there is one.
+    #[must_use]
+    pub fn settles_on(&self) -> Option<u64> {
+        self.settles().then_some(self.l1_chain_id)
+    }
+
     /// Who says who the validators are, when the settlement chain is at `l1_url`.
     fn validators(&self, l1_url: &str) -> Validators {
         if self.settles() {

@@ -10,6 +10,9 @@ use ande_devnet::{
 };
 use eyre::Result;
 
+/// Not [the usual one](ande_devnet::L1_CHAIN_ID), with which `cast call` can make anvil hang.
+const L1_CHAIN_ID: u64 = 900;
+
 /// Parameters of a test cluster. The default has four equal validators, 200 ms blocks, windows of
 /// ten blocks and epochs of six windows (12 s under load).
 #[derive(Clone, Debug)]
@@ -90,9 +93,11 @@ impl Plan {
 
     /// The cluster in `dir`, on ports that nobody uses unless its chain has some.
     pub(crate) fn config(self, dir: &Path) -> Result<ClusterConfig> {
+        let stored = Deployment::load(dir)?;
         Ok(ClusterConfig {
             dir: dir.to_path_buf(),
-            ports: match Deployment::load(dir)? {
+            l1_chain_id: stored.as_ref().and_then(Deployment::settles_on).unwrap_or(L1_CHAIN_ID),
+            ports: match stored {
                 Some(stored) => stored.ports,
                 None => Ports::free(self.stakes.len())?,
             },

@@ -9,7 +9,7 @@ use eyre::{Context as _, Result, bail, ensure};
 use super::ClusterConfig;
 use crate::{
     account::Account,
-    anvil::{Anvil, L1_CHAIN_ID},
+    anvil::Anvil,
     bridge::{add_gate, deploy_bridge},
     contracts::{DeployPlan, allow, deploy, existing, fund, register},
     deployment::{Deployment, Registered},
@@ -52,7 +52,7 @@ pub(super) async fn new_chain(
     };
     if config.settles {
         if config.bridge && executor == Executor::Evm {
-            deployment.genesis_hash = add_gate(&config.dir)?;
+            deployment.genesis_hash = add_gate(&config.dir, config.l1_chain_id)?;
         }
         anvil.forget_state()?;
         say(&format!("starting the settlement chain on port {}", config.ports.settlement));
@@ -95,7 +95,7 @@ async fn settle(
         validator.id = register(&url, &contracts, node.keys(), &node.rpc_url(), *tokens).await?;
     }
     anvil.mine_in_intervals().await?;
-    deployment.l1_chain_id = L1_CHAIN_ID;
+    deployment.l1_chain_id = config.l1_chain_id;
     deployment.token = contracts.token;
     deployment.consensus = contracts.consensus;
     deployment.coordinator = contracts.coordinator;
@@ -143,6 +143,9 @@ pub(super) fn check_unchanged(stored: &Deployment, config: &ClusterConfig) -> Re
     };
     compare("mode", stored.mode.name().into(), config.mode.name().into());
     compare("the settlement chain", shown(stored.settles()), shown(config.settles));
+    if let Some(chain_id) = stored.settles_on() {
+        compare("L1 chain id", chain_id.to_string(), config.l1_chain_id.to_string());
+    }
     compare("L2 chain id", stored.l2_chain_id.to_string(), config.l2_chain_id.to_string());
     compare("executor", stored.executor.name().into(), config.executor.name().into());
     compare("rotation", stored.rotation.to_string(), config.rotation.to_string());

@@ -20,6 +20,8 @@ pub struct ClusterConfig {
     pub stakes: Vec<u64>,
     /// All ports.
     pub ports: Ports,
+    /// Chain id of the settlement chain.
+    pub l1_chain_id: u64,
     /// Chain id of the L2.
     pub l2_chain_id: u64,
     /// What the nodes execute with.

@@ -26,7 +26,7 @@ pub use self::config::ClusterConfig;
 use self::manifest::Manifest;
 use crate::{
     account::Account,
-    anvil::{Anvil, L1_CHAIN_ID},
+    anvil::Anvil,
     contracts::Contracts,
     deployment::Deployment,
     genesis::{Executor, FUNDED_ACCOUNTS, account_key},
@@ -86,7 +86,7 @@ impl Cluster {
         self.deployment.coordinator = contract.coordinator().call().await?;
         self.deployment.token = contract.stakeToken().call().await?;
         self.deployment.consensus = consensus;
-        self.deployment.l1_chain_id = L1_CHAIN_ID;
+        self.deployment.l1_chain_id = self.config.l1_chain_id;
         let coordinator =
             RunningChainCoordinator::new(self.deployment.coordinator, bank.provider());
         self.contract_heights.start = coordinator.firstHeight().call().await?;

@@ -46,6 +46,7 @@ impl Cluster {
             config.l1_block_time_secs,
             config.on_orphan,
         )
+        .chain_id(config.l1_chain_id)
         .behind(config.l1_behind)
         .kept(config.keeps_l1);
         let mut nodes = (0..)

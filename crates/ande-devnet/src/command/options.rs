@@ -8,6 +8,7 @@ use clap::Args;
 use eyre::{Result, ensure};
 
 use crate::{
+    anvil::L1_CHAIN_ID,
     cluster::ClusterConfig,
     contracts::STAKE,
     deployment::Deployment,
@@ -33,6 +34,10 @@ pub struct Options {
     /// operator, who can open it to others later.
     #[arg(long)]
     pub settle: bool,
+    /// Chain id of the settlement chain. Choose another for tests that run `cast call` or `forge script`
+    /// often: on 31337 these can, rarely, make anvil 1.7.1 hang. [default: 31337]
+    #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u32).range(1..))]
+    pub l1_chain_id: Option<u32>,
     /// Number of validators. Four survive the loss of one, three or fewer of none; where a majority
     /// decides, three survive the loss of one. [default: 4 in mode contract, 1 in mode single with
     /// --settle, else 3]
@@ -83,6 +88,14 @@ impl Options {
         let mode = self.mode.or(stored.map(|chain| chain.mode)).unwrap_or_default();
         let settles =
             mode == Mode::Contract || self.settle || stored.is_some_and(Deployment::settles);
+        ensure!(settles || self.l1_chain_id.is_none(), "--l1-chain-id needs --settle in this mode");
+        let l1_chain_id = self.l1_chain_id.map(u64::from);
+        let l1_chain_id =
+            l1_chain_id.or(stored.and_then(Deployment::settles_on)).unwrap_or(L1_CHAIN_ID);
+        ensure!(
+            l1_chain_id != L2_CHAIN_ID,
+            "--l1-chain-id {L2_CHAIN_ID} is the rollup's; choose another"
+        );
         // The contract has nobody who is registered and does not decide.
         let decides_alone = settles && mode == Mode::Single;
         let usual = if mode == Mode::Contract {
@@ -130,6 +143,7 @@ impl Options {
             settles,
             stakes: vec![STAKE; validators],
             ports,
+            l1_chain_id,
             l2_chain_id: L2_CHAIN_ID,
             executor: self.executor.or(stored.map(|chain| chain.executor)).unwrap_or(Executor::Evm),
             fork: self.fork.unwrap_or(Fork::LATEST),
@@ -207,6 +221,11 @@ mod tests {
         };
         assert_eq!(refused(&[]), Ok(()));
         assert!(refused(&["--validators", "0"]).is_err());
+        assert_eq!(parse(&new).cluster().unwrap().l1_chain_id, 31337);
+        assert!(refused(&["--l1-chain-id", "6174"]).unwrap_err().contains("the rollup's"));
+        assert!(
+            refused(&["--l1-chain-id", "900", "--mode", "raft"]).unwrap_err().contains("--settle")
+        );
         let short = ["--block-time", "500ms", "--rotation", "2", "--epoch-windows", "2"];
         assert!(refused(&short).unwrap_err().contains("an epoch of 4 blocks lasts 2000 ms"));
         let raft = [&short[..], &["--mode", "raft"]].concat();
@@ -222,7 +241,7 @@ mod tests {
         let path = dir.path().to_str().unwrap();
         let made = Deployment {
             mode: Mode::Contract,
-            l1_chain_id: 31337,
+            l1_chain_id: 900,
             l2_chain_id: L2_CHAIN_ID,
             token: Address::ZERO,
             consensus: Address::ZERO,
@@ -244,6 +263,7 @@ mod tests {
         assert_eq!((config.rotation, config.windows_per_epoch), (7, 3));
         assert_eq!(config.block_time, Duration::from_millis(250));
         assert_eq!(config.stakes.len(), 1);
+        assert_eq!(config.l1_chain_id, 900);
         assert_eq!(config.ports, made.ports);
         let given = parse(&["--dir", path, "--rotation", "8"]);
         assert_eq!(given.cluster().unwrap().rotation, 8, "refused later, with a clear error");

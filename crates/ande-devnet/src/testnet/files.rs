@@ -17,6 +17,7 @@ use eyre::{Context as _, Result};
 
 use super::{Testnet, TestnetOptions, TestnetValidator, endpoint, names};
 use crate::{
+    anvil::L1_CHAIN_ID,
     bridge::add_gate,
     genesis::{Executor, L2_CHAIN_ID, read_genesis, write_genesis},
     keys::{NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE},
@@ -53,7 +54,8 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
     let before = Testnet::load(dir)?;
     let genesis = match read_genesis(dir)? {
         Some(genesis) => genesis.hash(),
-        None => write_genesis(dir, Executor::Evm, L2_CHAIN_ID).and_then(|_| add_gate(dir))?,
+        None => write_genesis(dir, Executor::Evm, L2_CHAIN_ID)
+            .and_then(|_| add_gate(dir, L1_CHAIN_ID))?,
     };
     let secrets = dir.join(SECRETS_DIR);
     let mut validators = Vec::new();

@@ -1,8 +1,11 @@
 //! An endpoint of the settlement chain that does not tell the truth, or not all of it.
 
-use std::sync::{
-    Arc, Mutex,
-    atomic::{AtomicU64, Ordering},
+use std::{
+    collections::BTreeSet,
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicU64, Ordering},
+    },
 };
 
 use alloy::{
@@ -81,6 +84,7 @@ struct Shared {
     http: reqwest::Client,
     lie: Mutex<Lie>,
     asked: AtomicU64,
+    methods: Mutex<BTreeSet<String>>,
 }
 
 /// A proxy in front of an endpoint. Stopped when dropped.
@@ -118,6 +122,7 @@ impl Liar {
             http: reqwest::Client::builder().no_proxy().build().unwrap(),
             lie: Mutex::new(Lie::None),
             asked: AtomicU64::new(0),
+            methods: Mutex::default(),
         });
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap()).parse().unwrap();
@@ -140,6 +145,12 @@ impl Liar {
         self.shared.asked.load(Ordering::Relaxed)
     }
 
+    /// Their methods.
+    #[must_use]
+    pub fn methods(&self) -> BTreeSet<String> {
+        self.shared.methods.lock().unwrap().clone()
+    }
+
     /// Lies so from now on.
     pub fn tell(&self, lie: Lie) {
         *self.shared.lie.lock().unwrap() = lie;
@@ -155,6 +166,7 @@ impl Drop for Liar {
 async fn answer(State(shared): State<Arc<Shared>>, Json(mut request): Json<Value>) -> Response {
     let lie = *shared.lie.lock().unwrap();
     let asked = shared.asked.fetch_add(1, Ordering::Relaxed);
+    shared.methods.lock().unwrap().extend(request["method"].as_str().map(str::to_owned));
     if lie == Lie::Errors && asked.is_multiple_of(10) {
         return match asked.is_multiple_of(20) {
             true => StatusCode::INTERNAL_SERVER_ERROR.into_response(),

@@ -3,6 +3,7 @@
 use std::{path::Path, process::Stdio, time::Duration};
 
 use ande_devnet::{Ports, Rpc, cli_binary, wait_until};
+use ande_testkit::cast;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;
 use tokio::{
@@ -75,8 +76,11 @@ async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
     let offset = offset()?.to_string();
     let args = ["--validators", "1", "--block-time", "200ms", "--port-offset", &offset];
     let (mut last, mut first_block) = (0, None);
-    for _ in 0..2 {
-        let network = Devnet::start(dir.path(), &args).await?;
+    for only_at_first in [&["--l1-chain-id", "901"][..], &[]] {
+        let network = Devnet::start(dir.path(), &[&args, only_at_first].concat()).await?;
+        let settlement = network.manifest["l1_rpc"].as_str().wrap_err("no settlement chain")?;
+        let chain_id = cast(&["chain-id", "--rpc-url", settlement], dir.path()).await?;
+        ensure!(chain_id == "901", "the settlement chain is {chain_id}");
         let node = network.nodes()?.remove(0);
         last = wait_until("blocks come", BUSY, async || {
             Ok(node.height().await.ok().filter(|height| *height > last))

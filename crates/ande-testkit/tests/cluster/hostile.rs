@@ -86,8 +86,9 @@ async fn hostile_configurations_are_refused_with_advice() -> Result<()> {
             let attempt = |name: &str| Attempt::copy(node, cluster.dir().join(name));
 
             let wrong_l1 = attempt("wrong-l1")?;
-            wrong_l1.edit("chain_id = 31337", "chain_id = 11155111")?;
-            wrong_l1.refused("wrong settlement chain", BAD_CONFIG, &["31337", "11155111"]).await?;
+            let l1 = cluster.cluster().config().l1_chain_id.to_string();
+            wrong_l1.edit(&format!("chain_id = {l1}"), "chain_id = 11155111")?;
+            wrong_l1.refused("wrong settlement chain", BAD_CONFIG, &[&l1, "11155111"]).await?;
 
             let wrong_contract = attempt("wrong-contract")?;
             wrong_contract.edit(&consensus, &token)?;

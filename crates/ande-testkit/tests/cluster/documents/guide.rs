@@ -98,7 +98,7 @@ async fn every_block_of_the_operators_guide_works_as_it_stands() -> Result<()> {
             let network = cluster.cluster();
             let mut variables = variables(&Network {
                 l1: network.l1_url(),
-                l1_chain_id: ande_devnet::L1_CHAIN_ID,
+                l1_chain_id: network.config().l1_chain_id,
                 consensus: network.contracts().consensus,
                 coordinator: network.contracts().coordinator,
                 dir: network.config().dir.clone(),

@@ -6,6 +6,7 @@ use alloy::providers::{Provider as _, ProviderBuilder, WsConnect};
 use ande_devnet::{
     LOAD_SENDERS, Load, LoadPlan, cli_binary, foundry_binary, in_path, repository_root, wait_until,
 };
+use ande_l1::test_support::Liar;
 use ande_testkit::{Monitoring, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 
@@ -68,6 +69,7 @@ async fn run_runbooks(cluster: &TestCluster, monitoring: &Monitoring) -> Result<
     let node = &cluster.cluster().nodes()[0];
     let contracts = cluster.cluster().contracts();
     let stats = cluster.cluster().lb_stats().wrap_err("no load balancer")?;
+    let l1 = Liar::start(cluster.cluster().l1_url().parse()?).await;
     let variables = format!(
         "set -e; PROM={}; OPS={}; RPC={}; LOG={log}; DATA={data}; SIGNER={signer}; POSTER={signer}; \
          LB_STATS={}; L1={}; CONSENSUS={}; COORDINATOR={}; PATH=$PATH:{}:{}",
@@ -76,7 +78,7 @@ async fn run_runbooks(cluster: &TestCluster, monitoring: &Monitoring) -> Result<
         node.rpc_url(),
         // The listener, not the page on it.
         stats.strip_suffix("/stats").unwrap_or(&stats),
-        cluster.cluster().l1_url(),
+        l1.url(),
         contracts.consensus,
         contracts.coordinator,
         foundry_binary("cast")?.parent().wrap_err("no directory")?.display(),
@@ -109,5 +111,8 @@ async fn run_runbooks(cluster: &TestCluster, monitoring: &Monitoring) -> Result<
     }
     cluster.say(&format!("{run} of {} commands of the runbooks run", commands.len()));
     ensure!(faults.is_empty(), "{}", faults.join("\n"));
+    // `anvil_nodeInfo` would make this test and others hang now and then: see `ande_devnet::L1_CHAIN_ID`.
+    let asked = l1.methods();
+    ensure!(asked.contains("eth_call") && !asked.contains("anvil_nodeInfo"), "{asked:?}");
     Ok(())
 }
