@@ -5,7 +5,7 @@ use std::time::Duration;
 use eyre::Result;
 use serde_json::Value;
 
-const ANSWER_LIMIT: Duration = Duration::from_secs(2);
+pub(crate) const ANSWER_LIMIT: Duration = Duration::from_secs(2);
 
 /// One answer of `/status`.
 #[derive(Clone, Debug, Default, PartialEq)]

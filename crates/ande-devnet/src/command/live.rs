@@ -8,8 +8,13 @@ use std::{
 
 use ande_contracts::AndeSequencerCoordinator::BatchTip;
 use futures::future::join_all;
+use tokio::time::timeout;
 
-use crate::{cluster::Cluster, load::LoadCounts, observe::Observation};
+use crate::{
+    cluster::Cluster,
+    load::LoadCounts,
+    observe::{ANSWER_LIMIT, Observation},
+};
 
 /// Where people are told what happens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,7 +103,7 @@ impl LiveView {
             .map(Result::ok)
             .collect();
         let tip = match cluster.config().settles {
-            true => Some(cluster.tip().await.ok()),
+            true => Some(timeout(ANSWER_LIMIT, cluster.tip()).await.ok().and_then(Result::ok)),
             false => None,
         };
         Look { nodes, tip }
