@@ -20,8 +20,9 @@ use crate::{
     target::Target,
 };
 
-/// Transactions per second, and for how many blocks.
-const LOAD: u32 = 20;
+/// Most transactions in a second and in a block, so that slower blocks leave the machine more time; and how many blocks.
+const PER_SECOND: u32 = 20;
+const PER_BLOCK: f64 = 80.0;
 const BLOCKS: u32 = 10;
 const LIMIT: Duration = Duration::from_secs(300);
 /// The settlement chain is asked as by default; batches come soon enough for a short run.
@@ -54,8 +55,7 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
     for &validators in &options.sets {
         say(&format!("{validators} validators"));
         let dir = dir.join(validators.to_string());
-        let mut target =
-            Target::cluster(&dir, validators.into(), options.block_time(), &SETTINGS).await?;
+        let mut target = Target::cluster(&dir, validators.into(), options, &SETTINGS).await?;
         let row = measure(options, &mut target, validators).await;
         target.stop().await?;
         rows.push(row?);
@@ -64,9 +64,10 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
 }
 
 async fn measure(options: &Options, target: &mut Target, validators: u16) -> Result<Row> {
-    let count = (options.block_time() * LOAD * BLOCKS).as_secs() as usize;
+    let rate = ((PER_BLOCK / options.block_time().as_secs_f64()) as u32).clamp(1, PER_SECOND);
+    let count = (options.block_time() * rate * BLOCKS).as_secs() as usize;
     let signed = sign_all(&mut target.senders(200).await?, L2_CHAIN_ID, Work::Transfer, count, 0)?;
-    let plan = Drive { connections: validators.into(), ..options.drive(target, 1, Some(LOAD))? };
+    let plan = Drive { connections: validators.into(), ..options.drive(target, 1, Some(rate))? };
     let before = loopback()?;
     let outcome = drive(&plan, Arc::new(signed)).await?;
     let after = loopback()?;
