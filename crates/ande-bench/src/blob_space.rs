@@ -62,7 +62,7 @@ pub(crate) async fn run(
     say: &dyn Fn(&str),
 ) -> Result<()> {
     let settings = [&NODE_LIMITS[..], &SETTINGS].concat();
-    let target = Target::cluster(dir, options.validators, options.block_time(), &settings).await?;
+    let target = Target::cluster(dir, options.validators, options, &settings).await?;
     let report = measure(options, &target, minutes.into(), say).await;
     target.stop().await?;
     options.print(&report?)

@@ -76,8 +76,7 @@ pub(crate) async fn run(
 ) -> Result<()> {
     ensure!(counts.is_sorted(), "name the numbers of followers in ascending order");
     let validators = options.validators;
-    let mut cluster =
-        target::start(dir, Mode::Contract, validators, options.block_time(), &NODE_LIMITS).await?;
+    let mut cluster = target::start(dir, Mode::Contract, validators, options, &NODE_LIMITS).await?;
     cluster.wait_healthy(&|_| ()).await?;
     let load = Load::start(LoadPlan {
         wallets: cluster.wallets(LOAD_SENDERS).await?,

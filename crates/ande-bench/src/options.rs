@@ -2,6 +2,7 @@
 
 use std::{fmt::Display, time::Duration};
 
+use ande_devnet::L1_FINAL_AFTER;
 use clap::Parser;
 use eyre::Result;
 use serde::Serialize;
@@ -18,10 +19,11 @@ const BATCH_CONNECTIONS: usize = 64;
     after_help = "Examples:\n  cargo xtask bench\n  cargo xtask bench --transactions 20000 --sustained 10\n  \
                   cargo xtask bench --percent 80 --block-time-ms 1000\n  \
                   cargo xtask bench --json > bench.json\n  cargo xtask bench --soak 10 --rate 1000\n  \
+                  cargo xtask bench --soak 10 --final-after 900 --node-config evm.proof_blocks=1\n  \
                   cargo xtask bench --start\n  cargo xtask bench --start --blocks 100000,1000000\n  \
                   cargo xtask bench --followers 0,5,50 --block-time-ms 1000\n  \
                   cargo xtask bench --blobs 10 --validators 1 --rate 1820 --block-time-ms 1000\n  \
-                  cargo xtask bench --sets 4,8,16,32 --block-time-ms 4000\n  \
+                  cargo xtask bench --sets 4,8,16,32 --block-time-ms 8000\n  \
                   cargo xtask bench --sets 4,8,16,32,64,100 --virtual-time\n  \
                   cargo xtask bench --failover 30 --block-time-ms 200"
 )]
@@ -38,6 +40,12 @@ pub(crate) struct Options {
     /// Most blobs of a batch, which give the largest block; as nodes have it unless given.
     #[arg(long, value_parser = clap::value_parser!(u8).range(0..=ande_batch::MAX_BLOBS as i64), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs"])]
     pub(crate) max_blobs: Option<u8>,
+    /// A key of the nodes' configuration, such as `evm.proof_blocks=1`; may be repeated.
+    #[arg(long = "node-config", value_name = "KEY=VALUE", value_parser = variable, conflicts_with_all = ["failover", "data", "virtual_time"])]
+    pub(crate) settings: Vec<(String, String)>,
+    /// Settlement blocks after which one is final. 900 is like Ethereum; with --blobs, whose blocks are slower, 180.
+    #[arg(long, value_name = "BLOCKS", default_value_t = L1_FINAL_AFTER, value_parser = clap::value_parser!(u16).range(i64::from(L1_FINAL_AFTER)..=1_000), conflicts_with_all = ["start", "failover", "data", "virtual_time"])]
+    pub(crate) final_after: u16,
     /// Seconds of steady load on the cluster; 0 leaves it out.
     #[arg(long, default_value_t = 60)]
     pub(crate) sustained: u64,
@@ -112,6 +120,12 @@ pub(crate) struct Options {
     pub(crate) json: bool,
 }
 
+/// The variable of the environment that sets a key of a node.
+fn variable(setting: &str) -> Result<(String, String), &'static str> {
+    let (key, value) = setting.split_once('=').ok_or("write it like evm.proof_blocks=1")?;
+    Ok((format!("ANDE_{}", key.trim().replace('.', "__").to_uppercase()), value.trim().to_owned()))
+}
+
 impl Options {
     /// Time between blocks.
     pub(crate) const fn block_time(&self) -> Duration {
@@ -142,5 +156,18 @@ impl Options {
             println!("{figures}");
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_of_the_nodes_becomes_its_variable() {
+        let parse = |setting| Options::try_parse_from(["bench", "--node-config", setting]);
+        let expected = [("ANDE_LOG__FILTER".to_owned(), "ande_l1=debug".to_owned())];
+        assert_eq!(parse("log.filter = ande_l1=debug").unwrap().settings, expected);
+        assert!(parse("log.filter").is_err());
     }
 }

@@ -103,8 +103,7 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
         std::fs::create_dir_all(&dir)?;
         let size = Size { accounts, slots: SLOTS * accounts, blocks };
         say(&format!("making {accounts} accounts and {} slots in {blocks} blocks", size.slots));
-        let mut cluster =
-            target::start(&dir, Mode::Single, 1, options.block_time(), &NODE_LIMITS).await?;
+        let mut cluster = target::start(&dir, Mode::Single, 1, options, &NODE_LIMITS).await?;
         cluster.wait_healthy(&|_| ()).await?;
         cluster.node_mut(0)?.stop().await?;
         fill(&cluster.nodes()[0].config_file(), size).await?;

@@ -10,8 +10,8 @@ use std::{
 
 use ande_devnet::{
     Cluster, ClusterConfig, Executor, L1_CHAIN_ID, L2_CHAIN_ID, Launch, Mode, NodeSettings,
-    OnOrphan, Ports, Process, Rpc, account_key, foundry_binary, genesis_file, wait_until,
-    write_genesis,
+    Observation, OnOrphan, Ports, Process, Rpc, account_key, foundry_binary, genesis_file,
+    wait_until, write_genesis,
 };
 use eyre::{ContextCompat as _, Result, eyre};
 
@@ -59,7 +59,7 @@ impl Kind {
                 let blobs = options.max_blobs.map(|blobs| blobs.to_string());
                 let mut env = NODE_LIMITS.to_vec();
                 env.extend(blobs.as_deref().map(|blobs| ("ANDE_BATCHER__MAX_BLOBS", blobs)));
-                Target::cluster(dir, count, options.block_time(), &env).await
+                Target::cluster(dir, count, options, &env).await
             }
         }
     }
@@ -87,7 +87,7 @@ pub(crate) async fn start(
     dir: &Path,
     mode: Mode,
     validators: usize,
-    block_time: Duration,
+    options: &Options,
     env: &[(&str, &str)],
 ) -> Result<Cluster> {
     let config = ClusterConfig {
@@ -101,10 +101,11 @@ pub(crate) async fn start(
         l1_chain_id: L1_CHAIN_ID,
         l2_chain_id: L2_CHAIN_ID,
         executor: Executor::Evm,
-        block_time,
+        block_time: options.block_time(),
         rotation: 100,
         windows_per_epoch: 100,
         l1_block_time_secs: 1,
+        l1_final_after: options.final_after,
         l1_behind: Duration::ZERO,
         keeps_l1: false,
         nodes: NodeSettings {
@@ -114,7 +115,11 @@ pub(crate) async fn start(
             l1_poll_interval: Duration::from_millis(250),
             drain: Duration::ZERO,
             propose_timeout: Some(Duration::from_secs(3)),
-            env: env.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect(),
+            env: env
+                .iter()
+                .map(|(name, value)| ((*name).into(), (*value).into()))
+                .chain(options.settings.clone())
+                .collect(),
             ..NodeSettings::local()
         },
         load_balancer: false,
@@ -131,10 +136,10 @@ impl Target {
     pub(crate) async fn cluster(
         dir: &Path,
         validators: usize,
-        block_time: Duration,
+        options: &Options,
         env: &[(&str, &str)],
     ) -> Result<Self> {
-        let mut cluster = start(dir, Mode::Contract, validators, block_time, env).await?;
+        let mut cluster = start(dir, Mode::Contract, validators, options, env).await?;
         cluster.wait_healthy(&|_| ()).await?;
         Ok(Self::Cluster(Box::new(cluster)))
     }
@@ -259,11 +264,13 @@ impl Target {
         if matches!(self, Self::Anvil { .. }) {
             return Ok(start.elapsed());
         }
-        let rpc = self.rpc()?;
-        let head = rpc.height().await?;
+        let head = self.rpc()?.height().await?;
+        let http = reqwest::Client::builder().no_proxy().build()?;
+        let node = self.ops_urls().into_iter().next().wrap_err("no node")?;
         wait_until("all blocks are posted", SETTLE_LIMIT, async || {
-            let safe = rpc.block("safe").await?;
-            Ok(safe.filter(|safe| safe.number.0 >= head).map(|_| ()))
+            // Not the block `safe`: answering with its thousands of hashes would count as posting.
+            let status = Observation::fetch(&http, &node).await.unwrap_or_default();
+            Ok(status.count("/chain/safe").filter(|safe| *safe >= head))
         })
         .await?;
         Ok(start.elapsed())

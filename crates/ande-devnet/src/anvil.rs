@@ -26,8 +26,8 @@ pub const L1_CHAIN_ID: u64 = 31337;
 /// nothing anywhere else.
 pub const BANK_KEY: &str = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
 
-/// Blocks below the head that are not final, with one slot in an epoch.
-const FINAL_DEPTH: u64 = 2;
+/// The fewest blocks after which anvil calls one final, and the usual number here.
+pub const L1_FINAL_AFTER: u16 = 2;
 const STATE_FILE: &str = "anvil-state.json";
 const START_LIMIT: Duration = Duration::from_secs(30);
 const STOP_GRACE: Duration = Duration::from_secs(20);
@@ -39,6 +39,8 @@ pub struct Anvil {
     port: u16,
     chain_id: u64,
     block_time_secs: u64,
+    /// Blocks of an epoch. The last two epochs are not final.
+    epoch_blocks: u16,
     /// How far the clock of a new chain is behind this machine's.
     behind: Duration,
     /// Whether its state goes into a file, from which it can be continued.
@@ -56,6 +58,7 @@ impl Anvil {
             port,
             chain_id: L1_CHAIN_ID,
             block_time_secs,
+            epoch_blocks: 1,
             behind: Duration::ZERO,
             is_kept: true,
             on_orphan,
@@ -67,6 +70,13 @@ impl Anvil {
     #[must_use]
     pub const fn chain_id(mut self, chain_id: u64) -> Self {
         self.chain_id = chain_id;
+        self
+    }
+
+    /// Has a block become final after so many others, rounded up to an even number.
+    #[must_use]
+    pub const fn final_after(mut self, blocks: u16) -> Self {
+        self.epoch_blocks = blocks.div_ceil(2);
         self
     }
 
@@ -129,9 +139,8 @@ impl Anvil {
             self.chain_id.to_string(),
             "--block-time".into(),
             self.block_time_secs.to_string(),
-            // Two blocks below the head are final.
             "--slots-in-an-epoch".into(),
-            "1".into(),
+            self.epoch_blocks.to_string(),
             "--order".into(),
             "fifo".into(),
             "--cache-path".into(),
@@ -168,9 +177,16 @@ impl Anvil {
         if continues {
             // anvil keeps only the state of its last block. Blocks of this run take the place of
             // the final ones, whose state the nodes read.
-            rpc.call::<Value>("anvil_mine", json!([FINAL_DEPTH + 1])).await?;
+            self.mine_until_final().await?;
         }
         self.process = Some(process);
+        Ok(())
+    }
+
+    /// Mines blocks at once until the first of them is final.
+    pub(crate) async fn mine_until_final(&self) -> Result<()> {
+        let blocks = 2 * u32::from(self.epoch_blocks) + 1;
+        Rpc::new(self.url(), START_LIMIT)?.call::<Value>("anvil_mine", json!([blocks])).await?;
         Ok(())
     }
 

@@ -39,7 +39,7 @@ mod wait;
 pub use account::{Account, wait_for_receipt};
 pub use ande_forks::Fork;
 pub use ande_node::config::Mode;
-pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID};
+pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID, L1_FINAL_AFTER};
 pub use bridge::{BridgeContracts, with_gate};
 pub use cluster::{Cluster, ClusterConfig};
 pub use command::{Options, Voice, operate, parse_duration};

@@ -6,7 +6,8 @@ use std::{
 };
 
 use ande_devnet::{
-    ClusterConfig, Deployment, Executor, Fork, L2_CHAIN_ID, Mode, NodeSettings, OnOrphan, Ports,
+    ClusterConfig, Deployment, Executor, Fork, L1_FINAL_AFTER, L2_CHAIN_ID, Mode, NodeSettings,
+    OnOrphan, Ports,
 };
 use eyre::Result;
 
@@ -112,6 +113,7 @@ impl Plan {
             rotation: self.rotation,
             windows_per_epoch: self.windows_per_epoch,
             l1_block_time_secs: 1,
+            l1_final_after: L1_FINAL_AFTER,
             l1_behind: self.l1_behind,
             keeps_l1: true,
             nodes: NodeSettings {

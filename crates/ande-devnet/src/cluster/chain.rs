@@ -9,7 +9,7 @@ use eyre::{Context as _, Result, bail, ensure};
 use super::ClusterConfig;
 use crate::{
     account::Account,
-    anvil::Anvil,
+    anvil::{Anvil, L1_FINAL_AFTER},
     bridge::{add_gate, deploy_bridge},
     contracts::{DeployPlan, allow, deploy, existing, fund, register},
     deployment::{Deployment, Registered},
@@ -93,6 +93,10 @@ async fn settle(
         }
         fund(&bank, contracts.token, node.address(), *tokens).await?;
         validator.id = register(&url, &contracts, node.keys(), &node.rpc_url(), *tokens).await?;
+    }
+    if config.l1_final_after > L1_FINAL_AFTER {
+        // Nodes wait until the launch is final.
+        anvil.mine_until_final().await?;
     }
     anvil.mine_in_intervals().await?;
     deployment.l1_chain_id = config.l1_chain_id;

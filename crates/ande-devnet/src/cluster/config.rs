@@ -38,6 +38,8 @@ pub struct ClusterConfig {
     pub windows_per_epoch: u32,
     /// Time between settlement blocks in seconds.
     pub l1_block_time_secs: u64,
+    /// Settlement blocks after which one is final.
+    pub l1_final_after: u16,
     /// How far the clock of the settlement chain is behind this machine's.
     pub l1_behind: Duration,
     /// Whether the settlement chain can be continued after a stop.

@@ -47,6 +47,7 @@ impl Cluster {
             config.on_orphan,
         )
         .chain_id(config.l1_chain_id)
+        .final_after(config.l1_final_after)
         .behind(config.l1_behind)
         .kept(config.keeps_l1);
         let mut nodes = (0..)

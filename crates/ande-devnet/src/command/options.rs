@@ -8,7 +8,7 @@ use clap::Args;
 use eyre::{Result, ensure};
 
 use crate::{
-    anvil::L1_CHAIN_ID,
+    anvil::{L1_CHAIN_ID, L1_FINAL_AFTER},
     cluster::ClusterConfig,
     contracts::STAKE,
     deployment::Deployment,
@@ -152,6 +152,7 @@ impl Options {
             rotation,
             windows_per_epoch,
             l1_block_time_secs: 1,
+            l1_final_after: L1_FINAL_AFTER,
             l1_behind: Duration::ZERO,
             keeps_l1: true,
             nodes,
