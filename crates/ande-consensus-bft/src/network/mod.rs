@@ -9,6 +9,7 @@ mod forwarding;
 mod gossip;
 mod key_proofs;
 mod peers;
+mod status_pace;
 mod swarm;
 #[cfg(test)]
 mod tests;

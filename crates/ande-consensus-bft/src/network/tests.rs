@@ -290,6 +290,29 @@ async fn messages_get_around_a_missing_link_and_only_large_parts_wait() {
 }
 
 #[tokio::test]
+async fn a_node_with_many_peers_does_not_send_every_repeat_of_its_status() {
+    let (node, others) = (Node::new(1), [2, 3, 4, 5].map(Node::new));
+    let listed = watch::Sender::new(others.iter().map(|it| it.at(it.0.listen)).collect());
+    let of_others = watch::Sender::new(vec![node.at(unused())]);
+    let mut others = others.map(|it| it.start(&of_others).split());
+    let (mut events, orders) = node.start(&listed).split();
+    for _ in &others {
+        next(&mut events, |it| matches!(it, Event::PeerSubscribed(..)).then_some(())).await;
+    }
+    let (start, mut repeats) = (Instant::now(), 0);
+    for status in [DATA; 500].into_iter().chain(["new".into()]) {
+        orders.broadcast(Channel::Sync, status).await.unwrap();
+    }
+    let new = |event| {
+        let Event::ConsensusMessage(Channel::Sync, _, _, status) = event else { return None };
+        repeats += u32::from(status == DATA);
+        (status != DATA).then_some(())
+    };
+    next(&mut others[0].0, new).await;
+    assert!(status_pace::SHORT * repeats.saturating_sub(1) <= start.elapsed(), "{repeats}");
+}
+
+#[tokio::test]
 async fn only_who_is_listed_gets_past_the_handshake() {
     let (node, stranger) = (Node::new(1), Node::new(2));
     let peers = watch::Sender::new(Vec::new());

@@ -1,6 +1,9 @@
 //! The task that sends what the engine orders, and tells it what comes in.
 
-use std::{collections::HashMap, time::Duration};
+use std::{
+    collections::HashMap,
+    time::{Duration, Instant},
+};
 
 use ande_consensus::PeerAddress;
 use futures::StreamExt as _;
@@ -25,6 +28,7 @@ use super::{
     census::{Census, METRICS_PREFIX},
     forwarding::{HeldParts, LARGE, Received},
     peers::{Due, Peers},
+    status_pace::StatusPace,
     swarm::{self, Behaviour, Swarm},
 };
 
@@ -50,6 +54,7 @@ pub(super) fn start(
         metrics: registry.with_prefix(METRICS_PREFIX, Metrics::new),
         answers: HashMap::new(),
         held: HeldParts::new(forwarding_delay),
+        status_pace: StatusPace::default(),
     };
     traffic.ask_for_statuses();
     let ((order, orders), (event, events)) = (mpsc::channel(QUEUE), mpsc::channel(QUEUE));
@@ -66,6 +71,7 @@ struct Traffic {
     /// Where the answers to requests for blocks go.
     answers: HashMap<InboundRequestId, ResponseChannel>,
     held: HeldParts,
+    status_pace: StatusPace,
 }
 
 impl Traffic {
@@ -85,6 +91,7 @@ impl Traffic {
                 due = self.peers.due() => {
                     if matches!(due, Due::Tick) {
                         self.census.show(&self.swarm.behaviour().gossip, &self.config.channel_names);
+                        self.ask_for_statuses_if_due();
                     }
                     self.peers.act(due, &mut self.swarm);
                 }
@@ -93,6 +100,7 @@ impl Traffic {
     }
 
     fn obey(&mut self, order: CtrlMsg) {
+        let peers = self.swarm.network_info().num_peers();
         let Behaviour { protocols, gossip, .. } = self.swarm.behaviour_mut();
         let names = &self.config.channel_names;
         match order {
@@ -105,7 +113,9 @@ impl Traffic {
             }
             CtrlMsg::Broadcast(channel, data) => {
                 let Some(statuses) = protocols.broadcast.as_mut() else { return };
-                statuses.broadcast(&channel.to_broadcast_topic(names), data);
+                if self.status_pace.tells(&data, peers, Instant::now()) {
+                    statuses.broadcast(&channel.to_broadcast_topic(names), data);
+                }
             }
             CtrlMsg::SyncRequest(peer, request, reply) => {
                 let Some(sync) = protocols.sync.as_mut() else { return };
@@ -242,13 +252,16 @@ impl Traffic {
         }
     }
 
-    fn on_status(&self, event: libp2p_scatter::Event) -> Option<Event> {
+    fn on_status(&mut self, event: libp2p_scatter::Event) -> Option<Event> {
         use libp2p_scatter::Event::{Received, Subscribed, Unsubscribed};
         let (Subscribed(peer, topic) | Unsubscribed(peer, topic) | Received(peer, topic, _)) =
             event;
         let (peer, channel) = (engine_id(&peer), Channel::Sync);
         (topic == channel.to_broadcast_topic(&self.config.channel_names)).then(|| match event {
-            Subscribed(..) => Event::PeerSubscribed(peer, channel),
+            Subscribed(..) => {
+                self.status_pace.was_asked(Instant::now());
+                Event::PeerSubscribed(peer, channel)
+            }
             Unsubscribed(..) => Event::PeerUnsubscribed(peer, channel),
             Received(.., status) => Event::ConsensusMessage(channel, peer, Some(peer), status),
         })
@@ -291,7 +304,14 @@ impl Traffic {
 
     /// The protocol does so by itself only on the first connection to a peer, which may be one that ends.
     fn ask_for_statuses(&mut self) {
-        if let Some(statuses) = self.swarm.behaviour_mut().protocols.broadcast.as_mut() {
+        self.status_pace.want_to_ask();
+        self.ask_for_statuses_if_due();
+    }
+
+    fn ask_for_statuses_if_due(&mut self) {
+        if self.status_pace.asks(self.swarm.network_info().num_peers(), Instant::now())
+            && let Some(statuses) = self.swarm.behaviour_mut().protocols.broadcast.as_mut()
+        {
             statuses.subscribe(Channel::Sync.to_broadcast_topic(&self.config.channel_names));
         }
     }

@@ -47,7 +47,10 @@ impl Service {
 
     pub(super) fn on_status(&mut self, peer: &PeerId, tip: Height) {
         self.state.tips.insert(*peer, tip);
-        self.check_tips();
+        // That goes through all peers, and most statuses are of heights that this node has.
+        if self.state.upcoming.as_ref().is_some_and(|next| tip >= next.start.height) {
+            self.check_tips();
+        }
         self.start_engine_if_due();
     }
 
