@@ -8,7 +8,7 @@ use sqlx::{SqliteConnection, sqlite::SqliteRow};
 use crate::{
     Store, StoreError,
     checksum::KeyBytes,
-    sql::{self, RowReader, limit_to_sql, to_sql},
+    sql::{self, RowReader, clamped, to_sql},
 };
 
 const SEEN: &str = "checkpoints";
@@ -67,7 +67,7 @@ impl Store {
             "SELECT id, slot, body FROM checkpoint_evidence WHERE reported = 0
              ORDER BY id LIMIT ?",
         )
-        .bind(limit_to_sql(limit))
+        .bind(clamped(limit))
         .fetch_all(&self.inner.readers)
         .await
         .map_err(StoreError::sql("read contradicting checkpoints"))?;

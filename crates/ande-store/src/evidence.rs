@@ -7,7 +7,7 @@ use sqlx::sqlite::SqliteRow;
 use crate::{
     Store, StoreError,
     checksum::KeyBytes,
-    sql::{RowReader, limit_to_sql},
+    sql::{RowReader, clamped},
 };
 
 const TABLE: &str = "evidence";
@@ -48,7 +48,7 @@ impl Store {
         let rows = sqlx::query(
             "SELECT id, slot, body FROM evidence WHERE reported = 0 ORDER BY id LIMIT ?",
         )
-        .bind(limit_to_sql(limit))
+        .bind(clamped(limit))
         .fetch_all(&self.inner.readers)
         .await
         .map_err(StoreError::sql("read evidence"))?;

@@ -9,7 +9,7 @@ use crate::{
     Store, StoreError,
     checksum::KeyBytes,
     meta,
-    sql::{RowReader, limit_to_sql, to_sql},
+    sql::{RowReader, clamped, to_sql},
 };
 
 const TABLE: &str = "forced";
@@ -71,7 +71,7 @@ impl Store {
              ORDER BY queue_index LIMIT ?",
         )
         .bind(to_sql("forced index", from)?)
-        .bind(limit_to_sql(limit))
+        .bind(clamped(limit))
         .fetch_all(&self.inner.readers)
         .await
         .map_err(StoreError::sql(READING))?;

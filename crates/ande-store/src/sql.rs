@@ -82,7 +82,7 @@ pub(crate) fn to_sql(what: &'static str, value: u64) -> Result<i64, StoreError> 
     })
 }
 
-/// The nearest number that SQLite stores: for sizes and times, which never exceed 63 bits, and for the end of a range.
+/// The nearest number that SQLite stores: for sizes and times, which never exceed 63 bits, and for upper bounds.
 pub(crate) fn clamped(value: impl TryInto<i64>) -> i64 {
     value.try_into().unwrap_or(i64::MAX)
 }
@@ -141,11 +141,6 @@ impl RowReader<'_> {
 /// The time, for bookkeeping columns only.
 pub(crate) fn now() -> i64 {
     clamped(ande_clock::now_ms())
-}
-
-/// Upper bound on the rows that one listing returns.
-pub(crate) fn limit_to_sql(limit: usize) -> i64 {
-    clamped(limit)
 }
 
 /// Key of a block in its checksums.
