@@ -39,8 +39,8 @@ pub struct Anvil {
     port: u16,
     chain_id: u64,
     block_time_secs: u64,
-    /// Blocks of an epoch. The last two epochs are not final.
-    epoch_blocks: u16,
+    /// Blocks that are not final: two epochs.
+    final_after: u16,
     /// How far the clock of a new chain is behind this machine's.
     behind: Duration,
     /// Whether its state goes into a file, from which it can be continued.
@@ -58,7 +58,7 @@ impl Anvil {
             port,
             chain_id: L1_CHAIN_ID,
             block_time_secs,
-            epoch_blocks: 1,
+            final_after: L1_FINAL_AFTER,
             behind: Duration::ZERO,
             is_kept: true,
             on_orphan,
@@ -76,7 +76,7 @@ impl Anvil {
     /// Has a block become final after so many others, rounded up to an even number.
     #[must_use]
     pub const fn final_after(mut self, blocks: u16) -> Self {
-        self.epoch_blocks = blocks.div_ceil(2);
+        self.final_after = blocks.next_multiple_of(2);
         self
     }
 
@@ -140,7 +140,7 @@ impl Anvil {
             "--block-time".into(),
             self.block_time_secs.to_string(),
             "--slots-in-an-epoch".into(),
-            self.epoch_blocks.to_string(),
+            (self.final_after / 2).to_string(),
             "--order".into(),
             "fifo".into(),
             "--cache-path".into(),
@@ -185,7 +185,7 @@ impl Anvil {
 
     /// Mines blocks at once until the first of them is final.
     pub(crate) async fn mine_until_final(&self) -> Result<()> {
-        let blocks = 2 * u32::from(self.epoch_blocks) + 1;
+        let blocks = u32::from(self.final_after) + 1;
         Rpc::new(self.url(), START_LIMIT)?.call::<Value>("anvil_mine", json!([blocks])).await?;
         Ok(())
     }

@@ -11,8 +11,9 @@ use ande_devnet::{
 };
 use eyre::Result;
 
-/// Not [the usual one](ande_devnet::L1_CHAIN_ID), with which `cast call` can make anvil hang.
-const L1_CHAIN_ID: u64 = 900;
+/// Not [the usual one](ande_devnet::L1_CHAIN_ID), with which `cast call` can make anvil hang. So long that no
+/// message has it by chance.
+const UNUSUAL_CHAIN_ID: u64 = 271_828_182;
 
 /// Parameters of a test cluster. The default has four equal validators, 200 ms blocks, windows of
 /// ten blocks and epochs of six windows (12 s under load).
@@ -97,7 +98,10 @@ impl Plan {
         let stored = Deployment::load(dir)?;
         Ok(ClusterConfig {
             dir: dir.to_path_buf(),
-            l1_chain_id: stored.as_ref().and_then(Deployment::settles_on).unwrap_or(L1_CHAIN_ID),
+            l1_chain_id: stored
+                .as_ref()
+                .and_then(Deployment::settles_on)
+                .unwrap_or(UNUSUAL_CHAIN_ID),
             ports: match stored {
                 Some(stored) => stored.ports,
                 None => Ports::free(self.stakes.len())?,

@@ -29,7 +29,7 @@ fn plan() -> DeployPlan {
 #[tokio::test]
 async fn four_validators_register_and_the_chain_survives_a_restart() -> Result<()> {
     let dir = scratch("settlement");
-    let mut anvil = Anvil::new(&dir, Ports::free(0)?.settlement, 1, OnOrphan::Kill);
+    let mut anvil = Anvil::new(&dir, Ports::free(0)?.settlement, 1, OnOrphan::Kill).final_after(9);
     anvil.start().await?;
     anvil.mine_instantly().await?;
     let bank = Account::bank(&anvil.url())?;
@@ -65,7 +65,7 @@ async fn four_validators_register_and_the_chain_survives_a_restart() -> Result<(
     // The state behind the head is there too: nodes read final blocks.
     let finalized = rpc.block("finalized").await?.map(|block| block.number.0);
     let finalized = finalized.ok_or_else(|| eyre::eyre!("no final block"))?;
-    assert!(finalized < rpc.height().await?);
+    assert!(finalized + 10 <= rpc.height().await?);
     let at_final = consensus.launched().block(finalized.into()).call().await?;
     assert!(at_final);
     anvil.stop().await?;

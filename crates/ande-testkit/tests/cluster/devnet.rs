@@ -25,13 +25,7 @@ pub(crate) struct Devnet {
 impl Devnet {
     /// Starts a network in a directory and waits until it is up.
     pub(crate) async fn start(dir: &Path, args: &[&str]) -> Result<Self> {
-        let mut process = Command::new(cli_binary()?)
-            .args(["devnet", "--json", "--dir"])
-            .arg(dir)
-            .args(args)
-            .stdout(Stdio::piped())
-            .kill_on_drop(true)
-            .spawn()?;
+        let mut process = command(dir, args)?.stdout(Stdio::piped()).spawn()?;
         let mut lines = BufReader::new(process.stdout.take().wrap_err("no output")?).lines();
         let mut text = String::new();
         loop {
@@ -62,6 +56,12 @@ impl Devnet {
     }
 }
 
+fn command(dir: &Path, args: &[&str]) -> Result<Command> {
+    let mut command = Command::new(cli_binary()?);
+    command.args(["devnet", "--json", "--dir"]).arg(dir).args(args).kill_on_drop(true);
+    Ok(command)
+}
+
 /// Added to the documented ports, so that none is in use.
 fn offset() -> Result<u16> {
     (1..15)
@@ -76,11 +76,11 @@ async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
     let offset = offset()?.to_string();
     let args = ["--validators", "1", "--block-time", "200ms", "--port-offset", &offset];
     let (mut last, mut first_block) = (0, None);
-    for only_at_first in [&["--l1-chain-id", "901"][..], &[]] {
-        let network = Devnet::start(dir.path(), &[&args, only_at_first].concat()).await?;
+    for _ in 0..2 {
+        let network = Devnet::start(dir.path(), &args).await?;
         let settlement = network.manifest["l1_rpc"].as_str().wrap_err("no settlement chain")?;
         let chain_id = cast(&["chain-id", "--rpc-url", settlement], dir.path()).await?;
-        ensure!(chain_id == "901", "the settlement chain is {chain_id}");
+        ensure!(chain_id == "31337", "the settlement chain is {chain_id}");
         let node = network.nodes()?.remove(0);
         last = wait_until("blocks come", BUSY, async || {
             Ok(node.height().await.ok().filter(|height| *height > last))
@@ -91,5 +91,9 @@ async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
         network.stop().await?;
         ensure!(node.height().await.is_err(), "its node still runs");
     }
+    let refused = command(dir.path(), &["--l1-chain-id", "900"])?.output();
+    let refused = timeout(BUSY, refused).await??;
+    let said = String::from_utf8([refused.stdout, refused.stderr].concat())?;
+    ensure!(!refused.status.success() && said.contains("is 31337, asked for 900"), "{said}");
     Ok(())
 }
