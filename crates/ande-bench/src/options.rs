@@ -39,10 +39,10 @@ pub(crate) struct Options {
     pub(crate) block_time_ms: u64,
     /// Most blobs of a batch, which give the largest block; as nodes have it unless given.
     #[arg(long, value_parser = clap::value_parser!(u8).range(0..=ande_batch::MAX_BLOBS as i64), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs"])]
-    pub(crate) max_blobs: Option<u8>,
+    max_blobs: Option<u8>,
     /// A key of the nodes' configuration, such as `evm.proof_blocks=1`; may be repeated.
     #[arg(long = "node-config", value_name = "KEY=VALUE", value_parser = variable, conflicts_with_all = ["failover", "data", "virtual_time"])]
-    pub(crate) settings: Vec<(String, String)>,
+    settings: Vec<(String, String)>,
     /// Settlement blocks after which one is final. 900 is like Ethereum; with --blobs, whose blocks are slower, 180.
     #[arg(long, value_name = "BLOCKS", default_value_t = L1_FINAL_AFTER, value_parser = clap::value_parser!(u16).range(i64::from(L1_FINAL_AFTER)..=1_000), conflicts_with_all = ["start", "failover", "data", "virtual_time"])]
     pub(crate) final_after: u16,
@@ -78,7 +78,7 @@ pub(crate) struct Options {
     pub(crate) soak: Option<u64>,
     /// With --soak: the nodes keep only so many of their newest blocks.
     #[arg(long, value_name = "BLOCKS", requires = "soak")]
-    pub(crate) history: Option<u64>,
+    history: Option<u64>,
     /// Only this: what a large state costs beside a small one: start, memory, speed, and joining.
     #[arg(long)]
     pub(crate) start: bool,
@@ -132,6 +132,17 @@ impl Options {
         Duration::from_millis(self.block_time_ms)
     }
 
+    /// What the options set in the environment of nodes. Of two equal names the later counts.
+    pub(crate) fn node_env(&self) -> impl Iterator<Item = (String, String)> {
+        [
+            ("ANDE_BATCHER__MAX_BLOBS", self.max_blobs.map(u64::from)),
+            ("ANDE_EVM__HISTORY", self.history),
+        ]
+        .into_iter()
+        .filter_map(|(name, value)| Some((name.to_owned(), value?.to_string())))
+        .chain(self.settings.clone())
+    }
+
     /// How transactions are sent to a target.
     pub(crate) fn drive(&self, target: &Target, batch: usize, rate: Option<u32>) -> Result<Drive> {
         Ok(Drive {
@@ -165,9 +176,12 @@ mod tests {
 
     #[test]
     fn a_key_of_the_nodes_becomes_its_variable() {
-        let parse = |setting| Options::try_parse_from(["bench", "--node-config", setting]);
-        let expected = [("ANDE_LOG__FILTER".to_owned(), "ande_l1=debug".to_owned())];
-        assert_eq!(parse("log.filter = ande_l1=debug").unwrap().settings, expected);
+        let parse =
+            |setting| Options::try_parse_from(["bench", "--max-blobs=9", "--node-config", setting]);
+        let expected = ["ANDE_BATCHER__MAX_BLOBS 9", "ANDE_LOG__FILTER ande_l1=debug"];
+        let options = parse("log.filter = ande_l1=debug").unwrap();
+        let env = options.node_env().map(|(name, value)| format!("{name} {value}"));
+        assert_eq!(Vec::from_iter(env), expected);
         assert!(parse("log.filter").is_err());
     }
 }

@@ -99,10 +99,7 @@ pub(crate) async fn run(
 ) -> Result<()> {
     let kind = Kind::Nodes(options.validators);
     say(&format!("{}: {} tx/s for {minutes} minutes", kind.name(), options.rate));
-    let history = options.history.map(|blocks| blocks.to_string());
-    let mut env = NODE_LIMITS.to_vec();
-    env.extend(history.as_deref().map(|blocks| ("ANDE_EVM__HISTORY", blocks)));
-    let target = Target::cluster(dir, options.validators, options, &env).await?;
+    let target = Target::cluster(dir, options.validators, options, &NODE_LIMITS).await?;
     let batch = options.batch.first().copied().unwrap_or(1);
     let plan = options.drive(&target, batch, Some(options.rate))?;
     let time = Duration::from_secs(minutes * 60);

@@ -55,12 +55,7 @@ impl Kind {
                 write_genesis(dir, Executor::Evm, L2_CHAIN_ID)?;
                 Target::anvil(dir, &genesis_file(dir)).await
             }
-            Self::Nodes(count) => {
-                let blobs = options.max_blobs.map(|blobs| blobs.to_string());
-                let mut env = NODE_LIMITS.to_vec();
-                env.extend(blobs.as_deref().map(|blobs| ("ANDE_BATCHER__MAX_BLOBS", blobs)));
-                Target::cluster(dir, count, options, &env).await
-            }
+            Self::Nodes(count) => Target::cluster(dir, count, options, &NODE_LIMITS).await,
         }
     }
 }
@@ -118,7 +113,7 @@ pub(crate) async fn start(
             env: env
                 .iter()
                 .map(|(name, value)| ((*name).into(), (*value).into()))
-                .chain(options.settings.clone())
+                .chain(options.node_env())
                 .collect(),
             ..NodeSettings::local()
         },
@@ -258,7 +253,7 @@ impl Target {
     /// as a yardstick has none.
     ///
     /// # Errors
-    /// When it did not in five minutes.
+    /// When it did not in five minutes, or the first node has ended.
     pub(crate) async fn settled(&self) -> Result<Duration> {
         let start = Instant::now();
         if matches!(self, Self::Anvil { .. }) {
@@ -269,7 +264,13 @@ impl Target {
         let node = self.ops_urls().into_iter().next().wrap_err("no node")?;
         wait_until("all blocks are posted", SETTLE_LIMIT, async || {
             // Not the block `safe`: answering with its thousands of hashes would count as posting.
-            let status = Observation::fetch(&http, &node).await.unwrap_or_default();
+            let status = match Observation::fetch(&http, &node).await {
+                // A busy machine may answer late.
+                Err(error) if error.downcast_ref().is_some_and(reqwest::Error::is_timeout) => {
+                    return Ok(None);
+                }
+                status => status?,
+            };
             Ok(status.count("/chain/safe").filter(|safe| *safe >= head))
         })
         .await?;
