@@ -12,7 +12,7 @@ use std::{
 
 use ande_kv::{OpenError, Reads, Sizes};
 use fjall::{Database, Guard, Keyspace, OwnedWriteBatch, PersistMode, Readable as _, Snapshot};
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 
 use super::{
     BlockMeta, Damage, StateError,
@@ -45,9 +45,11 @@ pub(super) struct Disk {
     /// In the order of [`Table::ALL`].
     tables: Vec<Keyspace>,
     sizes: Sizes,
-    /// Held while a batch is written: the database may show a part of it to who looks meanwhile.
-    writing: RwLock<()>,
-    /// Bytes of all batches since the start. Not behind the lock, which is held for long when the disk is slow.
+    /// Held while a batch is written.
+    writing: Mutex<()>,
+    /// What readers get meanwhile. The database may show a part of the batch, and the writer may be slow.
+    before_batch: RwLock<Option<Snapshot>>,
+    /// Bytes of all batches since the start.
     written: AtomicU64,
 }
 
@@ -105,7 +107,8 @@ impl Disk {
             database,
             tables,
             sizes,
-            writing: RwLock::default(),
+            writing: Mutex::default(),
+            before_batch: RwLock::default(),
             written: AtomicU64::new(0),
         });
         let view = disk.view();
@@ -125,9 +128,20 @@ impl Disk {
 
     /// What is stored now, whatever is written later.
     pub(super) fn view(self: &Arc<Self>) -> DiskView {
-        let _whole = self.writing.read();
+        let before_batch = self.before_batch.read();
+        let snapshot = before_batch.clone().unwrap_or_else(|| self.database.snapshot());
         let written = self.written.load(Ordering::Relaxed);
-        DiskView { disk: Arc::clone(self), snapshot: self.database.snapshot(), written }
+        DiskView { disk: Arc::clone(self), snapshot, written }
+    }
+
+    /// Writes so many bytes, of which views show nothing until all are written.
+    fn write(&self, bytes: usize, write: impl FnOnce() -> fjall::Result<()>) -> fjall::Result<()> {
+        let _writing = self.writing.lock();
+        *self.before_batch.write() = Some(self.database.snapshot());
+        write()?;
+        self.written.fetch_add(bytes as u64, Ordering::Relaxed);
+        *self.before_batch.write() = None;
+        Ok(())
     }
 
     /// Changes that are made together or not at all.
@@ -195,10 +209,7 @@ impl Batch<'_> {
     }
 
     pub(super) fn commit(self) -> Result<(), StateError> {
-        let writing = self.disk.writing.write();
-        self.disk.written.fetch_add(self.bytes as u64, Ordering::Relaxed);
-        self.batch.commit().map_err(failed("write a block"))?;
-        drop(writing);
+        self.disk.write(self.bytes, || self.batch.commit()).map_err(failed("write a block"))?;
         ande_kv::rotate_full(&self.disk.database, &self.disk.tables, self.disk.sizes)
             .map_err(failed("write a block"))
     }
@@ -330,6 +341,28 @@ pub(super) fn missing(table: Table, key: &[u8]) -> Damage {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_view_does_not_wait_for_a_batch_and_shows_no_part_of_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = Disk::open(dir.path(), 1 << 20).unwrap();
+        let (table, mut meanwhile) = (disk.keyspace(Table::Code), None);
+        table.insert("a", "").unwrap();
+        let in_two_steps = || {
+            table.insert("b", "")?;
+            meanwhile = Some(disk.view());
+            table.insert("c", "")
+        };
+        disk.write(7, in_two_steps).unwrap();
+        let shown = |view: DiskView| {
+            (
+                [b"a", b"b", b"c"].map(|key| view.contains(Table::Code, key).unwrap()),
+                view.held_bytes(),
+            )
+        };
+        assert_eq!(shown(meanwhile.unwrap()), ([true, false, false], 7));
+        assert_eq!(shown(disk.view()), ([true; 3], 0));
+    }
 
     #[test]
     fn files_of_pruned_blocks_go_and_no_others() {
