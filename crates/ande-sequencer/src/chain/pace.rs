@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use ande_consensus::Turn;
 use ande_pool::PooledTransaction;
-use ande_primitives::{MAX_TRANSACTION_BYTES, Round};
+use ande_primitives::{Height, MAX_TRANSACTION_BYTES, Round};
 use tracing::info;
 
 /// The most gas of one transaction from Osaka on: a round must have time for so much, however it is used.
@@ -24,13 +24,38 @@ const AIM: f64 = 0.75;
 /// double: one quick block says little.
 const GROWTH: usize = 16;
 
-/// Bytes of transactions that this node can build a block of in time; any, until it was late. The clock ends only the
-/// execution, and for transfers most of the work comes before and after that.
-#[derive(Clone, Copy)]
-pub(super) struct TimelyBytes(usize);
+/// Bytes of transactions that this node can build a block of in time; any, until a block was late. The clock ends only
+/// the execution, and for transfers most of the work comes before and after that.
+pub(super) struct TimelyBytes {
+    limit: usize,
+    /// Height, round and bytes of the last block that came to be judged.
+    proposed: Option<(Height, Round, usize)>,
+}
 
 impl TimelyBytes {
-    pub(super) const ANY: Self = Self(usize::MAX);
+    pub(super) const ANY: Self = Self { limit: usize::MAX, proposed: None };
+
+    /// Notes the block of another proposer.
+    pub(super) const fn note_proposed(&mut self, height: Height, round: Round, bytes: usize) {
+        self.proposed = Some((height, round, bytes));
+    }
+
+    /// Learns from a large block that lost an earlier round of this height. Otherwise one proposer after the other would
+    /// lose its round and its window with as large a block.
+    fn begin_turn(&mut self, height: Height, round: Round) {
+        if let Some((its_height, its_round, bytes)) = self.proposed.take()
+            && its_height == height
+            && its_round < round
+            && bytes > LEAST_BYTES
+        {
+            self.limit = (bytes / 2).clamp(LEAST_BYTES, self.limit);
+            info!(
+                bytes,
+                next_bytes = self.limit,
+                "a block lost its round, the next blocks are limited"
+            );
+        }
+    }
 
     /// Learns from a block of so many bytes, which `took` this part of its time.
     pub(super) fn note(&mut self, round: Round, bytes: usize, took: f64) {
@@ -38,12 +63,14 @@ impl TimelyBytes {
         let is_late = took > 1.0;
         // A small block was late for another reason.
         if is_late && bytes > LEAST_BYTES {
-            self.0 = fitting.max(LEAST_BYTES);
-            info!(bytes, next_bytes = self.0, "building was slow, the next blocks are limited");
+            self.limit = fitting.max(LEAST_BYTES);
+            info!(bytes, next_bytes = self.limit, "building was slow, the next blocks are limited");
         } else if !is_late && round == Round(0) {
             // In later rounds the node is quicker, since it has finished with the block before.
-            self.0 =
-                fitting.clamp(self.0.saturating_add(self.0 / GROWTH), self.0.saturating_mul(2));
+            self.limit = fitting.clamp(
+                self.limit.saturating_add(self.limit / GROWTH),
+                self.limit.saturating_mul(2),
+            );
         }
     }
 }
@@ -61,7 +88,8 @@ pub(super) struct Pace {
 }
 
 impl Pace {
-    pub(super) fn of(turn: &Turn, deadline: Instant, timely: TimelyBytes) -> Self {
+    pub(super) fn of(turn: &Turn, deadline: Instant, timely: &mut TimelyBytes) -> Self {
+        timely.begin_turn(turn.start.height, turn.round);
         let bytes = match turn.round {
             Round(0) => usize::MAX,
             _ => (WHOLE_BYTES / turn.start.set.committee.size().max(1)).max(LEAST_BYTES),
@@ -71,7 +99,7 @@ impl Pace {
             begun,
             planned: deadline.saturating_duration_since(begun) / Turn::OVERTIME,
             gas: (turn.round >= CAUTIOUS_ROUND).then_some(QUICK_GAS),
-            bytes: bytes.min(timely.0),
+            bytes: bytes.min(timely.limit),
         }
     }
 
@@ -104,7 +132,7 @@ mod tests {
     /// Bytes of so many blocks with a backlog.
     fn blocks(timely: &mut TimelyBytes, count: usize, took: fn(usize) -> f64) -> Vec<usize> {
         let block = |_| {
-            let bytes = timely.0.min(FULL);
+            let bytes = timely.limit.min(FULL);
             timely.note(Round(0), bytes, took(bytes));
             bytes
         };
@@ -125,10 +153,24 @@ mod tests {
     fn a_stall_is_forgotten_also_where_every_block_takes_most_of_its_time() {
         let mut timely = TimelyBytes::ANY;
         timely.note(Round(0), LEAST_BYTES, f64::INFINITY);
-        assert!(timely.0 >= FULL, "that of a small block does not count");
+        assert!(timely.limit >= FULL, "that of a small block does not count");
         timely.note(Round(0), FULL, f64::INFINITY);
         let sizes = blocks(&mut timely, 50, |_| 0.9);
         assert_eq!([sizes[0], sizes[49]], [LEAST_BYTES, FULL]);
+    }
+
+    #[test]
+    fn only_a_large_block_of_an_earlier_round_halves_the_next() {
+        let after = |height, round, bytes| {
+            let mut timely = TimelyBytes { limit: FULL, proposed: None };
+            timely.note_proposed(Height(height), Round(round), bytes);
+            timely.begin_turn(Height(7), Round(1));
+            timely.limit
+        };
+        assert_eq!([after(7, 0, FULL), after(7, 0, LEAST_BYTES + 1)], [FULL / 2, LEAST_BYTES]);
+        let others =
+            [after(6, 0, FULL), after(7, 2, FULL), after(7, 0, LEAST_BYTES), after(7, 0, 4 * FULL)];
+        assert_eq!(others, [FULL; 4]);
     }
 
     #[test]
@@ -136,6 +178,6 @@ mod tests {
         let mut timely = TimelyBytes::ANY;
         timely.note(Round(1), FULL, 1.5);
         timely.note(Round(1), FULL / 2, 0.1);
-        assert_eq!(timely.0, FULL / 2);
+        assert_eq!(timely.limit, FULL / 2);
     }
 }

@@ -66,6 +66,8 @@ impl Chain {
                 config.max_block_bytes
             )));
         }
+        // Before the verdict, which may come after this node's own turn has begun.
+        self.timely_bytes.lock().note_proposed(start.height, candidate.round, bytes);
         let header = &candidate.block.header;
         let fork = self.fork_at(header.timestamp_ms).map_err(Verdict::Unknown)?;
         let types = candidate.block.transactions.iter().try_for_each(|raw| check_type(raw, fork));

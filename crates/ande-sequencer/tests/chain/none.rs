@@ -13,6 +13,16 @@ fn transaction(nonce: u64, chain_id: u64) -> Bytes {
     wallet(7).raw(|tx| (tx.nonce, tx.chain_id) = (nonce, chain_id))
 }
 
+async fn admit_with_data(node: &Node, sender: u8, count: u64, bytes: usize) {
+    for nonce in 0..count {
+        let raw = wallet(sender).raw(|tx| {
+            (tx.nonce, tx.chain_id, tx.gas_limit) = (nonce, L2_CHAIN, 2_000_000);
+            tx.input = vec![0; bytes].into();
+        });
+        node.pool.admit(raw).await.unwrap();
+    }
+}
+
 #[tokio::test]
 async fn transactions_go_through_blocks_once_and_in_order() {
     let dir = tempfile::tempdir().unwrap();
@@ -172,13 +182,7 @@ async fn one_block_of_a_batch_ends_where_the_batch_is_full() {
     let dir = tempfile::tempdir().unwrap();
     let node = Node::with_sets(dir.path()).await;
     let block_of = async |sender: u8, count: u64, bytes: usize| {
-        for nonce in 0..count {
-            let raw = wallet(sender).raw(|tx| {
-                (tx.nonce, tx.chain_id, tx.gas_limit) = (nonce, L2_CHAIN, 2_000_000);
-                tx.input = vec![0; bytes].into();
-            });
-            node.pool.admit(raw).await.unwrap();
-        }
+        admit_with_data(&node, sender, count, bytes).await;
         node.decide().await.block
     };
     node.batch_room.send_replace(Some(BatchRoom { after: Height(0), bytes: BYTES }));
@@ -198,13 +202,7 @@ async fn a_block_that_goes_whole_to_many_validators_is_small() {
     for (members, is_first_round, taken) in [(20u8, false, 5), (200, true, 5), (200, false, 2)] {
         let dir = tempfile::tempdir().unwrap();
         let node = Node::with_sets(dir.path()).await;
-        for nonce in 0..5 {
-            let raw = wallet(1).raw(|tx| {
-                (tx.nonce, tx.chain_id, tx.gas_limit) = (nonce, L2_CHAIN, 2_000_000);
-                tx.input = vec![0; 56_000].into();
-            });
-            node.pool.admit(raw).await.unwrap();
-        }
+        admit_with_data(&node, 1, 5, 56_000).await;
         let member =
             |id: u8| Member { signer: Address::with_last_byte(id), weight: 1, id: id.into() };
         let committee = Committee::new((1..=members).map(member).collect()).unwrap();
@@ -214,6 +212,20 @@ async fn a_block_that_goes_whole_to_many_validators_is_small() {
         let block = node.chain.build(&turn, Instant::now() + DEADLINE).await.unwrap();
         assert_eq!(block.transactions.len(), taken, "{members}");
     }
+}
+
+#[tokio::test]
+async fn after_a_large_block_has_lost_its_round_the_next_proposer_takes_half() {
+    let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let (first, next) =
+        (Node::with_sets(dirs[0].path()).await, Node::with_sets(dirs[1].path()).await);
+    for node in [&first, &next] {
+        admit_with_data(node, 1, 7, 56_000).await;
+    }
+    let (start, lost) = first.build(Round(0)).await;
+    assert_eq!(lost.transactions.len(), 7);
+    assert_eq!(next.chain.validate(&start, &candidate(lost, Round(0))).await, Verdict::Valid);
+    assert_eq!(next.build(Round(1)).await.1.transactions.len(), 3);
 }
 
 #[tokio::test]
