@@ -1,8 +1,7 @@
 //! When a node repeats its status, and when it asks for those of its peers again.
 //!
 //! The library's protocol sends only to all peers, each message on a stream of its own. The engine repeats its status at
-//! least every second and for every peer that asks, and a node asks for every second connection. Unchecked, the start of
-//! n nodes would take in the order of n⁴ messages.
+//! least every second and for every peer that asks, and a node asks all whenever it gets a further connection to one.
 
 use std::time::{Duration, Instant};
 
