@@ -1,6 +1,8 @@
 //! Sums of many points, each of which goes into one of many buckets.
 
-use ekzg_bls12_381::{G1Point, batch_inversion::batch_inverse, traits::Field as _};
+use ekzg_bls12_381::G1Point;
+
+use crate::pairs;
 
 /// Sums that share an inversion.
 const TOGETHER: usize = 512;
@@ -9,18 +11,24 @@ const TOGETHER: usize = 512;
 ///
 /// The two must not have the same `x`. For sums of different entries of a table that would take the secret of the setup.
 pub(crate) struct Buckets {
-    waiting: Vec<Option<G1Point>>,
-    pairs: Vec<(usize, G1Point, G1Point)>,
+    waiting: Vec<G1Point>,
+    /// Apart from the points, so that it stays in the nearest cache.
+    is_waiting: Vec<bool>,
+    /// Two points for each.
+    pairs: Vec<G1Point>,
+    /// The bucket of each pair.
+    homes: Vec<usize>,
 }
 
 impl Buckets {
     pub(crate) fn new(count: usize) -> Self {
-        Self { waiting: vec![None; count], pairs: Vec::with_capacity(TOGETHER) }
+        let (waiting, is_waiting) = (vec![G1Point::default(); count], vec![false; count]);
+        Self { waiting, is_waiting, pairs: Vec::new(), homes: Vec::new() }
     }
 
-    pub(crate) fn add(&mut self, bucket: usize, point: G1Point) {
+    pub(crate) fn add(&mut self, bucket: usize, point: &G1Point) {
         self.put(bucket, point);
-        if self.pairs.len() >= TOGETHER {
+        if self.homes.len() >= TOGETHER {
             self.add_pairs();
         }
     }
@@ -30,25 +38,25 @@ impl Buckets {
         while !self.pairs.is_empty() {
             self.add_pairs();
         }
-        self.waiting
+        self.waiting.into_iter().zip(self.is_waiting).map(|(sum, is)| is.then_some(sum)).collect()
     }
 
-    fn put(&mut self, bucket: usize, point: G1Point) {
-        match self.waiting[bucket].take() {
-            Some(other) => self.pairs.push((bucket, other, point)),
-            None => self.waiting[bucket] = Some(point),
+    fn put(&mut self, bucket: usize, point: &G1Point) {
+        if self.is_waiting[bucket] {
+            self.pairs.extend([&self.waiting[bucket], point]);
+            self.homes.push(bucket);
+        } else {
+            self.waiting[bucket] = *point;
         }
+        self.is_waiting[bucket] ^= true;
     }
 
     fn add_pairs(&mut self) {
-        let pairs = std::mem::replace(&mut self.pairs, Vec::with_capacity(TOGETHER));
-        let mut widths: Vec<_> = pairs.iter().map(|(_, one, other)| other.x() - one.x()).collect();
-        batch_inverse(&mut widths);
-        for ((bucket, one, other), inverse) in pairs.iter().zip(&widths) {
-            let slope = (other.y() - one.y()) * inverse;
-            let x = slope.square() - one.x() - other.x();
-            let y = slope * (one.x() - x) - one.y();
-            self.put(*bucket, G1Point::from_raw_unchecked(x, y, false));
+        let sums = pairs::sums(self.pairs.as_chunks().0);
+        self.pairs.clear();
+        let homes = std::mem::replace(&mut self.homes, Vec::with_capacity(TOGETHER));
+        for (bucket, sum) in homes.into_iter().zip(&sums) {
+            self.put(bucket, sum);
         }
     }
 }

@@ -5,6 +5,8 @@
 
 mod buckets;
 mod cells;
+mod field;
+mod pairs;
 mod polynomial;
 mod prover;
 mod setup_table;

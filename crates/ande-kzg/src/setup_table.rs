@@ -55,7 +55,7 @@ impl<const BITS: usize> SetupTable<BITS> {
             let mut halved = Buckets::new(lists.len() * fewer);
             for (list, sums) in sums.chunks(sizes).enumerate() {
                 for (size, sum) in sums.iter().enumerate().skip(1) {
-                    let Some(sum) = *sum else { continue };
+                    let Some(sum) = sum else { continue };
                     halved.add(list * fewer + size / 2, sum);
                     if size % 2 == 1 {
                         by_bit.add(list * BITS + bit, sum);
@@ -77,7 +77,7 @@ impl<const BITS: usize> SetupTable<BITS> {
                     let digit = rest.wrapping_to::<usize>() % (1 << BITS) + usize::from(carry);
                     (rest, carry) = (rest >> BITS, digit > Self::LARGEST);
                     let (size, point) =
-                        if carry { ((1 << BITS) - digit, -point) } else { (digit, *point) };
+                        if carry { ((1 << BITS) - digit, &-point) } else { (digit, point) };
                     if size > 0 {
                         buckets.add(list * Self::SIZES + size, point);
                     }
