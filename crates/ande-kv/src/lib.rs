@@ -8,10 +8,12 @@ mod tuning;
 
 use std::{
     fs::{self, File},
+    hash::{BuildHasher as _, RandomState},
     io,
     ops::Range,
     panic,
     path::{Path, PathBuf},
+    sync::LazyLock,
     thread,
     time::Duration,
 };
@@ -31,7 +33,7 @@ const LOOK: Duration = Duration::from_millis(10);
 pub struct Sizes {
     /// Memory for blocks of the tables that were read lately.
     pub cache: u64,
-    /// Entries held in memory per table before they are sorted to disk; read again at the start.
+    /// Most entries held in memory per table before they are sorted to disk; read again at the start.
     pub memtable: u64,
     /// What is replayed at most at the start.
     pub journal: u64,
@@ -149,8 +151,10 @@ fn open_in_place(
 /// # Errors
 /// The files cannot be written.
 pub fn rotate_full(database: &Database, tables: &[Keyspace], sizes: Sizes) -> fjall::Result<()> {
-    for table in tables.iter().filter(|table| table.tree.active_memtable().size() > sizes.memtable)
-    {
+    let is_full = |table: &&Keyspace| {
+        table.tree.active_memtable().size() > full_size(table.path(), sizes.memtable)
+    };
+    for table in tables.iter().filter(is_full) {
         // No table may get ahead of the journal, and the worker may have made its own sync just before.
         database.persist(PersistMode::SyncData)?;
         while table.tree.sealed_memtable_count() >= MAX_SEALED {
@@ -161,6 +165,13 @@ pub fn rotate_full(database: &Database, tables: &[Keyspace], sizes: Sizes) -> fj
         table.rotate_memtable()?;
     }
     Ok(())
+}
+
+/// Up to a quarter less than `most`, by chance for each process and table. Validators write the same entries: with one size
+/// all would merge their files after the same block, and no quorum would be quick meanwhile.
+fn full_size(table: &Path, most: u64) -> u64 {
+    static CHANCE: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+    most - CHANCE.hash_one(table) % (most / 4 + 1)
 }
 
 /// Deletes the files of a table that hold nothing but these numbers as keys, whose removal must be durable. Some of them may
@@ -230,6 +241,25 @@ mod tests {
         assert!(tables[0].tree.active_memtable().size() > 0);
         rotate_full(&database, &tables, Sizes { memtable: 1, ..SIZES }).unwrap();
         assert_eq!(tables[0].tree.active_memtable().size(), 0);
+    }
+
+    #[test]
+    fn tables_with_the_same_entries_are_not_full_at_the_same_time() {
+        let sizes = Sizes { memtable: 100_000, ..SIZES };
+        let held = |_| {
+            let dir = tempfile::tempdir().unwrap();
+            let (database, tables) = open(dir.path(), SIZES, &[("a", Reads::Many)], &[]).unwrap();
+            let size = || tables[0].tree.active_memtable().size();
+            (0..u16::MAX).find_map(|key| {
+                let before = size();
+                tables[0].insert(key.to_be_bytes(), "").unwrap();
+                rotate_full(&database, &tables, sizes).unwrap();
+                (size() == 0).then_some(before)
+            })
+        };
+        let held: [_; 6] = std::array::from_fn(held).map(Option::unwrap);
+        assert!(held.iter().all(|bytes| (74_000..=100_000).contains(bytes)), "{held:?}");
+        assert_ne!(held, [held[0]; 6]);
     }
 
     #[test]
