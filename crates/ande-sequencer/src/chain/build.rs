@@ -59,7 +59,8 @@ impl Chain {
 
     /// Builds a new block, and learns how large the next may be, also when the engine gives it up.
     async fn build_until(&self, turn: &Turn, deadline: Instant) -> Result<Block, AppError> {
-        let pace = Pace::of(turn, deadline, &mut self.timely_bytes.lock());
+        self.timely_bytes.lock().begin_turn(turn.start.height, turn.round);
+        let pace = Pace::of(turn, deadline, &self.timely_bytes.lock());
         let note = |bytes| self.timely_bytes.lock().note(turn.round, bytes, pace.took());
         let unfinished = scopeguard::guard((), |()| {
             if Instant::now() >= deadline {

@@ -42,7 +42,7 @@ impl TimelyBytes {
 
     /// Learns from a large block that lost an earlier round of this height. Otherwise one proposer after the other would
     /// lose its round and its window with as large a block.
-    fn begin_turn(&mut self, height: Height, round: Round) {
+    pub(super) fn begin_turn(&mut self, height: Height, round: Round) {
         if let Some((its_height, its_round, bytes)) = self.proposed.take()
             && its_height == height
             && its_round < round
@@ -88,8 +88,7 @@ pub(super) struct Pace {
 }
 
 impl Pace {
-    pub(super) fn of(turn: &Turn, deadline: Instant, timely: &mut TimelyBytes) -> Self {
-        timely.begin_turn(turn.start.height, turn.round);
+    pub(super) fn of(turn: &Turn, deadline: Instant, timely: &TimelyBytes) -> Self {
         let bytes = match turn.round {
             Round(0) => usize::MAX,
             _ => (WHOLE_BYTES / turn.start.set.committee.size().max(1)).max(LEAST_BYTES),

@@ -59,15 +59,17 @@ impl Chain {
             }
         }
         let bytes = candidate.block.transactions.length();
-        // The quorum may have had larger batches than this node is configured for.
-        if stage == Stage::Candidate && bytes > config.max_block_bytes {
-            return Err(Verdict::Invalid(format!(
-                "{bytes} bytes of transactions exceed the limit of {}",
-                config.max_block_bytes
-            )));
+        if stage == Stage::Candidate {
+            // The quorum of a certified block may have had larger batches than this node is configured for.
+            if bytes > config.max_block_bytes {
+                return Err(Verdict::Invalid(format!(
+                    "{bytes} bytes of transactions exceed the limit of {}",
+                    config.max_block_bytes
+                )));
+            }
+            // Before the verdict, which may come after this node's own turn has begun.
+            self.timely_bytes.lock().note_proposed(start.height, candidate.round, bytes);
         }
-        // Before the verdict, which may come after this node's own turn has begun.
-        self.timely_bytes.lock().note_proposed(start.height, candidate.round, bytes);
         let header = &candidate.block.header;
         let fork = self.fork_at(header.timestamp_ms).map_err(Verdict::Unknown)?;
         let types = candidate.block.transactions.iter().try_for_each(|raw| check_type(raw, fork));
