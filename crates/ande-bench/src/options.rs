@@ -123,7 +123,11 @@ pub(crate) struct Options {
 /// The variable of the environment that sets a key of a node.
 fn variable(setting: &str) -> Result<(String, String), &'static str> {
     let (key, value) = setting.split_once('=').ok_or("write it like evm.proof_blocks=1")?;
-    Ok((format!("ANDE_{}", key.trim().replace('.', "__").to_uppercase()), value.trim().to_owned()))
+    Ok((variable_name(key.trim()), value.trim().to_owned()))
+}
+
+fn variable_name(key: &str) -> String {
+    format!("ANDE_{}", key.replace('.', "__").to_uppercase())
 }
 
 impl Options {
@@ -134,13 +138,10 @@ impl Options {
 
     /// What the options set in the environment of nodes. Of two equal names the later counts.
     pub(crate) fn node_env(&self) -> impl Iterator<Item = (String, String)> {
-        [
-            ("ANDE_BATCHER__MAX_BLOBS", self.max_blobs.map(u64::from)),
-            ("ANDE_EVM__HISTORY", self.history),
-        ]
-        .into_iter()
-        .filter_map(|(name, value)| Some((name.to_owned(), value?.to_string())))
-        .chain(self.settings.clone())
+        [("batcher.max_blobs", self.max_blobs.map(u64::from)), ("evm.history", self.history)]
+            .into_iter()
+            .filter_map(|(key, value)| Some((variable_name(key), value?.to_string())))
+            .chain(self.settings.clone())
     }
 
     /// How transactions are sent to a target.
