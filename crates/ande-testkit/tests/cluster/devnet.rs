@@ -46,6 +46,13 @@ impl Devnet {
             .collect()
     }
 
+    async fn check_l1_chain_id(&self, expected: &str, dir: &Path) -> Result<()> {
+        let settlement = self.manifest["l1_rpc"].as_str().wrap_err("no settlement chain")?;
+        let chain_id = cast(&["chain-id", "--rpc-url", settlement], dir).await?;
+        ensure!(chain_id == expected, "the settlement chain is {chain_id}");
+        Ok(())
+    }
+
     /// Stops it in order.
     pub(crate) async fn stop(mut self) -> Result<()> {
         let pid = self.process.id().wrap_err("it ended")?.to_string();
@@ -78,9 +85,7 @@ async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
     let (mut last, mut first_block) = (0, None);
     for _ in 0..2 {
         let network = Devnet::start(dir.path(), &args).await?;
-        let settlement = network.manifest["l1_rpc"].as_str().wrap_err("no settlement chain")?;
-        let chain_id = cast(&["chain-id", "--rpc-url", settlement], dir.path()).await?;
-        ensure!(chain_id == "31337", "the settlement chain is {chain_id}");
+        network.check_l1_chain_id("31337", dir.path()).await?;
         let node = network.nodes()?.remove(0);
         last = wait_until("blocks come", BUSY, async || {
             Ok(node.height().await.ok().filter(|height| *height > last))
@@ -91,9 +96,13 @@ async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
         network.stop().await?;
         ensure!(node.height().await.is_err(), "its node still runs");
     }
-    let refused = command(dir.path(), &["--l1-chain-id", "900"])?.output();
+    let args = [&args[..], &["--l1-chain-id", "900"]].concat();
+    let refused = command(dir.path(), &args)?.output();
     let refused = timeout(BUSY, refused).await??;
     let said = String::from_utf8([refused.stdout, refused.stderr].concat())?;
     ensure!(!refused.status.success() && said.contains("is 31337, asked for 900"), "{said}");
-    Ok(())
+    let dir = tempfile::tempdir()?;
+    let network = Devnet::start(dir.path(), &args).await?;
+    network.check_l1_chain_id("900", dir.path()).await?;
+    network.stop().await
 }

@@ -1,4 +1,4 @@
-//! A large block of seven validators travels in shares, and is posted in two transactions.
+//! Seven validators. A large block travels in shares and is posted in two transactions, and two of them may fail.
 
 use std::time::Duration;
 
@@ -25,8 +25,25 @@ fn max_blobs(count: usize) -> Vec<(String, String)> {
     vec![("ANDE_BATCHER__MAX_BLOBS".to_owned(), count.to_string())]
 }
 
+/// The proposer is frozen and its neighbour killed. Both catch up, and then their votes are needed while two others fail.
+async fn fail_in_pairs(cluster: &mut TestCluster) -> Result<()> {
+    let proposer = cluster.proposer().await?;
+    for first in [proposer, proposer + 2] {
+        let [frozen, killed, running] = [0, 1, 2].map(|step| (first + step) % VALIDATORS);
+        cluster.freeze(frozen, true)?;
+        cluster.kill(killed).await?;
+        // They may have voted for two blocks that this node does not have yet.
+        let height = cluster.rpc(running)?.height().await? + 3;
+        cluster.wait_height(running, height, BUSY).await?;
+        cluster.freeze(frozen, false)?;
+        cluster.restart(killed)?;
+        cluster.wait_in_sync(BUSY).await?;
+    }
+    Ok(())
+}
+
 #[tokio::test]
-async fn a_large_block_is_handed_over_in_shares_certified_in_its_first_round_and_posted()
+async fn seven_validators_certify_a_block_in_shares_at_once_post_it_and_go_on_without_two()
 -> Result<()> {
     let plan = Plan {
         stakes: vec![1000; VALIDATORS],
@@ -72,6 +89,7 @@ async fn a_large_block_is_handed_over_in_shares_certified_in_its_first_round_and
             cluster.say(&format!("block {height}: {relays} validators were handed shares"));
             ensure!(relays > 0, "the block was streamed whole");
             verify_up_to(cluster, height).await?;
+            fail_in_pairs(cluster).await?;
 
             // What is certified is no matter of a follower's limits.
             let follower = cluster.processes().add_follower(&[])?;
