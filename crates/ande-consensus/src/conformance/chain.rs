@@ -34,18 +34,26 @@ pub enum Judge {
     Late,
 }
 
+/// When a commit fails.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CommitFault {
+    /// The block is lost.
+    BeforeStoring,
+    /// The block is kept.
+    AfterStoring,
+}
+
 #[derive(Debug)]
 struct Disk {
     commits: Vec<Commit>,
-    /// Heights in the order in which the engine committed them, no-ops included.
-    committed: Vec<Height>,
+    decided: Vec<(Height, B256)>,
     candidates: BTreeMap<Height, Vec<Candidate>>,
     built: HashMap<(Height, Round), Block>,
     sets: BTreeMap<Epoch, Arc<EpochSet>>,
     pool: BTreeSet<Bytes>,
     busy: bool,
     judge: Judge,
-    commit_fault: bool,
+    commit_fault: Option<CommitFault>,
     forges: bool,
     evidence: Vec<Evidence>,
     /// The newest slot this node was asked to build for.
@@ -69,14 +77,14 @@ impl MemoryChain {
     pub fn new(l2_chain_id: u64, busy: bool) -> Self {
         let disk = Disk {
             commits: Vec::new(),
-            committed: Vec::new(),
+            decided: Vec::new(),
             candidates: BTreeMap::new(),
             built: HashMap::new(),
             sets: BTreeMap::new(),
             pool: BTreeSet::new(),
             busy,
             judge: Judge::Honestly,
-            commit_fault: false,
+            commit_fault: None,
             forges: false,
             evidence: Vec::new(),
             asked: None,
@@ -158,9 +166,9 @@ impl MemoryChain {
         let _ = tokio::time::timeout(TWIN_PATIENCE, meeting).await;
     }
 
-    /// The next commit is stored, but reported as failed.
-    pub fn fail_next_commit(&self) {
-        self.change(|disk| disk.commit_fault = true);
+    /// Has commits fail, or work again.
+    pub fn set_commit_fault(&self, fault: Option<CommitFault>) {
+        self.change(|disk| disk.commit_fault = fault);
     }
 
     /// The next peer that catches up gets the true headers and certificates with other transactions.
@@ -180,10 +188,10 @@ impl MemoryChain {
         self.disk().commits.clone()
     }
 
-    /// Heights in the order in which the engine committed them.
+    /// All blocks that the engine has asked to commit, in its order: also twice, or in vain.
     #[must_use]
-    pub fn committed(&self) -> Vec<Height> {
-        self.disk().committed.clone()
+    pub fn decided(&self) -> Vec<(Height, B256)> {
+        self.disk().decided.clone()
     }
 
     /// Evidence that the engine found.
@@ -340,7 +348,7 @@ impl Application for MemoryChain {
     async fn commit(&self, commit: Commit) -> Result<(), AppError> {
         self.change(|disk| {
             let height = commit.block.height();
-            disk.committed.push(height);
+            disk.decided.push((height, commit.block.hash()));
             let parent = disk.parent();
             if height == parent.height && commit.block.hash() == parent.hash {
                 return Ok(());
@@ -348,13 +356,12 @@ impl Application for MemoryChain {
             if height != parent.height.next() || commit.block.header.parent_hash != parent.hash {
                 return Err(AppError::Fatal(format!("{height} does not follow {parent:?}")));
             }
-            disk.pool.retain(|tx| !commit.block.transactions.contains(tx));
-            disk.candidates.retain(|candidate, _| *candidate > height);
-            disk.commits.push(commit);
-            if std::mem::take(&mut disk.commit_fault) {
-                return Err(AppError::Fatal("told to fail after the commit".to_owned()));
+            if disk.commit_fault != Some(CommitFault::BeforeStoring) {
+                disk.pool.retain(|tx| !commit.block.transactions.contains(tx));
+                disk.candidates.retain(|candidate, _| *candidate > height);
+                disk.commits.push(commit);
             }
-            Ok(())
+            disk.commit_fault.map_or(Ok(()), |_| Err(AppError::Fatal("told to fail".to_owned())))
         })
     }
 

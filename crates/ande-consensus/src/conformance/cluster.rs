@@ -10,12 +10,12 @@ use std::{
 use alloy_primitives::{Address, B256, Bytes};
 use ande_primitives::{
     Committee, Domain, Epoch, EpochSet, Era, Height, Member as CommitteeMember, NodeId, NodeKey,
-    QuorumFraction, ScheduleMode, ScheduleRules, ValidatorKey,
+    ScheduleRules, ValidatorKey,
 };
 use tokio::{sync::watch, task::JoinHandle, time::Instant};
 use tokio_util::sync::CancellationToken;
 
-use super::{MemoryChain, MemorySigner};
+use super::{MemoryChain, MemorySigner, Options};
 use crate::{ConsensusSigner, EngineError, OrderingEngine, PeerAddress, View};
 
 /// How long a scenario waits for anything.
@@ -56,67 +56,6 @@ impl core::fmt::Debug for Member {
 pub trait EngineFactory: Send + Sync + 'static {
     /// An engine for a member; again for the same member after its engine has stopped.
     fn engine(&self, member: &Member) -> Box<dyn OrderingEngine>;
-}
-
-/// Shape of a cluster.
-#[derive(Clone, Debug)]
-pub struct Options {
-    /// Number of nodes.
-    pub nodes: usize,
-    /// This many of the last nodes hold the same validator keys as the nodes before them.
-    pub twins: usize,
-    /// Members of the committees of epoch 0, 1, ...; the last counts for all that follow.
-    pub committees: Vec<Vec<usize>>,
-    /// Sets of these first epochs are stored at the start.
-    pub known_epochs: u64,
-    /// Weight that decides.
-    pub quorum: QuorumFraction,
-    /// How windows are dealt.
-    pub schedule: ScheduleMode,
-    /// Heights of one proposer.
-    pub rotation_interval: u32,
-    /// Windows of one epoch.
-    pub windows_per_epoch: u32,
-    /// Target time between blocks.
-    pub block_time: Duration,
-    /// How long the first round waits for its proposer.
-    pub propose_timeout: Duration,
-    /// Whether there is always work.
-    pub busy: bool,
-}
-
-impl Options {
-    /// Four validators, one long epoch.
-    #[must_use]
-    pub fn four() -> Self {
-        Self {
-            nodes: 4,
-            twins: 0,
-            committees: vec![vec![0, 1, 2, 3]],
-            known_epochs: 1,
-            quorum: QuorumFraction::TWO_THIRDS,
-            schedule: ScheduleMode::RoundRobin,
-            rotation_interval: 5,
-            windows_per_epoch: 1_000_000,
-            block_time: Duration::from_millis(150),
-            // Test machines are slow, and a timeout is never what is tested by chance.
-            propose_timeout: Duration::from_secs(2),
-            busy: true,
-        }
-    }
-
-    /// Three nodes of one operator: the first leads until it fails, and a majority decides.
-    #[must_use]
-    pub fn three() -> Self {
-        Self {
-            nodes: 3,
-            committees: vec![vec![0, 1, 2]],
-            quorum: QuorumFraction::MAJORITY,
-            schedule: ScheduleMode::Ranked,
-            rotation_interval: ScheduleRules::ONE_WINDOW,
-            ..Self::four()
-        }
-    }
 }
 
 struct Run {
@@ -262,10 +201,17 @@ impl Cluster {
         tokio::time::timeout(PATIENCE, run.task).await.expect("the engine stops").unwrap()
     }
 
-    /// Waits until the engine of a node stops by itself and returns why.
-    pub async fn ended(&mut self, index: usize) -> Result<(), EngineError> {
-        let run = self.nodes[index].run.take().expect("the node runs");
-        tokio::time::timeout(PATIENCE, run.task).await.expect("the engine ends").unwrap()
+    /// Waits until an engine stops by itself; returns its node, and why.
+    pub async fn next_halt(&mut self) -> (usize, EngineError) {
+        self.wait_until("an engine to halt", |cluster| cluster.halted().is_some()).await;
+        let index = self.halted().unwrap();
+        (index, self.stop(index).await.expect_err("nobody asked it to stop"))
+    }
+
+    fn halted(&self) -> Option<usize> {
+        self.nodes
+            .iter()
+            .position(|node| node.run.as_ref().is_some_and(|run| run.task.is_finished()))
     }
 
     /// Stops all engines that run; all must stop cleanly.
@@ -338,16 +284,22 @@ impl Cluster {
         }
     }
 
-    /// Waits for a condition.
+    /// Waits for a condition; no engine may halt meanwhile.
     pub async fn wait_for(&self, what: &str, condition: impl Fn(&Self) -> bool) {
+        let checked = |cluster: &Self| {
+            let is_met = condition(cluster);
+            if !is_met && let Some(index) = cluster.halted() {
+                let phase = cluster.view(index).phase;
+                panic!("node {index} ended while waiting for {what}: {phase:?}");
+            }
+            is_met
+        };
+        self.wait_until(what, checked).await;
+    }
+
+    async fn wait_until(&self, what: &str, condition: impl Fn(&Self) -> bool) {
         let deadline = Instant::now() + PATIENCE;
         while !condition(self) {
-            for (index, node) in self.nodes.iter().enumerate() {
-                if let Some(run) = node.run.as_ref().filter(|run| run.task.is_finished()) {
-                    let phase = run.view.borrow().phase.clone();
-                    panic!("node {index} ended while waiting for {what}: {phase:?}");
-                }
-            }
             if Instant::now() > deadline {
                 for (index, node) in self.nodes.iter().enumerate() {
                     let view = node.run.as_ref().map(|run| run.view.borrow().clone());
@@ -382,10 +334,11 @@ impl Cluster {
         let longest = self.nodes.iter().map(|node| node.chain.all()).max_by_key(Vec::len).unwrap();
         for (index, node) in self.nodes.iter().enumerate() {
             let commits = node.chain.all();
-            let mut expected: Vec<Height> = node.chain.committed();
-            expected.dedup();
-            let heights: Vec<Height> = commits.iter().map(|c| c.block.height()).collect();
-            assert_eq!(expected, heights, "node {index}: in order, without gaps");
+            let mut decided = node.chain.decided();
+            decided.dedup();
+            let stored: Vec<_> =
+                commits.iter().map(|c| (c.block.height(), c.block.hash())).collect();
+            assert_eq!(decided, stored, "node {index}: in order, one block for each height");
             let mut parent = (Height(0), MemoryChain::genesis(), ande_primitives::Skip(0));
             for (commit, agreed) in commits.iter().zip(&longest) {
                 let header = &commit.block.header;

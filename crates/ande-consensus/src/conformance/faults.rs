@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use ande_primitives::{Commit, Height, Round, Skip};
 
-use super::{Cluster, EngineFactory, Judge, Options, SignerMode};
+use super::{Cluster, CommitFault, EngineFactory, Judge, Options, SignerMode};
 use crate::{EngineError, EnginePhase};
 
 const ALL: [usize; 4] = [0, 1, 2, 3];
@@ -168,13 +168,39 @@ async fn catch_up(cluster: &mut Cluster, nodes: &[usize]) {
 pub async fn stops_when_a_commit_fails(factory: Arc<dyn EngineFactory>) {
     let mut cluster = Cluster::started(factory, Options::four());
     cluster.wait_height(&ALL, 2).await;
-    cluster.chain(2).fail_next_commit();
-    let error = cluster.ended(2).await.expect_err("the engine stops");
-    assert!(matches!(error, EngineError::Application(_)), "{error}");
+    cluster.chain(2).set_commit_fault(Some(CommitFault::AfterStoring));
+    let halt = cluster.next_halt().await;
+    assert!(matches!(halt, (2, EngineError::Application(_))), "{halt:?}");
+    cluster.chain(2).set_commit_fault(None);
     let tip = cluster.chain(2).tip().0;
     cluster.wait_height(&[0, 1, 3], tip + 2).await;
     cluster.start(2);
     cluster.wait_height(&ALL, tip + 5).await;
+    cluster.stop_all().await;
+    cluster.check();
+}
+
+/// Commits fail at all nodes. The chain goes on with the decided block, whether all, some or none could store it.
+pub async fn keeps_what_was_committed(factory: Arc<dyn EngineFactory>) {
+    use CommitFault::{AfterStoring as Kept, BeforeStoring as Lost};
+    let mut cluster = Cluster::started(factory, Options::four());
+    cluster.wait_height(&ALL, 2).await;
+    for faults in [[Kept; 4], [Kept, Kept, Lost, Lost], [Lost; 4]] {
+        for index in ALL {
+            cluster.chain(index).set_commit_fault(Some(faults[index]));
+        }
+        // Only two are sure to decide: who halts may take its last vote with it, and two are no quorum.
+        let halted = [cluster.next_halt().await.0, cluster.next_halt().await.0];
+        for index in ALL.into_iter().filter(|index| !halted.contains(index)) {
+            let end = cluster.stop(index).await;
+            assert!(matches!(end, Ok(()) | Err(EngineError::Application(_))), "{end:?}");
+        }
+        for index in ALL {
+            cluster.chain(index).set_commit_fault(None);
+            cluster.start(index);
+        }
+        cluster.wait_height(&ALL, cluster.chain(0).tip().0 + 4).await;
+    }
     cluster.stop_all().await;
     cluster.check();
 }
@@ -257,8 +283,8 @@ pub async fn stops_when_the_guard_fails(factory: Arc<dyn EngineFactory>) {
     let mut cluster = Cluster::started(factory, Options::four());
     cluster.wait_height(&ALL, 2).await;
     cluster.signer(1).set_mode(SignerMode::Broken);
-    let error = cluster.ended(1).await.expect_err("the engine stops");
-    assert!(matches!(error, EngineError::Stopped(_)), "{error}");
+    let halt = cluster.next_halt().await;
+    assert!(matches!(halt, (1, EngineError::Stopped(_))), "{halt:?}");
     let tip = cluster.chain(0).tip().0;
     cluster.wait_height(&[0, 2, 3], tip + 3).await;
     cluster.signer(1).set_mode(SignerMode::Guarded);

@@ -170,30 +170,6 @@ pub async fn waits_for_the_set_at_a_boundary(factory: Arc<dyn EngineFactory>) {
     cluster.check();
 }
 
-/// All nodes fail after they have committed one height: it is not lost and not decided again
-/// otherwise.
-pub async fn keeps_what_was_committed(factory: Arc<dyn EngineFactory>) {
-    let mut cluster = Cluster::started(factory, Options::four());
-    cluster.wait_height(&ALL, 2).await;
-    for index in ALL {
-        cluster.chain(index).fail_next_commit();
-    }
-    for index in ALL {
-        cluster.ended(index).await.expect_err("the engine stops");
-    }
-    let before: Vec<_> = ALL.into_iter().map(|index| cluster.chain(index).all()).collect();
-    for index in ALL {
-        cluster.start(index);
-    }
-    let tip = cluster.chain(0).tip().0;
-    cluster.wait_height(&ALL, tip + 4).await;
-    cluster.stop_all().await;
-    cluster.check();
-    for (index, before) in ALL.into_iter().zip(before) {
-        assert_eq!(cluster.chain(index).all()[..before.len()], before);
-    }
-}
-
 /// Peers that are added while the engines run are connected, and removed ones are not.
 pub async fn adds_peers_at_runtime(factory: Arc<dyn EngineFactory>) {
     let mut cluster = Cluster::new(factory, Options::four());
