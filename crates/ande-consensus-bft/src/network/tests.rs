@@ -133,6 +133,11 @@ async fn meet(events: &mut RecvHandle) {
     next(events, all).await;
 }
 
+/// Waits until a peer asks for statuses.
+async fn is_asked(events: &mut RecvHandle) {
+    next(events, |it| matches!(it, Event::PeerSubscribed(..)).then_some(())).await;
+}
+
 async fn repeat(from: &CtrlHandle, channel: Channel, data: Bytes) {
     loop {
         from.publish(channel, data.clone()).await.unwrap();
@@ -297,7 +302,7 @@ async fn a_node_with_many_peers_does_not_send_every_repeat_of_its_status() {
     let mut others = others.map(|it| it.start(&of_others).split());
     let (mut events, orders) = node.start(&listed).split();
     for _ in &others {
-        next(&mut events, |it| matches!(it, Event::PeerSubscribed(..)).then_some(())).await;
+        is_asked(&mut events).await;
     }
     let (start, mut repeats) = (Instant::now(), 0);
     for status in [DATA; 500].into_iter().chain(["new".into()]) {
@@ -310,6 +315,23 @@ async fn a_node_with_many_peers_does_not_send_every_repeat_of_its_status() {
     };
     next(&mut others[0].0, new).await;
     assert!(status_pace::SHORT * repeats.saturating_sub(1) <= start.elapsed(), "{repeats}");
+}
+
+#[tokio::test]
+async fn a_question_for_statuses_that_follows_another_is_not_lost() {
+    let (node, others) = (Node::new(1), [2, 3, 4, 5].map(Node::new));
+    let listed = watch::Sender::new(others.iter().map(|it| it.at(it.0.listen)).collect());
+    let of_others = watch::Sender::new(vec![node.at(unused())]);
+    let mut others = others.map(|it| it.start(&of_others).split());
+    let _running = node.start(&listed);
+    for (events, _) in &mut others {
+        is_asked(events).await;
+    }
+    // A second connection of one peer comes and goes.
+    let twin = Node::new(5).start(&watch::Sender::new(vec![node.at(node.0.listen)]));
+    is_asked(&mut others[0].0).await;
+    drop(twin);
+    is_asked(&mut others[0].0).await;
 }
 
 #[tokio::test]
