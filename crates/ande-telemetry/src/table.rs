@@ -156,6 +156,8 @@ metrics! {
         "Transactions in blocks committed by this process";
     evm_gas_used: Counter = "ande_evm_gas_used_total", "gas",
         "Gas used by blocks committed by this process";
+    block_limit: Gauge = "ande_block_limit_bytes", "bytes",
+        "Most bytes of transactions that the last own proposal could take; 0 before the first. Less than usual after a block was late or lost its round, and while posting lags";
     block_build: Histogram = "ande_block_build_duration_seconds", "seconds",
         "Time to choose, execute and store the transactions of an own proposal";
     block_build_parallel: Histogram = "ande_block_build_parallel_seconds", "seconds",

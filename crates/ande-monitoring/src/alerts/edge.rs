@@ -73,9 +73,11 @@ pub(super) const ALERTS: &[Alert] = &[
         look: &[
             "curl -s $OPS/status | jq .queue",
             "promtool query instant $PROM 'ande:transactions:rate1m'",
+            "promtool query instant $PROM 'ande_block_limit_bytes'",
         ],
         act: &[
             "If blocks are full, demand exceeds the limit of a block: fees rise until it falls.",
+            "If the limit in bytes has fallen, look for `the next blocks are limited` in the log: processors or links are too slow. Without that line, batches wait for the settlement chain, or the first round has failed.",
             "If blocks are not full, see AndeTransactionsStuck. Many queued ones have nonce gaps: one client's fault.",
         ],
         hides: &[],

@@ -114,6 +114,11 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 lines(
+                    "Limit of the last own block",
+                    "bytes",
+                    &[q("ande_block_limit_bytes{instance=~\"$instance\"}", "{{instance}}")],
+                ),
+                lines(
                     "Pool",
                     "none",
                     &[

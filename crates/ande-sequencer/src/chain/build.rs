@@ -61,6 +61,7 @@ impl Chain {
     async fn build_until(&self, turn: &Turn, deadline: Instant) -> Result<Block, AppError> {
         self.timely_bytes.lock().begin_turn(turn.start.height, turn.round);
         let pace = Pace::of(turn, deadline, &self.timely_bytes.lock());
+        self.parts.metrics.block_limit.set(self.room(pace) as u64);
         let note = |bytes| self.timely_bytes.lock().note(turn.round, bytes, pace.took());
         let unfinished = scopeguard::guard((), |()| {
             if Instant::now() >= deadline {

@@ -226,6 +226,8 @@ async fn after_a_large_block_has_lost_its_round_the_next_proposer_takes_half() {
     assert_eq!(lost.transactions.len(), 7);
     assert_eq!(next.chain.validate(&start, &candidate(lost, Round(0))).await, Verdict::Valid);
     assert_eq!(next.build(Round(1)).await.1.transactions.len(), 3);
+    let shown = [first, next].map(|node| node.metrics.block_limit.get() / 56_000);
+    assert!(shown[0] >= 7 && shown[1] == 3, "room for {shown:?}");
 }
 
 #[tokio::test]
