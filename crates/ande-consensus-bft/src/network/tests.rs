@@ -26,6 +26,8 @@ use crate::{
 const PATIENCE: Duration = Duration::from_secs(60);
 const DATA: Bytes = Bytes::from_static(b"data");
 
+type Running = (RecvHandle, CtrlHandle);
+
 /// A node that is not started yet.
 struct Node(BftConfig);
 
@@ -80,6 +82,15 @@ impl Node {
         let config = config::config(&self.0);
         traffic::start(config, delay, &self.identity(), peers.subscribe(), &self.registry())
             .unwrap()
+    }
+
+    /// With peers of these seeds. Only it dials, so it has one connection to each.
+    fn start_among(&self, seeds: [u8; 4]) -> (Running, [Running; 4]) {
+        let others = seeds.map(Self::new);
+        let listed = watch::Sender::new(others.iter().map(|it| it.at(it.0.listen)).collect());
+        let of_others = watch::Sender::new(vec![self.at(unused())]);
+        let others = others.map(|it| it.start(&of_others).split());
+        (self.start(&listed).split(), others)
     }
 
     /// On the library's loop, which takes `other` to be at `address`.
@@ -162,7 +173,7 @@ async fn publish(from: &CtrlHandle, to: &mut RecvHandle, channel: Channel) {
 }
 
 /// One message of each kind.
-async fn talk(from: &mut (RecvHandle, CtrlHandle), to: &mut (RecvHandle, CtrlHandle)) {
+async fn talk(from: &mut Running, to: &mut Running) {
     for channel in Channel::consensus() {
         publish(&from.1, &mut to.0, *channel).await;
     }
@@ -296,11 +307,7 @@ async fn messages_get_around_a_missing_link_and_only_large_parts_wait() {
 
 #[tokio::test]
 async fn a_node_with_many_peers_does_not_send_every_repeat_of_its_status() {
-    let (node, others) = (Node::new(1), [2, 3, 4, 5].map(Node::new));
-    let listed = watch::Sender::new(others.iter().map(|it| it.at(it.0.listen)).collect());
-    let of_others = watch::Sender::new(vec![node.at(unused())]);
-    let mut others = others.map(|it| it.start(&of_others).split());
-    let (mut events, orders) = node.start(&listed).split();
+    let ((mut events, orders), mut others) = Node::new(1).start_among([2, 3, 4, 5]);
     for _ in &others {
         is_asked(&mut events).await;
     }
@@ -319,11 +326,8 @@ async fn a_node_with_many_peers_does_not_send_every_repeat_of_its_status() {
 
 #[tokio::test]
 async fn a_question_for_statuses_that_follows_another_is_not_lost() {
-    let (node, others) = (Node::new(1), [2, 3, 4, 5].map(Node::new));
-    let listed = watch::Sender::new(others.iter().map(|it| it.at(it.0.listen)).collect());
-    let of_others = watch::Sender::new(vec![node.at(unused())]);
-    let mut others = others.map(|it| it.start(&of_others).split());
-    let _running = node.start(&listed);
+    let node = Node::new(1);
+    let (_running, mut others) = node.start_among([2, 3, 4, 5]);
     for (events, _) in &mut others {
         is_asked(events).await;
     }
