@@ -5,8 +5,6 @@ use std::{cmp::Reverse, collections::BinaryHeap, time::Duration};
 /// From one validator to another, and for a byte to leave one: 1 Gbit/s.
 pub(super) const DELAY: Duration = Duration::from_millis(50);
 pub(super) const PER_BYTE: Duration = Duration::from_nanos(8);
-/// Bytes around a message: publisher, signature, topic, framing and TCP.
-const ENVELOPE: usize = 230;
 
 /// What happens to a validator. Messages are named by their numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -67,8 +65,8 @@ impl Links {
         bytes: usize,
     ) {
         let uplink = &mut self.uplinks[from];
-        uplink.free_at = uplink.free_at.max(at) + PER_BYTE * (bytes + ENVELOPE) as u32;
-        uplink.bytes += bytes + ENVELOPE;
+        uplink.free_at = uplink.free_at.max(at) + PER_BYTE * bytes as u32;
+        uplink.bytes += bytes;
         uplink.messages += 1;
         let arrival = uplink.free_at + DELAY;
         self.schedule(to, arrival, Happens::Arrives(message));

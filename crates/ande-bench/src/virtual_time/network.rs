@@ -23,6 +23,10 @@ use super::links::{Event, Happens, Links, Uplink};
 use crate::validators;
 
 const HASH: B256 = B256::repeat_byte(1);
+/// Bytes around a message: number, topic, framing and TCP.
+const ANONYMOUS_ENVELOPE: usize = 124;
+/// With publisher and signature.
+const SIGNED_ENVELOPE: usize = ANONYMOUS_ENVELOPE + 40 + 66;
 
 /// What moves the clocks beside the links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,17 +66,21 @@ enum Kind {
 }
 
 impl Kind {
-    /// What the signature of a message covers. Shares are handed over by HTTP, which signs their hash.
-    fn signed(self, bytes: &[u8]) -> Cow<'_, [u8]> {
-        if self == Self::Handed { body_hash(bytes).to_vec().into() } else { bytes.into() }
+    /// What the signature of a message's envelope covers, if it has one. Shares are handed over by HTTP, which signs their hash.
+    fn signed(self, bytes: &[u8]) -> Option<Cow<'_, [u8]>> {
+        match self {
+            Self::Part => Some(bytes.into()),
+            Self::Handed => Some(body_hash(bytes).to_vec().into()),
+            Self::Share | Self::Consensus => None,
+        }
     }
 }
 
-/// The network signs and checks each message.
 struct Message {
     kind: Kind,
     bytes: Vec<u8>,
-    signature: NodeSignature,
+    /// Of the envelope.
+    signature: Option<NodeSignature>,
 }
 
 struct Validator {
@@ -163,7 +171,7 @@ struct Network {
 }
 
 impl Network {
-    /// Signs a message and sends it to one, or to all.
+    /// Sends a message in its envelope to one, or to all.
     fn send(
         &mut self,
         from: usize,
@@ -172,8 +180,10 @@ impl Network {
         kind: Kind,
         bytes: Vec<u8>,
     ) {
-        let (message, length) = (self.messages.len(), bytes.len());
-        self.messages.push(Message { kind, signature: self.key.sign(&kind.signed(&bytes)), bytes });
+        let signature = kind.signed(&bytes).map(|signed| self.key.sign(&signed));
+        let envelope = if signature.is_some() { SIGNED_ENVELOPE } else { ANONYMOUS_ENVELOPE };
+        let (message, length) = (self.messages.len(), bytes.len() + envelope);
+        self.messages.push(Message { kind, bytes, signature });
         match to {
             Some(to) => self.links.send(from, to, now(), message, length),
             None => self.links.publish(from, now(), message, length),
@@ -223,7 +233,9 @@ impl Network {
                 Happens::EngineStepEnds
             } else if let Some(message) = validator.unchecked.pop_front() {
                 let Message { kind, bytes, signature } = &self.messages[message];
-                self.key.id().verify(&kind.signed(bytes), signature)?;
+                if let Some((signed, signature)) = kind.signed(bytes).zip(signature.as_ref()) {
+                    self.key.id().verify(&signed, signature)?;
+                }
                 Happens::CheckEnds(message)
             } else {
                 break;

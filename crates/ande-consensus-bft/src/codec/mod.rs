@@ -17,3 +17,4 @@ mod tests;
 pub(crate) struct Codec;
 
 pub(crate) use frame::CodecError;
+pub(crate) use stream::is_share;

@@ -34,9 +34,18 @@ pub(super) fn gossip(
     keys: &Keypair,
     registry: &mut Registry,
 ) -> Result<GossipsubBehaviour, BoxError> {
+    let ids = Mutex::new(MessageIds::new(Instant::now()));
+    let mut settings = settings(config);
+    settings
+        .message_id_fn(move |message| ids.lock().id(hash(message), message.source, Instant::now()));
+    let signed = MessageAuthenticity::Signed(keys.clone());
+    join(config, Channel::consensus(), &settings, signed, registry)
+}
+
+/// Those that the [anonymous](super::anonymous) one has too.
+pub(super) fn settings(config: &Config) -> ConfigBuilder {
     let (mesh, names, sizes) =
         (config.gossipsub, &config.channel_names, config.pubsub_max_size_per_topic);
-    let ids = Mutex::new(MessageIds::new(Instant::now()));
     let mut settings = ConfigBuilder::default();
     settings
         .max_transmit_size(config.pubsub_max_size)
@@ -47,8 +56,7 @@ pub(super) fn gossip(
         .iwant_followup_time(ANSWER)
         .flood_publish(mesh.enable_flood_publish)
         // Nothing is passed on by itself: see `forwarding`.
-        .validate_messages()
-        .message_id_fn(move |message| ids.lock().id(hash(message), message.source, Instant::now()));
+        .validate_messages();
     for (channel, size) in [
         (Channel::Consensus, sizes.consensus),
         (Channel::ProposalParts, sizes.proposal_parts),
@@ -58,10 +66,22 @@ pub(super) fn gossip(
             .map_or(config.pubsub_max_size, |size| size + ENVELOPE + channel.as_str(names).len());
         settings.max_transmit_size_for_topic(size, channel.to_gossipsub_topic(names).hash());
     }
+    settings
+}
+
+/// Gossipsub that knows only these channels.
+pub(super) fn join(
+    config: &Config,
+    channels: &[Channel],
+    settings: &ConfigBuilder,
+    authenticity: MessageAuthenticity,
+    registry: &mut Registry,
+) -> Result<GossipsubBehaviour, BoxError> {
+    let topics = channels.iter().map(|channel| channel.to_gossipsub_topic(&config.channel_names));
     let mut gossip = GossipsubBehaviour::new_with_subscription_filter(
-        MessageAuthenticity::Signed(keys.clone()),
+        authenticity,
         settings.build()?,
-        WhitelistSubscriptionFilter(Channel::gossipsub_topic_hashes(names)),
+        WhitelistSubscriptionFilter(topics.clone().map(|topic| topic.hash()).collect()),
     )?;
     // Scores that punish nobody. Without any, gossipsub waits for an answer for ever.
     let scores = PeerScoreParams {
@@ -73,8 +93,8 @@ pub(super) fn gossip(
     gossip.with_peer_score(scores, Default::default())?;
     let mut gossip =
         gossip.with_metrics(registry.sub_registry_with_prefix("gossipsub"), Default::default());
-    for channel in Channel::consensus() {
-        gossip.subscribe(&channel.to_gossipsub_topic(names))?;
+    for topic in topics {
+        gossip.subscribe(&topic)?;
     }
     Ok(gossip)
 }

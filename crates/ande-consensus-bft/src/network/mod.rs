@@ -1,8 +1,9 @@
 //! The validators' network: the protocols of the engine library, over connections that this module makes.
 //!
 //! The library's own loop speaks with a stranger until that says who it is, keeps dead connections, and gives up dialling.
-//! What goes over the wire is the same, also with our own settings of [`gossip`].
+//! What goes over the wire is the same, also with our own settings of [`gossip`], until all peers take [`anonymous`] envelopes.
 
+mod anonymous;
 mod census;
 mod config;
 mod forwarding;

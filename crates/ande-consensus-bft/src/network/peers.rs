@@ -104,6 +104,10 @@ impl Peers {
         }
     }
 
+    pub(super) fn listed(&self) -> impl ExactSizeIterator<Item = &PeerId> {
+        self.listed.keys()
+    }
+
     /// For the log.
     pub(super) fn address(&self, peer: &PeerId) -> Option<String> {
         self.listed.get(peer).map(|Listed { host, port, .. }| format!("{host}:{port}"))

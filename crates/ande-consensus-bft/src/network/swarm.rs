@@ -17,7 +17,7 @@ use malachitebft_network::{
     behaviour::{self as library, NetworkEvent},
 };
 
-use super::gossip::gossip;
+use super::{anonymous, gossip::gossip};
 
 pub(super) type Swarm = libp2p::Swarm<Behaviour>;
 
@@ -29,6 +29,7 @@ pub(super) struct Behaviour {
     /// All but gossip.
     pub protocols: library::Behaviour,
     pub gossip: library::GossipsubBehaviour,
+    pub anonymous: library::GossipsubBehaviour,
 }
 
 /// A swarm that listens, and lets nobody in yet.
@@ -40,6 +41,7 @@ pub(super) fn listen(
     let without_gossip = Config { pubsub_protocol: PubSubProtocol::Broadcast, ..config.clone() };
     let mut protocols = library::Behaviour::new_with_metrics(&without_gossip, identity, registry)?;
     let gossip = gossip(config, &identity.keypair, registry)?;
+    let anonymous = anonymous::gossip(config, registry)?;
     let proof = identity.validator.as_ref().and_then(|validator| validator.proof_bytes.clone());
     if let Some((proofs, proof)) = protocols.validator_proof.as_mut().zip(proof) {
         proofs.set_proof(proof);
@@ -52,7 +54,7 @@ pub(super) fn listen(
         .with_tokio()
         .with_other_transport(|_| transport)?
         .with_bandwidth_metrics(registry)
-        .with_behaviour(|_| Behaviour { listed: Default::default(), protocols, gossip })?
+        .with_behaviour(|_| Behaviour { listed: Default::default(), protocols, gossip, anonymous })?
         .with_swarm_config(|it| it.with_idle_connection_timeout(config.idle_connection_timeout))
         .build();
     swarm.listen_on(config.listen_addr.clone())?;

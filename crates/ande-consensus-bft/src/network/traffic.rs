@@ -6,6 +6,7 @@ use std::{
 };
 
 use ande_consensus::PeerAddress;
+use bytes::Bytes;
 use futures::StreamExt as _;
 use libp2p::{
     PeerId,
@@ -25,6 +26,7 @@ use tokio::sync::{mpsc, watch};
 use tracing::{Instrument as _, debug, error, warn};
 
 use super::{
+    anonymous::{self, Subscribers},
     census::{Census, METRICS_PREFIX},
     forwarding::{HeldParts, LARGE, Received},
     peers::{Due, Peers},
@@ -55,6 +57,7 @@ pub(super) fn start(
         answers: HashMap::new(),
         held: HeldParts::new(forwarding_delay),
         status_pace: StatusPace::default(),
+        subscribers: Subscribers::default(),
     };
     traffic.ask_for_statuses();
     let ((order, orders), (event, events)) = (mpsc::channel(QUEUE), mpsc::channel(QUEUE));
@@ -72,6 +75,7 @@ struct Traffic {
     answers: HashMap<InboundRequestId, ResponseChannel>,
     held: HeldParts,
     status_pace: StatusPace,
+    subscribers: Subscribers,
 }
 
 impl Traffic {
@@ -101,16 +105,10 @@ impl Traffic {
 
     fn obey(&mut self, order: CtrlMsg) {
         let peers = self.swarm.network_info().num_peers();
-        let Behaviour { protocols, gossip, .. } = self.swarm.behaviour_mut();
+        let protocols = &mut self.swarm.behaviour_mut().protocols;
         let names = &self.config.channel_names;
         match order {
-            CtrlMsg::Publish(channel, data) => {
-                match gossip.publish(channel.to_gossipsub_topic(names), data) {
-                    // The node itself says when it lacks peers.
-                    Ok(_) | Err(PublishError::NoPeersSubscribedToTopic) => {}
-                    Err(error) => error!(%channel, %error, "a message was not published"),
-                }
-            }
+            CtrlMsg::Publish(channel, data) => self.publish(channel, data),
             CtrlMsg::Broadcast(channel, data) => {
                 let Some(statuses) = protocols.broadcast.as_mut() else { return };
                 if self.status_pace.tells(&data, peers, Instant::now()) {
@@ -141,6 +139,22 @@ impl Traffic {
             CtrlMsg::UpdateValidatorSet(validators) => self.census.validators = validators,
             // Nobody here asks for the state of the library's loop, or changes its list.
             _ => {}
+        }
+    }
+
+    fn publish(&mut self, channel: Channel, data: Bytes) {
+        let Behaviour { gossip, anonymous, .. } = self.swarm.behaviour_mut();
+        let topic = channel.to_gossipsub_topic(&self.config.channel_names);
+        let is_anonymous = anonymous::suits(&self.config, channel, &data)
+            && self.subscribers.include_all(self.peers.listed(), anonymous);
+        let published = match is_anonymous {
+            true => anonymous.publish(topic, anonymous::with_nonce(&data)),
+            false => gossip.publish(topic, data),
+        };
+        match published {
+            // The node itself says when it lacks peers.
+            Ok(_) | Err(PublishError::NoPeersSubscribedToTopic) => {}
+            Err(error) => error!(%channel, %error, "a message was not published"),
         }
     }
 
@@ -225,14 +239,21 @@ impl Traffic {
     fn on_gossip(&mut self, event: gossipsub::Event) -> Option<Event> {
         self.metrics.record(&event);
         match event {
-            gossipsub::Event::Message { propagation_source, message_id, message } => {
+            gossipsub::Event::Message { propagation_source, message_id, mut message } => {
                 let names = &self.config.channel_names;
                 let channel = Channel::from_gossipsub_topic_hash(&message.topic, names)?;
                 let received = Received { id: message_id, from: propagation_source };
-                if channel == Channel::ProposalParts && message.data.len() >= LARGE {
+                let Behaviour { gossip, anonymous, .. } = self.swarm.behaviour_mut();
+                if message.source.is_none() {
+                    message.data = anonymous::without_nonce(message.data);
+                    if !anonymous::allows(channel, &message.data) {
+                        return None;
+                    }
+                    received.forward(anonymous);
+                } else if channel == Channel::ProposalParts && message.data.len() >= LARGE {
                     self.held.hold(received);
                 } else {
-                    received.forward(&mut self.swarm.behaviour_mut().gossip);
+                    received.forward(gossip);
                 }
                 let (from, data) = (engine_id(&propagation_source), message.data.into());
                 let publisher = message.source.as_ref().map(engine_id);

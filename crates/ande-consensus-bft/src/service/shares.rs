@@ -1,10 +1,6 @@
 //! Blocks in [shares](crate::shares): ours go out, those of others are passed on and joined.
 
-use std::{
-    collections::{HashMap, VecDeque},
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use alloy_primitives::Address;
 use ande_consensus::StartHeight;
@@ -18,20 +14,15 @@ use tracing::{debug, info, warn};
 use super::{Service, Shared, state::Report, streamed::StreamedBlock};
 use crate::{
     codec::Codec,
-    shares::{Coding, Collector, Enough, MAX_SHARES, Manifest, Share, Way},
+    shares::{Coding, Collector, Enough, Manifest, Share, Way},
     wire::{Init, ProposalPart, StreamKey},
 };
 
 /// When half of the shares are taken and no further one for so long, the proposer publishes the rest itself. While most
 /// are under way its own link is the narrow one, and publishing would send each share to everybody over it.
 const HAND_OVER: Duration = Duration::from_millis(500);
-/// Bytes of shares of one node that wait for their height; its oldest give way.
-const EARLY_BYTES: usize = 1 << 20;
 /// Shares on their way to one node: it takes few requests at a time, and a large validator gets a hundred.
 const AT_ONCE: usize = 16;
-
-/// Shares of one node, of heights whose proposer is not known yet.
-pub(super) type EarlyShares = VecDeque<(Share, Way)>;
 
 impl Service {
     /// The validators that are connected, with their nodes; none if one connected node would not understand shares.
@@ -55,17 +46,20 @@ impl Service {
 
     /// The next height is known.
     pub(super) fn collect_shares(&mut self, start: StartHeight) {
+        let early = self.state.early_shares.take(start.height, &self.peers.borrow());
         self.state.shares = Some(Collector::new(start, self.shared.address));
-        for (from, early) in std::mem::take(&mut self.state.early_shares) {
-            early.into_iter().for_each(|(share, way)| self.on_share(from, share, way));
-        }
+        early.into_iter().for_each(|(from, share, way)| self.on_share(from, share, way));
     }
 
     pub(super) fn on_share(&mut self, from: NodeId, share: Share, way: Way) {
         let height = share.manifest.height;
         let known = self.state.shares.as_ref().map(|collector| &collector.start);
         let Some(start) = known.filter(|start| start.height >= height) else {
-            return keep(self.state.early_shares.entry(from).or_default(), share, way);
+            return self.state.early_shares.keep(
+                &self.shared.domain,
+                &self.peers.borrow(),
+                (from, share, way),
+            );
         };
         let proposer = start.proposer(Round(0));
         if start.height > height
@@ -89,15 +83,6 @@ impl Service {
                 Err(error) => warn!(%proposer, error, "a block in shares was dropped"),
             });
         }
-    }
-}
-
-fn keep(early: &mut EarlyShares, share: Share, way: Way) {
-    early.push_back((share, way));
-    while early.len() > MAX_SHARES
-        || early.iter().map(|(share, _)| share.bytes.len()).sum::<usize>() > EARLY_BYTES
-    {
-        early.pop_front();
     }
 }
 

@@ -9,7 +9,7 @@ use std::{
 use alloy_primitives::{Address, B256};
 use ande_clock::now_ms;
 use ande_consensus::{Candidate, EngineError, StartHeight, Verdict};
-use ande_primitives::{Block, Height, NodeId, Round};
+use ande_primitives::{Block, Height, Round};
 use malachitebft_core_types::SignedMessage;
 use malachitebft_engine::host::{HeightParams, Next};
 use malachitebft_sync::PeerId;
@@ -17,8 +17,7 @@ use ractor::RpcReplyPort;
 use tokio::sync::watch;
 
 use super::{
-    leaders::Leaders, proposals::ROUND_WINDOW, proposer_wait::Proposers, shares::EarlyShares,
-    streamed::StreamedBlock,
+    leaders::Leaders, proposals::ROUND_WINDOW, proposer_wait::Proposers, streamed::StreamedBlock,
 };
 use crate::{
     actors::Observed,
@@ -26,7 +25,7 @@ use crate::{
     context,
     context::{Ctx, Proposal},
     evidence::LateVotes,
-    shares::Collector,
+    shares::{Collector, EarlyShares},
     timeouts::RoundTimeouts,
     wire::Init,
 };
@@ -183,7 +182,7 @@ pub(super) struct State {
     pub early: EarlyBlocks,
     /// Of the highest height that is known.
     pub shares: Option<Collector>,
-    pub early_shares: HashMap<NodeId, EarlyShares>,
+    pub early_shares: EarlyShares,
     /// Proposals of heights to come, as they came.
     pub early_proposals: VecDeque<SignedMessage<Ctx, Proposal>>,
     pub late_votes: LateVotes,
@@ -208,7 +207,7 @@ impl Default for State {
             streams: Assembler::default(),
             early: EarlyBlocks::default(),
             shares: None,
-            early_shares: HashMap::new(),
+            early_shares: EarlyShares::default(),
             early_proposals: VecDeque::new(),
             late_votes: LateVotes::default(),
             // Differs between runs, so that a stream after a restart is not taken for one before it.

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use alloy_primitives::{Address, Bytes};
 use ande_consensus::StartHeight;
-use ande_primitives::{Domain, Round, verify_inclusion};
+use ande_primitives::{Domain, Round};
 
-use super::{Enough, MANIFEST_TAG, Manifest, Share, digest, plan::quota};
+use super::{Enough, Manifest, Share, plan::quota};
 
 /// How a share came.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,13 +62,12 @@ impl Collector {
         share: &Share,
         way: Way,
     ) -> Result<Taken, ShareError> {
-        let Share { manifest, index, proof, bytes } = share;
+        let Share { manifest, index, bytes, .. } = share;
         if way == Way::Published && self.shares.as_ref().is_none_or(|it| it.contains_key(index)) {
             return Ok(Taken::default());
         }
         self.check_manifest(domain, manifest)?;
-        let (total, place) = (manifest.total as u32, *index as u32);
-        if !verify_inclusion(manifest.root, total, digest(bytes), place, proof) {
+        if !share.is_in_manifest() {
             return Err(ShareError::Proof);
         }
         let publish = way == Way::Handed
@@ -83,11 +82,11 @@ impl Collector {
     }
 
     fn check_manifest(&mut self, domain: &Domain, manifest: &Manifest) -> Result<(), ShareError> {
-        if self.manifest.is_none() && manifest.height == self.start.height {
-            let signed = domain.engine_digest(MANIFEST_TAG, &manifest.message());
-            if manifest.signature.recover(signed) == Ok(self.start.proposer(Round(0))) {
-                self.manifest = Some(manifest.clone());
-            }
+        if self.manifest.is_none()
+            && manifest.height == self.start.height
+            && manifest.signer(domain) == Some(self.start.proposer(Round(0)))
+        {
+            self.manifest = Some(manifest.clone());
         }
         if self.manifest.as_ref() == Some(manifest) { Ok(()) } else { Err(ShareError::Manifest) }
     }

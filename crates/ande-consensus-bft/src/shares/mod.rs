@@ -6,18 +6,20 @@
 
 mod coding;
 mod collector;
+mod early;
 mod plan;
 #[cfg(test)]
 mod tests;
 
-use alloy_primitives::{B256, Bytes};
+use alloy_primitives::{Address, B256, Bytes};
 use alloy_rlp::{Encodable as _, RlpDecodable, RlpEncodable};
-use ande_primitives::{Height, MAX_BLOCK_BYTES, NodeId, Signature};
+use ande_primitives::{Domain, Height, MAX_BLOCK_BYTES, NodeId, Signature, verify_inclusion};
 use async_trait::async_trait;
 
 pub(crate) use self::{
     coding::{Coding, Enough},
     collector::{Collector, Way},
+    early::EarlyShares,
 };
 
 /// Tag of [`Manifest`] signatures under [`Domain::engine_digest`](ande_primitives::Domain::engine_digest).
@@ -25,7 +27,7 @@ const MANIFEST_TAG: &str = "proposal-shares";
 /// Most bytes of a share: with manifest and proof it is no longer than another part.
 const MAX_SHARE_BYTES: usize = 120 << 10;
 /// Most shares of a block.
-pub(crate) const MAX_SHARES: usize = 1 << 10;
+const MAX_SHARES: usize = 1 << 10;
 
 /// The way of shares to single nodes, which the engine's own network does not have.
 #[async_trait]
@@ -64,6 +66,10 @@ impl Manifest {
         self.root.encode(&mut message);
         message
     }
+
+    fn signer(&self, domain: &Domain) -> Option<Address> {
+        self.signature.recover(domain.engine_digest(MANIFEST_TAG, &self.message())).ok()
+    }
 }
 
 /// One share, which proves itself.
@@ -85,6 +91,11 @@ impl Share {
             && self.proof.len() == total.next_power_of_two().ilog2() as usize
             && self.bytes.len() == share_bytes(length as usize, needed)
             && self.bytes.len() <= MAX_SHARE_BYTES
+    }
+
+    fn is_in_manifest(&self) -> bool {
+        let Manifest { root, total, .. } = self.manifest;
+        verify_inclusion(root, total as u32, digest(&self.bytes), self.index as u32, &self.proof)
     }
 }
 

@@ -1,11 +1,11 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address, B256};
-use ande_consensus::{Parent, StartHeight, conformance::MemorySigner};
-use ande_primitives::{Committee, EpochSet, Height, Member, QuorumFraction, Round};
+use ande_consensus::{Parent, PeerAddress, StartHeight, conformance::MemorySigner};
+use ande_primitives::{Committee, EpochSet, Height, Member, NodeKey, QuorumFraction, Round};
 use proptest::{collection::vec, prelude::*};
 
-use super::{coding::Unsigned, collector::ShareError, plan::Plan, *};
+use super::{coding::Unsigned, collector::ShareError, early::EARLY_BYTES, plan::Plan, *};
 use crate::{
     height_sets::HeightSets,
     signing::EngineSigner,
@@ -105,7 +105,7 @@ proptest! {
 /// Height 1 of ten validators, and a block.
 struct Scene {
     start: StartHeight,
-    block: Vec<u8>,
+    block: Bytes,
     plan: Plan,
 }
 
@@ -147,7 +147,7 @@ async fn any_needed_shares_give_the_block_once() {
         let twice = shares.iter().flat_map(|share| [share, share]);
         let taken = twice.map(|share| collector.take(&domain(), share, Way::Published).unwrap());
         let blocks = taken.enumerate().filter_map(|(at, taken)| Some((at, taken.enough?.join())));
-        let expected = [(2 * (scene.plan.needed - 1), Ok(scene.block.clone()))];
+        let expected = [(2 * (scene.plan.needed - 1), Ok(scene.block.to_vec()))];
         assert!(blocks.eq(expected), "from share {} on", shares[0].index);
         shares.rotate_left(1);
     }
@@ -186,4 +186,37 @@ async fn a_validator_publishes_what_it_is_handed_once_and_no_more_than_its_quota
     assert!(!publishes(&shares[0], Way::Handed));
     let published = 1 + shares.iter().filter(|share| publishes(share, Way::Handed)).count();
     assert_eq!((published, shares.len()), (8, 18));
+}
+
+#[tokio::test]
+async fn early_shares_give_way_only_to_later_ones_of_their_signer() {
+    let scene = Scene::new();
+    let peers = [0, 1].map(|seed| PeerAddress {
+        node_id: NodeKey::from_seed(&[seed; 32]).id(),
+        signer: key(seed).address(),
+        address: String::new(),
+    });
+    let ([honest, hostile], mut early) = (&peers, EarlyShares::default());
+    let mut keep = |from: &PeerAddress, shares: &[Share], way| {
+        for share in shares {
+            early.keep(&domain(), &peers, (from.node_id, share.clone(), way));
+        }
+    };
+    let hash = B256::repeat_byte(1);
+    let shares = scene.shares(honest.signer, 1, hash).await;
+    keep(hostile, &[Share { index: 1, ..shares[0].clone() }], Way::Published);
+    keep(hostile, &shares, Way::Handed);
+    keep(hostile, &scene.shares(key(2).address(), 1, hash).await, Way::Published);
+    for height in 2..12 {
+        keep(hostile, &shares, Way::Published);
+        keep(hostile, &scene.shares(hostile.signer, height, hash).await, Way::Published);
+    }
+    keep(honest, &shares[..1], Way::Handed);
+    keep(honest, &scene.shares(honest.signer, 12, hash).await, Way::Published);
+
+    let published = shares.iter().map(|share| (hostile.node_id, share.clone(), Way::Published));
+    let handed = (honest.node_id, shares[0].clone(), Way::Handed);
+    assert!(early.take(Height(1), &peers).into_iter().eq(published.chain([handed])));
+    assert_eq!(early.take(Height(11), &[]).len(), EARLY_BYTES / shares[0].bytes.len());
+    assert!(early.take(Height(12), &peers).is_empty(), "their signer has left");
 }

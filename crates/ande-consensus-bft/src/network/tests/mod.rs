@@ -1,5 +1,7 @@
 //! Our connections beside those of the library's own loop, which the first release has.
 
+mod envelopes;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::SocketAddr,
@@ -24,6 +26,8 @@ use crate::{
 };
 
 const PATIENCE: Duration = Duration::from_secs(60);
+/// These have a mesh.
+const FAST_BLOCKS: Duration = Duration::from_millis(200);
 const DATA: Bytes = Bytes::from_static(b"data");
 
 type Running = (RecvHandle, CtrlHandle);
@@ -34,11 +38,10 @@ struct Node(BftConfig);
 impl Node {
     fn new(seed: u8) -> Self {
         let (listen, node_key) = (unused(), NodeKey::from_seed(&[seed; 32]));
-        // Fast blocks have a mesh.
         Self(BftConfig {
             listen,
             node_key,
-            block_time: Duration::from_millis(200),
+            block_time: FAST_BLOCKS,
             ..crate::config::tests::config()
         })
     }
@@ -103,6 +106,17 @@ impl Node {
     }
 }
 
+/// Two nodes that know only a third, at which large parts wait so long.
+fn ends_of_a_line(block_time: Duration, delay: Duration) -> (Running, Running) {
+    let [first, middle, last] =
+        [1, 2, 3].map(|it| Node(BftConfig { block_time, ..Node::new(it).0 }));
+    let of_ends = watch::Sender::new(vec![middle.at(middle.0.listen)]);
+    let of_middle = watch::Sender::new(vec![first.at(unused()), last.at(unused())]);
+    let mut middle = middle.start_with(delay, &of_middle);
+    tokio::spawn(async move { while middle.recv().await.is_some() {} });
+    [first, last].map(|it| it.start(&of_ends).split()).into()
+}
+
 fn unused() -> SocketAddr {
     ([127, 0, 0, 1], ande_ports::reserve().unwrap()).into()
 }
@@ -160,7 +174,7 @@ async fn repeat(from: &CtrlHandle, channel: Channel, data: Bytes) {
 async fn publish(from: &CtrlHandle, to: &mut RecvHandle, channel: Channel) {
     let heard = next(to, |event| match event {
         Event::ConsensusMessage(on, by, publisher, data) if on == channel => {
-            assert_eq!(publisher, Some(by));
+            assert!(publisher == Some(by) || publisher.is_none() && on == Channel::Consensus);
             Some((by, data))
         }
         Event::LivenessMessage(on, by, data) if on == channel => Some((by, data)),
@@ -258,7 +272,8 @@ async fn a_message_has_the_id_that_the_first_release_gives_it() {
                 SwarmEvent::Behaviour(GossipSub(gossipsub::Event::Subscribed {
                     topic, ..
                 })) => {
-                    sent.push(old.behaviour_mut().gossip.publish(topic, DATA).unwrap());
+                    // Fails when the event is of anonymous gossip, and comes first.
+                    sent.extend(old.behaviour_mut().gossip.publish(topic, DATA));
                 }
                 SwarmEvent::Behaviour(GossipSub(gossipsub::Event::Message {
                     message_id, ..
@@ -277,12 +292,7 @@ async fn a_message_has_the_id_that_the_first_release_gives_it() {
 async fn messages_get_around_a_missing_link_and_only_large_parts_wait() {
     use Channel::{Liveness, ProposalParts};
     for delay in [Duration::from_secs(1), 2 * PATIENCE] {
-        let [first, middle, last] = [1, 2, 3].map(Node::new);
-        let of_ends = watch::Sender::new(vec![middle.at(middle.0.listen)]);
-        let of_middle = watch::Sender::new(vec![first.at(unused()), last.at(unused())]);
-        let (mut passing, _middle) = middle.start_with(delay, &of_middle).split();
-        tokio::spawn(async move { while passing.recv().await.is_some() {} });
-        let [(_first, from), (mut to, _last)] = [first, last].map(|it| it.start(&of_ends).split());
+        let ((_first, from), (mut to, _last)) = ends_of_a_line(FAST_BLOCKS, delay);
         let mut time_of = async |channel, bytes| {
             let (start, sent) = (Instant::now(), Bytes::from(vec![0; bytes]));
             let heard = next(&mut to, |event| match event {
