@@ -5,10 +5,16 @@ use std::collections::BTreeMap;
 use alloy_primitives::{Address, B256, Bytes};
 use ande_consensus::StartHeight;
 use ande_primitives::{Height, Signature, inclusion_proofs};
+use reed_solomon_simd::rate::{DefaultRateDecoder, RateDecoder as _};
 use tokio::task::JoinHandle;
 
-use super::{MANIFEST_TAG, Manifest, Share, digest, plan::Plan, share_bytes};
+use super::{MANIFEST_TAG, Manifest, Share, digest, erasures::FewShares, plan::Plan, share_bytes};
 use crate::signing::EngineSigner;
+
+/// Shares are joined in so many stripes, so that the work on those of a full block stays in the cache of a core.
+const STRIPES: usize = 4;
+/// The code treats each piece of so many bytes by itself.
+const PIECE: usize = 64;
 
 /// Shares that another thread makes, while the proposer waits for its sign guard.
 pub(crate) struct Coding(JoinHandle<(Option<Unsigned>, Plan)>);
@@ -22,7 +28,7 @@ impl Coding {
         block: bytes::Bytes,
     ) -> Option<Self> {
         let (height, plan) = (start.height, Plan::of(&start.set, block.len(), peers)?);
-        let code = move || (Unsigned::of(height, block_hash, &block, &plan), plan);
+        let code = move || (Unsigned::of(height, block_hash, &block.into(), &plan), plan);
         Some(Self(tokio::task::spawn_blocking(code)))
     }
 
@@ -36,19 +42,22 @@ impl Coding {
 /// The shares of a block, before their manifest is signed.
 pub(super) struct Unsigned {
     manifest: Manifest,
-    shares: Vec<Vec<u8>>,
+    shares: Vec<Bytes>,
     proofs: Vec<Vec<B256>>,
 }
 
 impl Unsigned {
     /// Takes milliseconds.
-    pub(super) fn of(height: Height, block_hash: B256, block: &[u8], plan: &Plan) -> Option<Self> {
+    pub(super) fn of(height: Height, block_hash: B256, block: &Bytes, plan: &Plan) -> Option<Self> {
         let (needed, total) = (plan.needed, plan.relays.len());
         let size = share_bytes(block.len(), needed);
-        let mut shares: Vec<Vec<u8>> = block.chunks(size).map(<[u8]>::to_vec).collect();
-        shares.resize(needed, Vec::new());
-        shares.iter_mut().for_each(|share| share.resize(size, 0));
-        shares.extend(reed_solomon_simd::encode(needed, total - needed, &shares).ok()?);
+        let mut shares: Vec<Bytes> = block.chunks(size).map(|it| block.slice_ref(it)).collect();
+        shares.resize(needed, Bytes::new());
+        for short in shares.iter_mut().filter(|share| share.len() < size) {
+            *short = [&short[..], &vec![0; size - short.len()]].concat().into();
+        }
+        let coded = reed_solomon_simd::encode(needed, total - needed, &shares).ok()?;
+        shares.extend(coded.into_iter().map(Bytes::from));
         let digests: Vec<B256> = shares.iter().map(|share| digest(share)).collect();
         let length = block.len().try_into().ok()?;
         let (root, proofs) = inclusion_proofs(&digests);
@@ -61,12 +70,8 @@ impl Unsigned {
     pub(super) async fn sign(self, signer: &EngineSigner) -> Option<Vec<Share>> {
         let Self { mut manifest, shares, proofs } = self;
         manifest.signature = signer.sign_engine(MANIFEST_TAG, &manifest.message()).await?;
-        let share = |(index, (bytes, proof)): (usize, (Vec<u8>, _))| Share {
-            manifest: manifest.clone(),
-            index,
-            proof,
-            bytes: bytes.into(),
-        };
+        let share =
+            |(index, (bytes, proof))| Share { manifest: manifest.clone(), index, proof, bytes };
         Some(shares.into_iter().zip(proofs).enumerate().map(share).collect())
     }
 }
@@ -83,16 +88,57 @@ impl Enough {
     /// proposer streams another block to each.
     pub(crate) fn join(&self) -> Result<Vec<u8>, reed_solomon_simd::Error> {
         let Manifest { length, needed, total, .. } = self.manifest;
-        let plain = self.shares.range(..needed).map(|(index, bytes)| (*index, bytes));
-        let coded = self.shares.range(needed..).map(|(index, bytes)| (index - needed, bytes));
-        let restored = reed_solomon_simd::decode(needed, total - needed, plain, coded)?;
-        let mut block = Vec::with_capacity(needed * share_bytes(length as usize, needed));
-        for index in 0..needed {
-            let came = self.shares.get(&index).map(|bytes| &bytes[..]);
-            let share = came.or_else(|| restored.get(&index).map(Vec::as_slice));
-            block.extend_from_slice(share.unwrap_or_default());
+        let size = share_bytes(length as usize, needed);
+        let (coded, width) = (total - needed, size.div_ceil(STRIPES).next_multiple_of(PIECE));
+        let mut decoder =
+            DefaultRateDecoder::new(needed, coded, width, FewShares::default(), None)?;
+        let mut block = vec![0; needed * size];
+        for stripe in (0..size).step_by(width).map(|start| start..size.min(start + width)) {
+            let mut put = |index: usize, bytes: &[u8]| {
+                block[index * size..][stripe.clone()].copy_from_slice(bytes);
+            };
+            decoder.reset(needed, coded, stripe.len())?;
+            for (&index, share) in &self.shares {
+                let bytes = &share[stripe.clone()];
+                if index < needed {
+                    decoder.add_original_shard(index, bytes)?;
+                    put(index, bytes);
+                } else {
+                    decoder.add_recovery_shard(index - needed, bytes)?;
+                }
+            }
+            decoder.decode()?.restored_original_iter().for_each(|(index, bytes)| put(index, bytes));
         }
         block.truncate(length as usize);
         Ok(block)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ande_failpoint::test_support::Random;
+
+    use super::*;
+    use crate::shares::{MAX_SHARES, is_code};
+
+    #[test]
+    fn shares_chosen_by_chance_give_the_block_with_codes_of_all_shapes() {
+        let mut random = Random(1);
+        let small = (1..40).flat_map(|needed| (2..40).map(move |total| (needed, total)));
+        let large = [410, 511, 512, 513, 700, 1_023].map(|needed| (needed, MAX_SHARES));
+        let codes = small.chain([(64, 99), (500, 800)]).chain(large);
+        for (needed, total) in codes.filter(|(needed, total)| is_code(*needed, *total)) {
+            let length = 1 + random.next(400 * needed as u64);
+            let block: Bytes = (0..length).map(|_| random.next(256) as u8).collect();
+            let plan = Plan { needed, relays: vec![Address::ZERO; total] };
+            let Unsigned { manifest, shares, .. } =
+                Unsigned::of(Height(1), B256::ZERO, &block, &plan).unwrap();
+            let mut shares: BTreeMap<_, _> = shares.into_iter().enumerate().collect();
+            while shares.len() > needed {
+                shares.remove(&(random.next(total as u64) as usize));
+            }
+            let joined = Enough { manifest, shares }.join().unwrap();
+            assert!(joined == block, "{needed} of {total}, {length} bytes");
+        }
     }
 }

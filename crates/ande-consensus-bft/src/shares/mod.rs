@@ -7,6 +7,7 @@
 mod coding;
 mod collector;
 mod early;
+mod erasures;
 mod plan;
 #[cfg(test)]
 mod tests;
