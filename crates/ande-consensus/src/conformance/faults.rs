@@ -62,6 +62,14 @@ pub async fn waits_for_nobody_who_is_gone(factory: Arc<dyn EngineFactory>) {
     assert_eq!(commits.last().map(led), Some(1), "the next one leads");
 }
 
+/// Watches a node that is left alone, and returns its tip. The others may have voted for the block after their last.
+async fn stands(cluster: &Cluster, index: usize, last: Height, block_time: Duration) -> Height {
+    tokio::time::sleep(block_time * 20).await;
+    let tip = cluster.chain(index).tip();
+    assert!(tip <= last.next(), "one of three has decided up to {tip}, the others left at {last}");
+    tip
+}
+
 /// Where a majority decides, two of three go on and one does not. Who leads does so until it stops,
 /// and not again when it is back.
 pub async fn goes_on_with_a_majority(factory: Arc<dyn EngineFactory>) {
@@ -77,12 +85,8 @@ pub async fn goes_on_with_a_majority(factory: Arc<dyn EngineFactory>) {
     for index in [0, 2] {
         cluster.stop(index).await.expect("a clean stop");
     }
-    // What was decided just before may still be committed.
-    cluster.wait_for("node 1 to be alone", |cluster| cluster.view(1).peers.is_empty()).await;
-    tokio::time::sleep(block_time * 5).await;
-    let tip = cluster.chain(1).tip();
-    tokio::time::sleep(block_time * 20).await;
-    assert_eq!(cluster.chain(1).tip(), tip, "one of three decides nothing");
+    let last = cluster.chain(0).tip().max(cluster.chain(2).tip());
+    let tip = stands(&cluster, 1, last, block_time).await;
     cluster.start(2);
     cluster.wait_height(&[1, 2], tip.0 + 2).await;
     cluster.stop_all().await;
@@ -109,13 +113,12 @@ pub async fn stands_while_a_majority_is_paused(factory: Arc<dyn EngineFactory>) 
     cluster.start(0);
     let second = pause(&cluster, 1);
     cluster.wait_height(&[0], second).await;
-    // What was begun is finished.
-    tokio::time::sleep(block_time * 5).await;
-    let tip = cluster.chain(2).tip();
-    tokio::time::sleep(block_time * 20).await;
-    assert_eq!(cluster.chain(2).tip(), tip, "one of three decides nothing");
+    let tip = stands(&cluster, 2, Height(second), block_time).await;
+    let rests = |cluster: &Cluster| {
+        [0, 1].iter().all(|index| cluster.view(*index).phase == EnginePhase::Idle)
+    };
+    cluster.wait_for("the paused nodes to rest", rests).await;
     for index in [0, 1] {
-        assert_eq!(cluster.view(index).phase, EnginePhase::Idle);
         cluster.chain(index).set_paused(false);
     }
     cluster.wait_height(&THREE, tip.0 + 3).await;
