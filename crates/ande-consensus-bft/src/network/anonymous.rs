@@ -1,7 +1,7 @@
 //! A second gossipsub for votes, proposals and shares, whose envelopes have no author and no signature.
 //!
 //! These messages are signed inside, and nobody asks who published them. Gossipsub checks the envelope of each copy, which takes
-//! longer than all else that is done with a vote. It signs all of its topics or none, and the first release wants all signed.
+//! about as long as all else that is done with a vote. It signs all of its topics or none, and the first release wants all signed.
 
 use std::{
     collections::HashSet,
@@ -10,7 +10,7 @@ use std::{
 
 use libp2p::{
     PeerId,
-    gossipsub::{MessageAuthenticity, MessageId, ValidationMode, Version},
+    gossipsub::{Message, MessageAuthenticity, MessageId, ValidationMode, Version},
 };
 use malachitebft_metrics::Registry;
 use malachitebft_network::{BoxError, Channel, Config, behaviour::GossipsubBehaviour};
@@ -32,9 +32,15 @@ pub(super) fn gossip(
         .validation_mode(ValidationMode::Anonymous)
         // Peers cannot know whose message they pass on. One that comes back is a copy, and no fault.
         .allow_self_origin(true)
-        .message_id_fn(|it| MessageId::new(&blake3::hash(&it.data).as_bytes()[..ID_BYTES]));
+        .message_id_fn(id);
     let registry = registry.sub_registry_with_prefix("anonymous");
     join(config, &CHANNELS, &settings, MessageAuthenticity::Anonymous, registry)
+}
+
+/// Covers the topic, or a peer could have a message dropped as a copy by sending it first under another.
+fn id(Message { topic, data, .. }: &Message) -> MessageId {
+    let topic = blake3::hash(topic.as_str().as_bytes());
+    MessageId::new(&blake3::keyed_hash(topic.as_bytes(), data).as_bytes()[..ID_BYTES])
 }
 
 /// Whether a message may come this way. Other parts of blocks are kept by their publisher.
@@ -63,7 +69,7 @@ pub(super) fn without_nonce(mut data: Vec<u8>) -> Vec<u8> {
 pub(super) struct Subscribers(HashSet<PeerId>);
 
 impl Subscribers {
-    /// Whether these peers all are, by what the connected ones say now. One without a connection counts too: it may
+    /// Whether these peers are all among them, after a look at the connected ones. One without a connection matters too: it may
     /// get our messages from others.
     pub(super) fn include_all<'a>(
         &mut self,
@@ -79,5 +85,24 @@ impl Subscribers {
         let all = listed.len();
         self.0 = listed.filter(|peer| self.0.contains(peer)).copied().collect();
         self.0.len() == all
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use libp2p::gossipsub::TopicHash;
+
+    use super::*;
+
+    #[test]
+    fn only_the_same_data_under_the_same_topic_is_a_copy() {
+        let ids = [("a", "bc"), ("a", "bc"), ("a", "bd"), ("b", "bc"), ("ab", "c")].map(
+            |(topic, data)| {
+                let (topic, data) = (TopicHash::from_raw(topic), data.into());
+                id(&Message { topic, data, source: None, sequence_number: None })
+            },
+        );
+        assert_eq!(ids[0], ids[1]);
+        assert_eq!(HashSet::from(ids).len(), 4);
     }
 }
