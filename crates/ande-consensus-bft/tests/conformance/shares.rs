@@ -23,6 +23,8 @@ use tokio::sync::mpsc;
 use super::Bft;
 
 const ALL: [usize; 7] = [0, 1, 2, 3, 4, 5, 6];
+const BLOCK_BYTES: usize = 700 << 10;
+const TRANSACTIONS: usize = 7;
 
 /// What becomes of the shares for a node.
 #[derive(Clone, Copy, PartialEq)]
@@ -80,25 +82,50 @@ impl EngineFactory for Factory {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn large_blocks_reach_all_in_the_first_round_whatever_a_third_does_with_its_shares() {
-    use Relay::{Honest, Old, Slow, Unreachable, Withholds};
-
+/// After its first block. It knows the set of one window, which has so many heights.
+async fn cluster(rotation_interval: u32) -> (Cluster, Arc<Network>) {
     let network = Arc::new(Network::default());
     let options = Options {
         nodes: ALL.len(),
         committees: vec![ALL.to_vec()],
-        rotation_interval: 1_000,
+        rotation_interval,
+        windows_per_epoch: 1,
         // Without a mesh, and without a round that ends because the machine is slow.
         block_time: Duration::from_secs(2),
         propose_timeout: Duration::from_secs(40),
         busy: false,
         ..Options::four()
     };
-    let mut cluster = Cluster::started(Arc::new(Factory(network.clone())), options);
+    let cluster = Cluster::started(Arc::new(Factory(network.clone())), options);
     let is_connected = |it: &Cluster| ALL.iter().all(|index| it.view(*index).peers.len() == 6);
     cluster.wait_for("all connections", is_connected).await;
     cluster.wait_height(&ALL, 1).await;
+    (cluster, network)
+}
+
+fn submit_block(cluster: &Cluster, proposer: usize, case: usize) {
+    for part in 0..TRANSACTIONS {
+        cluster.submit(
+            &[proposer],
+            &format!("{case} {part} {}", "x".repeat(BLOCK_BYTES / TRANSACTIONS)),
+        );
+    }
+}
+
+async fn is_certified_at_once(cluster: &Cluster, height: u64) {
+    cluster.wait_height(&ALL, height).await;
+    let commit = cluster.chain(0).all().pop().unwrap();
+    assert_eq!(
+        (commit.block.transactions.len(), commit.certificate.round),
+        (TRANSACTIONS, Round(0))
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn large_blocks_reach_all_in_the_first_round_whatever_a_third_does_with_its_shares() {
+    use Relay::{Honest, Old, Slow, Unreachable, Withholds};
+
+    let (mut cluster, network) = cluster(1_000).await;
     let last = || cluster.chain(0).all().pop().unwrap();
     let cases = [
         (vec![Honest], true),
@@ -116,17 +143,39 @@ async fn large_blocks_reach_all_in_the_first_round_whatever_a_third_does_with_it
         // All at once: the proposer begins with the first.
         let tip = cluster.chain(0).tip().0;
         cluster.chain(proposer).set_paused(true);
-        for part in 0..7 {
-            cluster.submit(&[proposer], &format!("{case} {part} {}", "x".repeat(100 << 10)));
-        }
+        submit_block(&cluster, proposer, case);
         cluster.chain(proposer).set_paused(false);
-        cluster.wait_height(&ALL, tip + 1).await;
-        let commit = last();
-        assert_eq!((commit.block.transactions.len(), commit.certificate.round), (7, Round(0)));
-        let blocks = network.handed_bytes.swap(0, Ordering::Relaxed) as f64 / f64::from(700 << 10);
+        is_certified_at_once(&cluster, tip + 1).await;
+        let blocks = network.handed_bytes.swap(0, Ordering::Relaxed) as f64 / BLOCK_BYTES as f64;
         let expected = if in_shares { 1.5..1.6 } else { 0.0..0.1 };
         assert!(expected.contains(&blocks), "case {case}: {blocks} blocks handed over");
     }
+    cluster.stop_all().await;
+    cluster.check();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn shares_that_come_before_their_height_are_passed_on_when_it_is_known() {
+    let (mut cluster, network) = cluster(2).await;
+    let proposer = cluster.scheduled(2);
+    // The block needs the shares of the late one.
+    let [late, withholding @ ..] = [1, 2, 3].map(|step| (proposer + step) % ALL.len());
+    network
+        .relays
+        .lock()
+        .extend(withholding.map(|index| (cluster.node_id(index), Relay::Withholds)));
+    submit_block(&cluster, proposer, 0);
+    ALL.into_iter()
+        .filter(|index| *index != late)
+        .for_each(|index| cluster.publish_sets(index, 1..2));
+    let inbox = network.inboxes.lock()[&cluster.node_id(late)].clone();
+    let has_them = |_: &Cluster| {
+        2 * network.handed_bytes.load(Ordering::Relaxed) >= 3 * BLOCK_BYTES
+            && inbox.capacity() == inbox.max_capacity()
+    };
+    cluster.wait_for("the late one to have its shares", has_them).await;
+    cluster.publish_sets(late, 1..2);
+    is_certified_at_once(&cluster, 2).await;
     cluster.stop_all().await;
     cluster.check();
 }
