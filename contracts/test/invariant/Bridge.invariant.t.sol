@@ -47,9 +47,13 @@ contract BridgeHandler is BridgeFixture {
         else if (what == 18) _halt();
         else if (what < 22) _endEpoch(uint32(value % 3));
         else if (what == 22) _reward(uint64(value % (consensus.currentEpoch() + 1)));
-        else if (what == 23) register(++_validators, STAKE + value % STAKE);
+        else if (what == 23) join(STAKE + value % STAKE);
         else if (value % 4 == 0) accept(proposeCoordinator());
         readLogs();
+    }
+
+    function join(uint256 stake) public {
+        register(++_validators, stake);
     }
 
     function _deposit(uint256 amount) private {
@@ -60,6 +64,7 @@ contract BridgeHandler is BridgeFixture {
 
     function _batch(uint256 value) private {
         if (!consensus.launched()) relaunch();
+        _freeze();
         VM.roll(coordinator.tip().endHeight);
         deliver();
         assertEq(gate.arrived(), bridge.sent(), "I3");
@@ -69,6 +74,13 @@ contract BridgeHandler is BridgeFixture {
         uint64 index = record(h);
         assertEq(bridge.records(index)[0].root, gate.rootIn(h.batch.endHeight), "I5");
         while (_recordedIn.length < withdrawals.length) _recordedIn.push(index);
+    }
+
+    /// @dev The contract leaves large sets to the nodes.
+    function _freeze() private {
+        // This batch and the one that ends an epoch after it.
+        uint64 needed = consensus.epochOf(coordinator.tip().endHeight + 2);
+        while (consensus.lastFrozenEpoch() < needed) consensus.freezeEpoch(consensus.lastFrozenEpoch() + 1);
     }
 
     function _claim(uint256 value) private {
@@ -205,6 +217,18 @@ contract BridgeInvariants {
     }
 
     function afterInvariant() external {
+        handler.takeAllOut();
+    }
+
+    /// @notice Few random histories get to a set that the contract does not freeze by itself.
+    function test_seventeenValidators_makeAndLoseNoWei() external {
+        for (uint256 i = 0; i < 13; ++i) {
+            handler.join(1000e18);
+        }
+        for (uint256 seed = 0; seed < 64; ++seed) {
+            handler.act(seed);
+            handler.check();
+        }
         handler.takeAllOut();
     }
 }
