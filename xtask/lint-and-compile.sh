@@ -1,7 +1,7 @@
 #!/bin/sh
 # Cargo runs this in place of rustc for the crates of this repository (RUSTC_WORKSPACE_WRAPPER): clippy looks
 # at a crate, then rustc compiles it. `cargo clippy` would have every library compiled a second time.
-# Programs of tests are compiled without optimisation.
+# Tests and examples are compiled without optimisation.
 set -eu
 
 # lint RESULTS RUSTC ARGUMENT...: the same arguments, with nothing written where cargo looks for it.
@@ -31,9 +31,9 @@ case " $* " in
     ;;
 esac
 
-# A program of tests runs once: optimising it takes longer than that saves. No profile can say so.
+# A program of tests runs once and an example not at all: optimising takes longer than it saves. No profile can say so.
 case " $* " in
-*" --test "*)
+*" --test "* | *"/examples "*)
     for argument; do
         shift
         [ "$argument" != opt-level=1 ] || argument=opt-level=0

@@ -43,10 +43,13 @@ pub(crate) fn run(profile: Profile) -> Result<()> {
         "monitoring and load balancer are current",
         &mut generate::command(&["operations", "--check"]),
     )?;
-    step("rules, alerts and dashboards (promtool)", &mut generate::command(&["promtool"]))?;
     // The compilers of contracts and programs both leave cores idle now and then.
     both(
         || {
+            step_beside(
+                "rules, alerts and dashboards (promtool)",
+                &mut generate::command(&["promtool"]),
+            )?;
             step_beside(
                 "bindings of the contracts are current",
                 &mut generate::command(&["contracts", "--check"]),
@@ -70,8 +73,6 @@ pub(crate) fn run(profile: Profile) -> Result<()> {
             build()
         },
     )?;
-    testnet::check()?;
-    dist::check()?;
     // Clusters of nodes wait most of the time. They measure time, so nothing else may come before them.
     both(
         || {
@@ -79,7 +80,11 @@ pub(crate) fn run(profile: Profile) -> Result<()> {
             test.args(["test", "--fuzz-seed", FUZZ_SEED]);
             step_beside("test the contracts", &mut patient(&test))
         },
-        || tests(profile),
+        || {
+            testnet::check()?;
+            dist::check()?;
+            tests(profile)
+        },
     )?;
     let times = steps::times();
     fs::write(target_dir().join("checks.txt"), &times)?;
