@@ -1,7 +1,7 @@
 //! Running programs as named, timed steps.
 
 use std::{
-    io::{self, Read as _},
+    fs::{self, File},
     path::{Path, PathBuf},
     process::{Command, Stdio},
     sync::{Mutex, PoisonError},
@@ -72,19 +72,17 @@ pub(crate) fn step(what: &str, command: &mut Command) -> Result<()> {
     })
 }
 
-/// As [`step`] for what goes on beside other steps: its output comes in one piece when it is done.
+/// As [`step`] for the one that goes on beside the others: its output comes in one piece when it is done. A file has
+/// it meanwhile, and after a run that was cut off.
 pub(crate) fn step_beside(what: &str, command: &mut Command) -> Result<()> {
-    println!("==> {what}, beside what follows");
+    let log = root().join(target_dir()).join("beside.log");
+    println!("==> {what}, beside what follows; its output so far is in {}", log.display());
     let start = Instant::now();
-    let (mut output, input) = io::pipe()?;
-    command.stdin(Stdio::null()).stdout(input.try_clone()?).stderr(input);
-    let mut child =
-        command.spawn().wrap_err_with(|| format!("cannot run {:?}", command.get_program()))?;
-    // The output ends when nobody can write any more, this process included.
-    command.stdout(Stdio::null()).stderr(Stdio::null());
-    let mut said = Vec::new();
-    output.read_to_end(&mut said)?;
-    let status = child.wait()?;
+    let output = File::create(&log).wrap_err_with(|| format!("cannot write {}", log.display()))?;
+    command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
+    let status =
+        command.status().wrap_err_with(|| format!("cannot run {:?}", command.get_program()))?;
+    let said = fs::read(&log)?;
     let said = String::from_utf8_lossy(&said);
     println!("==> {what}\n{said}");
     done(what, start);
