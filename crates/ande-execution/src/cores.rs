@@ -42,6 +42,26 @@ pub(crate) fn on_all_cores<T, R: Send>(
     results.into_iter().flatten().map(|(result, _)| result).collect()
 }
 
+/// A list in the pieces that cores have made. Joining them would be work for one core, on memory that is new to it.
+#[derive(Clone, Debug)]
+pub(crate) struct Pieces<T>(pub(crate) Vec<Vec<T>>);
+
+impl<T> Pieces<T> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &T> {
+        self.0.iter().flatten()
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.0.iter().map(Vec::len).sum()
+    }
+}
+
+impl<T> From<Vec<T>> for Pieces<T> {
+    fn from(whole: Vec<T>) -> Self {
+        Self(vec![whole])
+    }
+}
+
 /// Does work, and says how much sooner it would have ended with a core for each piece of [`on_all_cores`].
 pub(crate) fn with_parallel_time<R>(work: impl FnOnce() -> R) -> (R, Duration) {
     let before = PARALLEL_TIME.get();

@@ -33,11 +33,11 @@ impl Forced {
                 (ForcedInput::Message(input), Some(courier)) => Ok(courier.sign(input)?),
                 (ForcedInput::Message(_), None) => Err(ForcedOutcome::Malformed),
                 (ForcedInput::Transaction(raw), courier) => {
-                    match candidates(&vec![raw].into(), senders).pop() {
+                    match candidates(&vec![raw].into(), senders).iter().next() {
                         Some(Ok(it)) if courier.is_some() && it.tx.signer() == COURIER => {
                             Err(ForcedOutcome::Refused)
                         }
-                        Some(Ok(it)) => Ok(it),
+                        Some(Ok(it)) => Ok(it.clone()),
                         _ => Err(ForcedOutcome::Malformed),
                     }
                 }

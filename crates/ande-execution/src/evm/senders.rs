@@ -6,7 +6,10 @@ use alloy_primitives::{Address, B256, Bytes};
 use ande_ecdsa::{AT_ONCE, Signed, recover_all};
 use ande_primitives::Transactions;
 
-use crate::{cores::on_all_cores, payload::is_allowed_length};
+use crate::{
+    cores::{Pieces, on_all_cores},
+    payload::is_allowed_length,
+};
 
 const NO_SIGNER: &str = "its signature has no signer";
 
@@ -35,28 +38,23 @@ pub(crate) struct Candidate {
     pub(crate) tx: Recovered<TxEnvelope>,
 }
 
-/// Decodes transactions and finds their signers. What cannot be in any block of the chain comes
-/// back with the reason.
+/// A transaction, or its hash with the reason why it cannot be in any block of the chain.
+type Decoded = Result<Candidate, (B256, String)>;
+
+/// Decodes transactions and finds their signers.
 pub(crate) fn candidates(
     transactions: &Transactions,
     source: &dyn SenderSource,
-) -> Vec<Result<Candidate, (B256, String)>> {
+) -> Pieces<Decoded> {
     let hashes = transactions.hashes();
     let senders = source.senders(hashes);
     let lists =
         transactions.chunks(AT_ONCE).zip(hashes.chunks(AT_ONCE)).zip(senders.chunks(AT_ONCE));
-    let lists = on_all_cores(lists, |((raws, hashes), senders)| decode_list(raws, hashes, senders));
-    let mut all = Vec::with_capacity(hashes.len());
-    lists.into_iter().for_each(|list| all.extend(list));
-    all
+    Pieces(on_all_cores(lists, |((raws, hashes), senders)| decode_list(raws, hashes, senders)))
 }
 
 /// The signers that are not known are recovered together.
-fn decode_list(
-    raws: &[Bytes],
-    hashes: &[B256],
-    senders: &[Option<Address>],
-) -> Vec<Result<Candidate, (B256, String)>> {
+fn decode_list(raws: &[Bytes], hashes: &[B256], senders: &[Option<Address>]) -> Vec<Decoded> {
     let unknown = raws.iter().zip(senders).filter(|(_, sender)| sender.is_none());
     let mut recovered = recover(unknown.map(|(raw, _)| raw)).into_iter();
     let all = raws.iter().zip(hashes).zip(senders).map(|((raw, &hash), sender)| {
@@ -85,9 +83,7 @@ pub(super) fn recover<'a>(
 }
 
 /// All of these, unless one cannot be in a block: then which, and why.
-pub(crate) fn all_of(
-    decoded: &[Result<Candidate, (B256, String)>],
-) -> Result<Vec<&Candidate>, String> {
+pub(crate) fn all_of(decoded: &Pieces<Decoded>) -> Result<Vec<&Candidate>, String> {
     let all: Result<_, _> = decoded.iter().map(Result::as_ref).collect();
     all.map_err(|(hash, reason)| format!("transaction {hash}: {reason}"))
 }

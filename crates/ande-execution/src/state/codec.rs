@@ -12,6 +12,7 @@ use super::{
     node::Reference,
     parts::{Part, Place},
 };
+use crate::cores::Pieces;
 
 /// The tables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -230,7 +231,7 @@ pub(super) struct ChangedKeys {
 }
 
 impl ChangedKeys {
-    pub(super) fn of(deltas: &[AccountDelta]) -> Self {
+    pub(super) fn of(deltas: &Pieces<AccountDelta>) -> Self {
         let accounts = deltas.iter().filter(|delta| delta.before != delta.after);
         let slots = deltas
             .iter()

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use alloy_primitives::{B256, Bytes, U256};
 
 use super::{Account, BlockMeta, world::World};
+use crate::cores::Pieces;
 
 /// One account before and after a block.
 #[derive(Clone, Debug)]
@@ -33,7 +34,7 @@ pub struct Prepared {
     pub(super) base: BlockMeta,
     pub(super) world: World,
     pub(super) root: B256,
-    pub(super) deltas: Vec<AccountDelta>,
+    pub(super) deltas: Pieces<AccountDelta>,
     pub(super) codes: BTreeMap<B256, Bytes>,
 }
 

@@ -26,6 +26,7 @@ use super::{
     world::World,
     writer::{Job, Queue, put_state, write_blocks},
 };
+use crate::cores::Pieces;
 
 /// The state of the chain: all of it on disk, a few blocks behind, and in memory what was changed
 /// lately.
@@ -368,7 +369,7 @@ impl StateStore {
     /// New code has the hash it is given under, and accounts have code that is known.
     fn check_codes(
         &self,
-        deltas: &[AccountDelta],
+        deltas: &Pieces<AccountDelta>,
         changes: &BlockChanges,
     ) -> Result<(), StateError> {
         for (given, code) in &changes.codes {

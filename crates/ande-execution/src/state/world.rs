@@ -18,7 +18,7 @@ use super::{
     stored::Stored,
     trie::{OnDisk, Trie},
 };
-use crate::cores::on_all_cores;
+use crate::cores::{Pieces, on_all_cores};
 
 /// Value of a storage slot, never zero.
 #[derive(Clone, Copy, Debug)]
@@ -146,10 +146,10 @@ impl World {
     pub(super) fn change(
         &mut self,
         changes: &BlockChanges,
-    ) -> Result<Vec<AccountDelta>, StateError> {
+    ) -> Result<Pieces<AccountDelta>, StateError> {
         let keys = in_key_order(changes.accounts.keys(), &changes.accounts);
         if keys.len() < MANY {
-            return self.change_each(&keys);
+            return self.change_each(&keys).map(Pieces::from);
         }
         if self.accounts.can_be_divided()
             && let Some(deltas) = self.change_in_parallel(&keys)?
@@ -158,14 +158,14 @@ impl World {
         }
         let deltas = self.change_each(&keys)?;
         self.accounts.hash_in_parallel();
-        Ok(deltas)
+        Ok(deltas.into())
     }
 
     /// Changes a copy for each first nibble, and joins them. None, and no change, when too few accounts remain for that.
     fn change_in_parallel(
         &mut self,
         keys: &[Keyed<'_>],
-    ) -> Result<Option<Vec<AccountDelta>>, StateError> {
+    ) -> Result<Option<Pieces<AccountDelta>>, StateError> {
         let start = |first| keys.partition_point(|(key, _)| nibble(key, 0) < first);
         let copies = on_all_cores(0..16, |first| {
             let mut copy = self.clone();
@@ -177,9 +177,7 @@ impl World {
         let copies = copies.into_iter().collect::<Result<Vec<_>, StateError>>()?;
         Ok(Trie::joined(copies.iter().map(|(accounts, _)| accounts)).map(|accounts| {
             self.accounts = accounts;
-            let mut all = Vec::with_capacity(keys.len());
-            copies.into_iter().for_each(|(_, deltas)| all.extend(deltas));
-            all
+            Pieces(copies.into_iter().map(|(_, deltas)| deltas).collect())
         }))
     }
 

@@ -74,7 +74,7 @@ fn every_sequence_of_blocks_leads_to_the_reference_root() {
             for (address, change) in &changes.accounts {
                 change_model(&mut model, *address, change);
             }
-            for delta in world.change(&changes).unwrap() {
+            for delta in world.change(&changes).unwrap().iter() {
                 assert!(delta.before != delta.after || !delta.slots.is_empty());
                 assert_eq!(accounts.get(&delta.key), delta.before.as_ref());
                 match delta.after {
@@ -138,7 +138,7 @@ fn large_blocks_lead_to_the_reference_root_also_when_they_leave_few_accounts() {
             }
             let before = (world.clone(), world.root());
             let deltas = world.change(&changes).unwrap();
-            assert!(deltas.is_sorted_by_key(|delta| delta.key));
+            assert!(deltas.iter().is_sorted_by_key(|delta| delta.key));
             assert_eq!(world.root(), reference_root(&model), "{survivors}, {block}");
             let leaves = world.accounts().part().map_or(0, |part| part.leaves);
             assert_eq!((leaves as usize, before.0.root()), (model.len(), before.1));

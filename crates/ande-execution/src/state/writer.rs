@@ -23,6 +23,7 @@ use super::{
     shared::Written,
     world::World,
 };
+use crate::cores::Pieces;
 
 /// A block to write.
 #[derive(Debug)]
@@ -30,7 +31,7 @@ pub(super) struct Job {
     pub(super) meta: BlockMeta,
     pub(super) before: World,
     pub(super) after: World,
-    pub(super) deltas: Vec<AccountDelta>,
+    pub(super) deltas: Pieces<AccountDelta>,
     pub(super) codes: BTreeMap<B256, Bytes>,
     pub(super) receipts: Bytes,
     pub(super) written: Written,
@@ -205,9 +206,9 @@ pub(super) fn put_changes(
     batch: &mut Batch<'_>,
     before: &World,
     after: &World,
-    deltas: &[AccountDelta],
+    deltas: &Pieces<AccountDelta>,
 ) -> Result<(), StateError> {
-    for AccountDelta { key, after: account, slots, .. } in deltas {
+    for AccountDelta { key, after: account, slots, .. } in deltas.iter() {
         let storage = |world: &World| {
             let leaf = world.leaf(key)?;
             Ok::<_, StateError>(leaf.map(|leaf| leaf.storage.clone()).unwrap_or_default())
@@ -248,7 +249,7 @@ pub(super) fn put_changes(
 /// What the block replaced.
 fn put_history(batch: &mut Batch<'_>, job: &Job) {
     let number = job.meta.number;
-    for AccountDelta { key, before, after, slots, .. } in &job.deltas {
+    for AccountDelta { key, before, after, slots, .. } in job.deltas.iter() {
         if before != after {
             let key = history_key(key.as_slice(), number);
             batch.put(Table::AccountHistory, &key, put_old_account(before.as_ref()));
@@ -352,7 +353,7 @@ mod tests {
             meta,
             before: World::default(),
             after: World::default(),
-            deltas: Vec::new(),
+            deltas: Vec::new().into(),
             codes: BTreeMap::new(),
             receipts: Bytes::new(),
             written: Written::default(),
