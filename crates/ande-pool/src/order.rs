@@ -7,10 +7,10 @@
 //! lower hash goes first. So the order follows from the set alone: whoever builds a block chooses
 //! what is in it, not where it stands.
 
-use std::{cmp::Reverse, collections::BinaryHeap};
+use std::cmp::Reverse;
 
 use alloy_primitives::{
-    Address, B256,
+    Address, B256, U256,
     map::{AddressMap, HashSet},
 };
 
@@ -35,23 +35,23 @@ pub fn order_by_tip(set: &[Rank]) -> Vec<usize> {
     for (index, rank) in set.iter().enumerate() {
         lines.entry(rank.sender).or_default().push(index);
     }
-    let mut lines: Vec<Vec<usize>> = lines.into_values().collect();
-    for line in &mut lines {
-        // Backwards, so that the first in line is taken from the end.
-        line.sort_by_key(|index| Reverse((set[*index].nonce, *index)));
+    // Least first. Numbers are compared faster than bytes.
+    let key =
+        |index: usize| (Reverse(set[index].tip), U256::from_be_bytes(set[index].hash.0), index);
+    // A transaction that has its turn is better than those of all other senders. So the still better ones behind it
+    // follow at once, and only such runs need sorting.
+    let mut runs = Vec::new();
+    for line in lines.values_mut() {
+        line.sort_by_key(|index| set[*index].nonce);
+        let mut rest = line.as_slice();
+        while let Some(first) = rest.first().copied().map(key) {
+            let length = rest.iter().take_while(|index| key(**index) <= first).count();
+            runs.push((first, &rest[..length]));
+            rest = &rest[length..];
+        }
     }
-    let head = |lines: &mut Vec<Vec<usize>>, line: usize| {
-        let index = lines[line].pop()?;
-        Some((set[index].tip, Reverse(set[index].hash), Reverse(index), line))
-    };
-    let mut heads: BinaryHeap<_> =
-        (0..lines.len()).filter_map(|line| head(&mut lines, line)).collect();
-    let mut order = Vec::with_capacity(set.len());
-    while let Some((_, _, Reverse(index), line)) = heads.pop() {
-        order.push(index);
-        heads.extend(head(&mut lines, line));
-    }
-    order
+    runs.sort_unstable_by_key(|(first, _)| *first);
+    runs.into_iter().flat_map(|(_, run)| run).copied().collect()
 }
 
 /// Checks that a list of transactions is in the order of [`order_by_tip`].

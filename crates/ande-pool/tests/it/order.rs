@@ -10,7 +10,9 @@ fn set() -> impl Strategy<Value = Vec<Rank>> {
         let mut set: Vec<Rank> = Vec::new();
         for (sender, nonce, tip, salt) in specs {
             let sender = Address::repeat_byte(sender);
-            let hash = B256::with_last_byte(salt);
+            // Both ends differ, so that the order of the bytes counts.
+            let mut hash = B256::with_last_byte(salt / 4);
+            hash[0] = salt % 4;
             if set.iter().all(|old| (old.sender, old.nonce) != (sender, nonce) && old.hash != hash)
             {
                 set.push(Rank { sender, nonce, tip, hash });
