@@ -132,7 +132,7 @@ pub trait Executor: Send + Sync + 'static {
         time: Duration,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
-        transactions: Vec<Bytes>,
+        transactions: Transactions,
     ) -> Result<Payload, ExecutionError>;
 
     /// As [`propose_within`](Self::propose_within) without a limit of time.
@@ -145,7 +145,7 @@ pub trait Executor: Send + Sync + 'static {
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,
     ) -> Result<Payload, ExecutionError> {
-        self.propose_within(Duration::MAX, attributes, forced, transactions).await
+        self.propose_within(Duration::MAX, attributes, forced, transactions.into()).await
     }
 
     /// As [`propose_forced`](Self::propose_forced) without forced entries.

@@ -168,17 +168,14 @@ impl NoneExecutor {
         &self,
         head: u64,
         (mut chosen, hashes): (Vec<Bytes>, Vec<B256>),
-        transactions: Vec<Bytes>,
+        transactions: &Transactions,
     ) -> Result<Transactions, ExecutionError> {
         let mut seen: HashSet<B256> = hashes.into_iter().collect();
         let (fresh, hashes): (Vec<Bytes>, Vec<B256>) = transactions
-            .into_iter()
-            .filter(|tx| is_allowed_length(tx.len()))
-            .map(|tx| {
-                let hash = transaction_hash(&tx);
-                (tx, hash)
-            })
-            .filter(|(_, hash)| seen.insert(*hash))
+            .iter()
+            .cloned()
+            .zip(transactions.hashes().iter().copied())
+            .filter(|(tx, hash)| is_allowed_length(tx.len()) && seen.insert(*hash))
             .unzip();
         let included = self.included(head, &hashes).await?;
         let mut bytes: usize = chosen.iter().map(Bytes::length).sum();
@@ -280,14 +277,14 @@ impl Executor for NoneExecutor {
         _time: std::time::Duration,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
-        transactions: Vec<Bytes>,
+        transactions: Transactions,
     ) -> Result<Payload, ExecutionError> {
         let head = self.head().await;
         if !is_on(&head, &attributes) {
             return Err(not_on_head(&head, &attributes));
         }
         let (raws, hashes, extra_data) = self.force(head.number, forced).await?;
-        let transactions = self.select(head.number, (raws, hashes), transactions).await?;
+        let transactions = self.select(head.number, (raws, hashes), &transactions).await?;
         let header = self.header(&head, &attributes, &transactions, extra_data);
         check_clock(head.timestamp, &header)?;
         if self.keep(head.hash, head_of(&header)) {

@@ -25,6 +25,14 @@ struct Shared {
 }
 
 impl Transactions {
+    /// Transactions that this process has hashed before, each with its hash.
+    #[must_use]
+    pub fn with_hashes(hashed: impl Iterator<Item = (Bytes, B256)>) -> Self {
+        let (raws, hashes): (Vec<_>, Vec<_>) = hashed.unzip();
+        debug_assert_eq!(hashes, hash_all(raws.iter().map(|raw| &raw[..])));
+        Self(Arc::new(Shared { raws, hashes: hashes.into(), root: OnceLock::new() }))
+    }
+
     /// Their hashes, in order. The hash of a signed transaction is that of its bytes.
     #[must_use]
     pub fn hashes(&self) -> &[B256] {

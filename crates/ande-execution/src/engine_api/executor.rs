@@ -11,6 +11,7 @@ use std::{
 
 use alloy_consensus::Header;
 use alloy_primitives::{B256, Bytes};
+use ande_primitives::Transactions;
 use async_trait::async_trait;
 use lru::LruCache;
 use parking_lot::Mutex;
@@ -125,7 +126,7 @@ impl Executor for ExecutionClientExecutor {
         time: Duration,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
-        transactions: Vec<Bytes>,
+        transactions: Transactions,
     ) -> Result<Payload, ExecutionError> {
         let inner = &self.inner;
         check_second(&inner.embedded.head().await, &attributes)?;

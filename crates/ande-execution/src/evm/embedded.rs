@@ -96,7 +96,7 @@ impl Executor for EmbeddedExecutor {
         time: Duration,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
-        transactions: Vec<Bytes>,
+        transactions: Transactions,
     ) -> Result<Payload, ExecutionError> {
         self.blocking(move |processor| processor.propose(time, &attributes, forced, transactions))
             .await

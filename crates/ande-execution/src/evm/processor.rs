@@ -76,14 +76,13 @@ impl BlockProcessor {
         time: Duration,
         attributes: &Attributes,
         forced: Vec<ForcedInput>,
-        transactions: Vec<Bytes>,
+        offered: Transactions,
     ) -> Result<Payload, ExecutionError> {
         let (database, spec, courier, mut header) = self.begin(attributes)?;
-        let mut seen = B256Set::with_capacity_and_hasher(transactions.len(), <_>::default());
-        let given = transactions.len();
+        let given = offered.len();
+        let mut seen = B256Set::with_capacity_and_hasher(given, <_>::default());
         let forced = Forced::new(forced, &*self.senders, courier)?;
         seen.extend(forced.candidates.iter().map(|it| it.hash));
-        let offered = Transactions::from(transactions);
         let decoded = candidates(&offered, &*self.senders);
         let is_couriers = |it: &Candidate| courier.is_some() && it.tx.signer() == COURIER;
         let fit = decoded.iter().flatten().filter(|it| !is_couriers(it) && seen.insert(it.hash));

@@ -9,7 +9,7 @@ use ande_consensus::{AppError, Candidate, Turn};
 use ande_execution::{Attributes, Payload};
 use ande_failpoint::failpoint;
 use ande_forks::Fork;
-use ande_primitives::{Block, Header};
+use ande_primitives::{Block, Header, Transactions};
 use scopeguard::ScopeGuard;
 use tracing::{debug, warn};
 
@@ -125,7 +125,8 @@ impl Chain {
         let (mut forced, grows_until) = (plan(0).await?, Instant::now() + pace.time() / 2);
         while !forced.inputs.is_empty() {
             let begun = Instant::now();
-            let (payload, _) = self.propose(attributes, &forced, Vec::new(), pace).await?;
+            let (payload, _) =
+                self.propose(attributes, &forced, Transactions::default(), pace).await?;
             forced.gas = payload.decode_header().map_err(unavailable)?.gas_used;
             forced.bytes = payload.transactions.length();
             if begun.elapsed() >= pace.time() {
@@ -179,7 +180,7 @@ impl Chain {
         base_fee: u128,
         pace: Pace,
         passed: &B256Set,
-    ) -> Vec<Bytes> {
+    ) -> Transactions {
         let pool = &self.parts.pool;
         let best = |room| {
             let (room, mut has_gas) = (forced.rest_of(pool.room_within(room)), pace.gas_meter());
@@ -190,13 +191,12 @@ impl Chain {
         if let Some(room) = self.room_to_fill_batch(wanted) {
             chosen = best(room);
         }
-        let raws: Vec<Bytes> = chosen.iter().map(|transaction| transaction.raw().clone()).collect();
         match self.parts.config.ordering {
-            Ordering::Arrival => raws,
+            Ordering::Arrival => pool.offer(chosen.iter()),
             Ordering::TipDescending => {
                 let known: Vec<_> =
                     chosen.iter().map(|chosen| (chosen.hash(), chosen.summary())).collect();
-                reorder(&known, &raws, base_fee)
+                pool.offer(reorder(&known, &chosen, base_fee))
             }
         }
     }
@@ -206,7 +206,7 @@ impl Chain {
         &self,
         attributes: Attributes,
         forced: &ForcedPlan,
-        transactions: Vec<Bytes>,
+        transactions: Transactions,
         pace: Pace,
     ) -> Result<(Payload, usize), AppError> {
         let payload = self
@@ -229,7 +229,7 @@ impl Chain {
             self.next_transactions(forced, self.parts.pool.base_fee(), pace, &B256Set::default());
         let (payload, first) = self.propose(attributes, forced, chosen.clone(), pace).await?;
         if payload.transactions.len() - first < chosen.len() {
-            self.drop_included(&chosen).await?;
+            self.drop_included(chosen.hashes()).await?;
         }
         Ok(payload)
     }
@@ -286,8 +286,8 @@ impl Chain {
         &self,
         attributes: Attributes,
         forced: &ForcedPlan,
-        mut chosen: Vec<Bytes>,
-        (ordered, ordered_at): (&[Bytes], u128),
+        mut chosen: Transactions,
+        (ordered, ordered_at): (&Transactions, u128),
         pace: Pace,
     ) -> Result<(Payload, usize), AppError> {
         let pool = &self.parts.pool;
@@ -299,7 +299,12 @@ impl Chain {
                 pool.left_out(&left_out, header.gas_limit.saturating_sub(header.gas_used));
             }
             let base_fee = u128::from(header.base_fee_per_gas.unwrap_or_default());
-            if base_fee == ordered_at && payload.transactions[first..] == *ordered {
+            // A clone is known without comparing its bytes.
+            let is_as_ordered = match first {
+                0 => payload.transactions == *ordered,
+                _ => *ordered == payload.transactions[first..],
+            };
+            if base_fee == ordered_at && is_as_ordered {
                 return Ok((payload, first));
             }
             let included = pool
@@ -310,23 +315,20 @@ impl Chain {
                 Ok(()) => return Ok((payload, first)),
                 Err(reason) => debug!(reason, "building the block again in its order"),
             }
-            chosen = reorder(&included[first..], &payload.transactions[first..], base_fee);
+            chosen = reorder(&included[first..], &payload.transactions[first..], base_fee)
+                .cloned()
+                .collect();
         }
         warn!("no order of the pooled transactions holds; the block has none of them");
-        self.propose(attributes, forced, Vec::new(), pace).await
+        self.propose(attributes, forced, Transactions::default(), pace).await
     }
 
     /// Takes transactions that are already in the chain out of the pool: they came back by gossip
     /// after their block was committed.
-    async fn drop_included(&self, chosen: &[Bytes]) -> Result<(), AppError> {
-        let hashes: Vec<B256> = chosen.iter().map(keccak256).collect();
-        let included = self.parts.store.included(&hashes).await.map_err(unavailable)?;
-        let gone: Vec<B256> = hashes
-            .into_iter()
-            .zip(included)
-            .filter_map(|(hash, gone)| gone.then_some(hash))
-            .collect();
-        self.parts.pool.remove(gone);
+    async fn drop_included(&self, chosen: &[B256]) -> Result<(), AppError> {
+        let included = self.parts.store.included(chosen).await.map_err(unavailable)?;
+        let gone = chosen.iter().zip(included).filter_map(|(hash, gone)| gone.then_some(*hash));
+        self.parts.pool.remove(gone.collect());
         Ok(())
     }
 }

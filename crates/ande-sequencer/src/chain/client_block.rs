@@ -1,9 +1,8 @@
 //! What the builder of the execution client is good for in a proposal.
 
-use alloy_primitives::Bytes;
 use alloy_rlp::Encodable as _;
 use ande_execution::{Attributes, Payload, PayloadStatus};
-use ande_primitives::with_causes;
+use ande_primitives::{Transactions, with_causes};
 use tracing::{info, warn};
 
 use super::{
@@ -17,14 +16,14 @@ pub(crate) enum Material {
     /// A block of the execution client which every validator takes.
     Block(Payload),
     /// Transactions, for the embedded EVM to build a block of.
-    Transactions(Vec<Bytes>),
+    Transactions(Transactions),
 }
 
 /// What came of a block of the client.
 enum Judged {
     Good(Payload),
     /// It breaks a rule of the chain; its transactions are in their order.
-    Rebuild(Vec<Bytes>, String),
+    Rebuild(Transactions, String),
 }
 
 impl Chain {
@@ -38,7 +37,7 @@ impl Chain {
     pub(crate) async fn ask_client(
         &self,
         attributes: &Attributes,
-        chosen: Vec<Bytes>,
+        chosen: Transactions,
         room: usize,
     ) -> Material {
         let metrics = &self.parts.metrics;
@@ -87,13 +86,12 @@ impl Chain {
         let known = self.parts.pool.check_transactions(&payload.transactions).await?;
         let base_fee = base_fee(&payload).map_err(|error| error.to_string())?;
         if let Err(reason) = judge_order(&known, base_fee) {
-            return Ok(Judged::Rebuild(reorder(&known, &payload.transactions, base_fee), reason));
+            let ordered = reorder(&known, &payload.transactions, base_fee);
+            return Ok(Judged::Rebuild(ordered.cloned().collect(), reason));
         }
         match self.parts.executor.validate(attributes, &payload).await {
             Ok(PayloadStatus::Valid) => Ok(Judged::Good(payload)),
-            Ok(PayloadStatus::Invalid(reason)) => {
-                Ok(Judged::Rebuild(payload.transactions.to_vec(), reason))
-            }
+            Ok(PayloadStatus::Invalid(reason)) => Ok(Judged::Rebuild(payload.transactions, reason)),
             Ok(PayloadStatus::Syncing(reason)) => Err(reason),
             Err(error) => Err(with_causes(&error)),
         }

@@ -1,6 +1,6 @@
 //! The order inside blocks.
 
-use alloy_primitives::{B256, Bytes};
+use alloy_primitives::B256;
 use ande_execution::{Payload, PayloadError};
 use ande_pool::{Rank, TransactionSummary, check_order, order_by_tip};
 
@@ -21,17 +21,17 @@ pub(crate) fn base_fee(payload: &Payload) -> Result<u128, PayloadError> {
 }
 
 /// Puts the transactions of a block with this base fee into their order.
-pub(crate) fn reorder(
+pub(crate) fn reorder<'a, T>(
     known: &[(B256, TransactionSummary)],
-    transactions: &[Bytes],
+    transactions: &'a [T],
     base_fee: u128,
-) -> Vec<Bytes> {
-    let (ranks, raws): (Vec<Rank>, Vec<&Bytes>) = known
+) -> impl Iterator<Item = &'a T> + use<'a, T> {
+    let (ranks, ranked): (Vec<Rank>, Vec<&T>) = known
         .iter()
         .zip(transactions)
-        .filter_map(|((hash, summary), raw)| Some((summary.rank(*hash, base_fee)?, raw)))
+        .filter_map(|((hash, summary), it)| Some((summary.rank(*hash, base_fee)?, it)))
         .unzip();
-    order_by_tip(&ranks).into_iter().map(|index| raws[index].clone()).collect()
+    order_by_tip(&ranks).into_iter().map(move |index| ranked[index])
 }
 
 /// Checks the order of the transactions of a block with this base fee.

@@ -180,14 +180,25 @@ impl TransactionPool {
     ) -> Vec<Arc<PooledTransaction>> {
         // The pool counts bytes without their length prefixes.
         let mut left = room.bytes;
-        let chosen = self.held.lock().pool.best_where(room, |transaction| {
+        self.held.lock().pool.best_where(room, |transaction| {
             let rest = left.checked_sub(transaction.raw().length()).filter(|_| wanted(transaction));
             rest.map(|rest| left = rest).is_some()
-        });
-        // What has waited behind a flood is forgotten there, and the executor would recover it again.
-        let senders = &self.recovery.signers.cache;
-        senders.put_all(chosen.iter().map(|chosen| (chosen.hash(), chosen.summary())));
-        chosen
+        })
+    }
+
+    /// Pooled transactions as the list for a block. The executor finds their hashes and signers ready.
+    #[must_use]
+    pub fn offer<'a>(
+        &self,
+        chosen: impl Iterator<Item = &'a Arc<PooledTransaction>>,
+    ) -> Transactions {
+        let mut summaries = Vec::with_capacity(chosen.size_hint().0);
+        let transactions = Transactions::with_hashes(chosen.map(|chosen| {
+            summaries.push(chosen.summary());
+            (chosen.raw().clone(), chosen.hash())
+        }));
+        self.recovery.signers.cache.put_block(&transactions, summaries);
+        transactions
     }
 
     /// Base fee of the next block in wei per gas.
@@ -203,6 +214,10 @@ impl TransactionPool {
     ) -> Result<Vec<LookedUp>, String> {
         if transactions.is_empty() {
             return Ok(Vec::new());
+        }
+        if let Some(summaries) = self.recovery.signers.cache.of_block(transactions) {
+            let hashes = transactions.hashes().iter().copied();
+            return Ok(hashes.zip(summaries.iter().copied().map(Ok)).collect());
         }
         let (service, transactions) = (self.clone(), transactions.clone());
         let looked = tokio::task::spawn_blocking(move || {

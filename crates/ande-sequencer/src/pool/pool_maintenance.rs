@@ -25,7 +25,10 @@ impl TransactionPool {
         // By sender, so that each account is read once.
         let sender = |(hash, found): &LookedUp| (found.as_ref().ok().map(|it| it.sender), *hash);
         let mut sorted: Vec<_> = transactions.iter().map(sender).collect();
-        sorted.sort_by_key(|(sender, _)| *sender);
+        // Numbers are compared faster than bytes.
+        sorted.sort_by_cached_key(|(sender, _)| {
+            sender.as_ref()?.first_chunk().copied().map(u128::from_le_bytes)
+        });
         for chunk in sorted.chunks(CHUNK) {
             let hashes: Vec<B256> = chunk.iter().map(|(_, hash)| *hash).collect();
             let mut senders: Vec<Address> =

@@ -1,10 +1,11 @@
 //! Who signed what: recovered once per node, remembered by hash.
 
-use std::num::NonZeroUsize;
+use std::{num::NonZeroUsize, sync::Arc};
 
 use alloy_primitives::{Address, B256, map::B256Map};
 use ande_execution::SenderSource;
 use ande_pool::TransactionSummary;
+use ande_primitives::Transactions;
 use parking_lot::Mutex;
 
 /// Transactions remembered at least: more than a pool holds, so that what left the pool for a block is known for
@@ -14,7 +15,12 @@ const CAPACITY: NonZeroUsize = NonZeroUsize::new(7 << 13).unwrap();
 /// Signers and prices of transactions that were checked at admission, came by gossip or were in a
 /// block lately. The pool fills it, the executor asks it.
 #[derive(Debug)]
-pub struct SenderCache(Mutex<Generations>);
+pub struct SenderCache {
+    by_hash: Mutex<Generations>,
+    /// Of the block that was offered or checked last, in its order. Each of its steps asks again, and what has waited behind a flood
+    /// is no longer known by its hash.
+    block: Mutex<(Transactions, Arc<Vec<TransactionSummary>>)>,
+}
 
 /// When the young table is full, the old one is forgotten. A list by last use would take several reads from memory
 /// for each transaction, where this takes one.
@@ -53,7 +59,26 @@ impl SenderCache {
     /// An empty cache for so many transactions, and at most twice as many.
     #[must_use]
     pub fn with_capacity(capacity: NonZeroUsize) -> Self {
-        Self(Mutex::new(Generations { young: <_>::default(), old: <_>::default(), capacity }))
+        let by_hash = Generations { young: <_>::default(), old: <_>::default(), capacity };
+        Self { by_hash: Mutex::new(by_hash), block: Mutex::default() }
+    }
+
+    /// Remembers a block with a summary for each transaction, until the next one.
+    pub(super) fn put_block(
+        &self,
+        transactions: &Transactions,
+        summaries: Vec<TransactionSummary>,
+    ) {
+        *self.block.lock() = (transactions.clone(), Arc::new(summaries));
+    }
+
+    /// The summaries of a block, if it is the remembered one.
+    pub(super) fn of_block(
+        &self,
+        transactions: &Transactions,
+    ) -> Option<Arc<Vec<TransactionSummary>>> {
+        let (block, summaries) = self.block.lock().clone();
+        (block == *transactions).then_some(summaries)
     }
 
     /// What is known of each transaction, in order.
@@ -61,13 +86,13 @@ impl SenderCache {
         &self,
         hashes: impl Iterator<Item = &'a B256>,
     ) -> Vec<Option<TransactionSummary>> {
-        let mut known = self.0.lock();
+        let mut known = self.by_hash.lock();
         hashes.map(|hash| known.get(hash)).collect()
     }
 
     /// Remembers transactions whose signatures were recovered.
     pub(crate) fn put_all(&self, recovered: impl Iterator<Item = (B256, TransactionSummary)>) {
-        let mut known = self.0.lock();
+        let mut known = self.by_hash.lock();
         for (hash, summary) in recovered {
             known.put(hash, summary);
         }
@@ -82,6 +107,10 @@ impl Default for SenderCache {
 
 impl SenderSource for SenderCache {
     fn senders(&self, hashes: &[B256]) -> Vec<Option<Address>> {
+        let (block, summaries) = self.block.lock().clone();
+        if block.hashes() == hashes {
+            return summaries.iter().map(|summary| Some(summary.sender)).collect();
+        }
         let known = self.get_all(hashes.iter());
         known.into_iter().map(|known| known.map(|summary| summary.sender)).collect()
     }
@@ -91,18 +120,29 @@ impl SenderSource for SenderCache {
 mod tests {
     use super::*;
 
+    fn summary(sender: Address) -> TransactionSummary {
+        TransactionSummary { sender, nonce: 0, max_fee_per_gas: 0, max_priority_fee_per_gas: 0 }
+    }
+
+    #[test]
+    fn a_remembered_block_says_nothing_of_another_list() {
+        let list = |raws: &[u8]| raws.iter().map(|raw| [*raw].into()).collect::<Transactions>();
+        let (cache, senders) = (SenderCache::new(), [1, 2].map(Address::repeat_byte));
+        cache.put_block(&list(&[1, 2]), senders.map(summary).into());
+        assert_eq!(*cache.of_block(&list(&[1, 2])).unwrap(), senders.map(summary));
+        assert_eq!(cache.senders(list(&[1, 2]).hashes()), senders.map(Some));
+        for other in [&[2, 1][..], &[1, 3], &[1], &[1, 2, 3]].map(list) {
+            assert_eq!(cache.of_block(&other), None, "{other:?}");
+            assert_eq!(cache.senders(other.hashes()), vec![None; other.len()]);
+        }
+    }
+
     #[test]
     fn what_was_used_lately_stays_and_the_rest_goes() {
         let cache = SenderCache::with_capacity(NonZeroUsize::new(4).unwrap());
         let (hash, sender) = (B256::repeat_byte, Address::repeat_byte);
         for number in 0..40 {
-            let summary = TransactionSummary {
-                sender: sender(number),
-                nonce: 0,
-                max_fee_per_gas: 0,
-                max_priority_fee_per_gas: 0,
-            };
-            cache.put_all([(hash(number), summary)].into_iter());
+            cache.put_all([(hash(number), summary(sender(number)))].into_iter());
             assert_eq!(cache.senders(&[hash(0)]), [Some(sender(0))], "after {number}");
         }
         let known = cache.senders(&[31, 39, 38].map(hash));

@@ -64,7 +64,11 @@ impl Signers {
             let found = || found.next().map(|found| Ok(found?.summary()));
             (*hash, known.map(Ok).or_else(found).unwrap_or(Err(PoolError::InvalidSender)))
         });
-        looked.collect()
+        let looked: Vec<LookedUp> = looked.collect();
+        if let Ok(summaries) = looked.iter().map(|(_, found)| found.as_ref().copied()).collect() {
+            self.cache.put_block(transactions, summaries);
+        }
+        looked
     }
 
     /// Notes the senders that are remembered.

@@ -12,7 +12,7 @@ use ande_execution::{
     Attributes, EmbeddedExecutor, ExecHead, ExecutionError, Executor, ForcedInput, Payload,
     PayloadStatus, Recovery,
 };
-use ande_primitives::Round;
+use ande_primitives::{Round, Transactions};
 use ande_sequencer::SequencerConfig;
 use async_trait::async_trait;
 use tokio::sync::Mutex;
@@ -52,7 +52,7 @@ impl Executor for WithBuilder {
         time: Duration,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
-        transactions: Vec<Bytes>,
+        transactions: Transactions,
     ) -> Result<Payload, ExecutionError> {
         let time =
             if matches!(*self.answer.lock().await, Answer::Slow) { Duration::ZERO } else { time };

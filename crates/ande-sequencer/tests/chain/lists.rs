@@ -208,6 +208,6 @@ async fn the_executor_knows_who_signed_what_is_chosen_however_much_came_since() 
     assert_eq!(senders.senders(&hashes), [None]);
     let chosen =
         pool.best_for(BlockRoom { transactions: 1, ..pool.room_within(usize::MAX) }, |_| true);
-    assert_eq!(chosen.iter().map(|chosen| chosen.raw()).collect::<Vec<_>>(), [&first]);
+    assert_eq!(pool.offer(chosen.iter()), [first]);
     assert_eq!(senders.senders(&hashes), [Some(wallet(0).address())]);
 }
