@@ -77,7 +77,7 @@ impl<'a> IntoIterator for &'a Transactions {
 
 impl PartialEq for Transactions {
     fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0) || self.0.raws == other.0.raws
+        *self == other.0.raws
     }
 }
 
@@ -85,7 +85,8 @@ impl Eq for Transactions {}
 
 impl<T: AsRef<[Bytes]> + ?Sized> PartialEq<T> for Transactions {
     fn eq(&self, other: &T) -> bool {
-        **self == *other.as_ref()
+        // A clone is known without comparing its bytes.
+        std::ptr::eq(self.0.raws.as_slice(), other.as_ref()) || **self == *other.as_ref()
     }
 }
 

@@ -1,8 +1,8 @@
 //! Building a block: forced entries first, then what the pool has for it.
 
-use std::{collections::HashSet, time::Instant};
+use std::time::Instant;
 
-use alloy_primitives::{B256, Bytes, keccak256, map::B256Set};
+use alloy_primitives::{B256, map::B256Set};
 use alloy_rlp::Encodable as _;
 use ande_clock::now_ms;
 use ande_consensus::{AppError, Candidate, Turn};
@@ -270,10 +270,10 @@ impl Chain {
             {
                 return Ok(payload);
             }
-            let included: HashSet<&Bytes> = payload.transactions.iter().collect();
-            passed.extend(ordered.iter().filter(|raw| !included.contains(raw)).map(keccak256));
+            let included: B256Set = payload.transactions.hashes().iter().copied().collect();
+            passed.extend(ordered.hashes().iter().filter(|hash| !included.contains(*hash)));
             ordered = self.next_transactions(forced, ordered_at, pace, &passed);
-            if ordered.iter().all(|raw| included.contains(raw)) {
+            if ordered.hashes().iter().all(|hash| included.contains(hash)) {
                 return Ok(payload);
             }
             chosen = ordered.clone();
@@ -295,16 +295,11 @@ impl Chain {
             let (payload, first) = self.propose(attributes, forced, chosen.clone(), pace).await?;
             let header = payload.decode_header().map_err(unavailable)?;
             if payload.transactions.len() - first < chosen.len() {
-                let left_out = refused(&chosen, &payload.transactions, first);
+                let left_out = refused(chosen.hashes(), payload.transactions.hashes(), first);
                 pool.left_out(&left_out, header.gas_limit.saturating_sub(header.gas_used));
             }
             let base_fee = u128::from(header.base_fee_per_gas.unwrap_or_default());
-            // A clone is known without comparing its bytes.
-            let is_as_ordered = match first {
-                0 => payload.transactions == *ordered,
-                _ => *ordered == payload.transactions[first..],
-            };
-            if base_fee == ordered_at && is_as_ordered {
+            if base_fee == ordered_at && *ordered == payload.transactions[first..] {
                 return Ok((payload, first));
             }
             let included = pool
@@ -335,10 +330,10 @@ impl Chain {
 
 /// Those of the chosen that were tried and are not in a block that begins with so many forced ones. After the last one that
 /// is, the block may have been full.
-fn refused(chosen: &[Bytes], included: &[Bytes], forced: usize) -> Vec<B256> {
-    let tried = chosen.iter().take_while(|raw| Some(*raw) != included[forced..].last());
-    let included: HashSet<&Bytes> = included.iter().collect();
-    tried.filter(|raw| !included.contains(raw)).map(keccak256).collect()
+fn refused(chosen: &[B256], included: &[B256], forced: usize) -> Vec<B256> {
+    let tried = chosen.iter().take_while(|hash| Some(*hash) != included[forced..].last());
+    let included: B256Set = included.iter().copied().collect();
+    tried.filter(|hash| !included.contains(*hash)).copied().collect()
 }
 
 /// Timestamp of a block built now: never before its parent's, and in a later second when each block
