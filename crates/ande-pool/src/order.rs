@@ -27,6 +27,13 @@ pub struct Rank {
     pub hash: B256,
 }
 
+impl Rank {
+    /// Least first. Numbers are compared faster than bytes.
+    const fn key(&self) -> (Reverse<u128>, U256) {
+        (Reverse(self.tip), U256::from_be_bytes(self.hash.0))
+    }
+}
+
 /// The order of a set of transactions: indices into `set`, first place first. No sender may have
 /// two transactions with one nonce.
 #[must_use]
@@ -35,9 +42,7 @@ pub fn order_by_tip(set: &[Rank]) -> Vec<usize> {
     for (index, rank) in set.iter().enumerate() {
         lines.entry(rank.sender).or_default().push(index);
     }
-    // Least first. Numbers are compared faster than bytes.
-    let key =
-        |index: usize| (Reverse(set[index].tip), U256::from_be_bytes(set[index].hash.0), index);
+    let key = |index: usize| (set[index].key(), index);
     // A transaction that has its turn is better than those of all other senders. So the still better ones behind it
     // follow at once, and only such runs need sorting.
     let mut runs = Vec::new();
@@ -64,6 +69,10 @@ pub fn order_by_tip(set: &[Rank]) -> Vec<usize> {
 /// # Errors
 /// The first index at which that is not so.
 pub fn check_order(list: &[Rank]) -> Result<(), usize> {
+    if is_in_order(list) { Ok(()) } else { compare_with_order(list) }
+}
+
+fn compare_with_order(list: &[Rank]) -> Result<(), usize> {
     let mut used: HashSet<_> = HashSet::with_capacity_and_hasher(list.len(), <_>::default());
     let twin = list.iter().position(|rank| !used.insert((rank.sender, rank.nonce)));
     // Up to the first difference both lists took the same, so what the rule takes next decides.
@@ -72,5 +81,39 @@ pub fn check_order(list: &[Rank]) -> Result<(), usize> {
         (None, None) => Ok(()),
         (Some(index), None) | (None, Some(index)) => Err(index),
         (Some(twin), Some(other)) => Err(twin.min(other)),
+    }
+}
+
+/// Whether each transaction has a higher nonce than its sender's last one, and has waited behind no worse one since that. One pass,
+/// which does not find the first wrong place.
+fn is_in_order(list: &[Rank]) -> bool {
+    let mut last: AddressMap<usize> = AddressMap::default();
+    // The places that no worse transaction has followed.
+    let mut worst: Vec<usize> = Vec::new();
+    list.iter().enumerate().all(|(place, rank)| {
+        while worst.pop_if(|before| list[*before].key() <= rank.key()).is_some() {}
+        let (worse, own) = (worst.last().copied(), last.insert(rank.sender, place));
+        worst.push(place);
+        worse <= own && own.is_none_or(|own| list[own].nonce < rank.nonce)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_pass_and_sorting_agree_on_all_short_lists() {
+        // Two senders, three nonces, and three keys with ties of tips.
+        let rank = |kind: u32| Rank {
+            sender: Address::with_last_byte(kind as u8 % 2),
+            nonce: (kind / 2 % 3).into(),
+            tip: (kind / 12).into(),
+            hash: B256::with_last_byte(kind as u8 / 6),
+        };
+        for number in 0..18_u32.pow(4) {
+            let list = [0, 1, 2, 3].map(|place| rank(number / 18_u32.pow(place) % 18));
+            assert_eq!(is_in_order(&list), compare_with_order(&list).is_ok(), "{list:?}");
+        }
     }
 }
