@@ -138,6 +138,7 @@ impl Store {
         inner.recent.write().push(commit, bytes);
         let settled = *inner.settled.lock().await;
         self.publish_heads(height, settled);
+        inner.log_copier.note_block(bytes, &inner.range_readers);
         Ok(())
     }
 

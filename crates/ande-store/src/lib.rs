@@ -31,6 +31,7 @@ mod journal;
 mod kv;
 mod l1_transactions;
 mod lock;
+mod log_copier;
 mod meta;
 mod peers;
 mod prune;

@@ -13,7 +13,7 @@ use sqlx::{
 
 use crate::StoreError;
 
-/// Pages of the write-ahead log after which it is copied into the database (4 KiB each).
+/// Pages of the write-ahead log after which the writer copies [the rest](crate::log_copier) into the database (4 KiB each).
 const CHECKPOINT_PAGES: &str = "4000";
 /// What is kept of a log that readers have made longer.
 const LOG_BYTES: &str = "67108864";

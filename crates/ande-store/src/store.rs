@@ -22,6 +22,7 @@ use crate::{
     index::{self, IndexedBlock, TransactionIndex},
     journal::Journal,
     lock::DirLock,
+    log_copier::LogCopier,
     meta::{self, STORAGE_VERSION, Settled},
     recent::Recent,
     sql,
@@ -53,6 +54,7 @@ pub(crate) struct Inner {
     pub(crate) readers: SqlitePool,
     /// For many blocks at once: the small reads of consensus must not wait behind these.
     pub(crate) range_readers: SqlitePool,
+    pub(crate) log_copier: LogCopier,
     /// Held while a block is committed.
     pub(crate) tip: tokio::sync::Mutex<Tip>,
     pub(crate) recent: RwLock<Recent>,
@@ -115,6 +117,7 @@ impl Store {
             writer,
             readers,
             range_readers: sql::open_readers(&database).await?,
+            log_copier: LogCopier::default(),
             tip: tokio::sync::Mutex::new(tip),
             recent: RwLock::new(recent),
             written: Mutex::default(),

@@ -45,7 +45,9 @@ fn child_that_writes() {
         let mut parent = tip.map_or(identity().genesis_hash, |tip| tip.block.hash());
         let mut number = salt * 1_000_000;
         for height in store.latest().0 + 1.. {
-            let transactions: Vec<Bytes> = (0..20).map(|index| tx(height, index, 110)).collect();
+            // After a large block the log is copied beside the next writes.
+            let bytes = if height % 3 == 0 { 60_000 } else { 110 };
+            let transactions: Vec<Bytes> = (0..20).map(|index| tx(height, index, bytes)).collect();
             let turn = match store.built_candidate(Height(height), Round(0)).await.unwrap() {
                 Some(built) => built,
                 None => candidate(block(parent, height, salt, transactions), 0),

@@ -1,6 +1,9 @@
 //! The chain, its candidates, heads and sets.
 
-use std::sync::Arc;
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use alloy_primitives::{B256, keccak256};
 use ande_consensus::Heads;
@@ -21,6 +24,25 @@ async fn fill(store: &Store, commits: &[Commit]) {
     for commit in commits {
         store.commit(commit).await.unwrap();
     }
+}
+
+#[tokio::test]
+async fn large_blocks_reach_the_database_long_before_its_log_is_full() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = open(dir.path()).await;
+    let mut parent = identity().genesis_hash;
+    for height in 1..=4 {
+        let large =
+            block(parent, height, 0, (0..6).map(|index| tx(height, index, 100_000)).collect());
+        parent = large.hash();
+        store.commit(&commit(large)).await.unwrap();
+    }
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while dir.path().join("ande.sqlite").metadata().unwrap().len() < 1_200_000 {
+        assert!(Instant::now() < deadline, "the blocks stay in the log");
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    store.close().await;
 }
 
 #[tokio::test]
