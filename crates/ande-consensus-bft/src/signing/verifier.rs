@@ -9,6 +9,7 @@ use alloy_primitives::{Address as ChainAddress, B256, Signature};
 use ande_ecdsa::{Signed, recover_all};
 use ande_primitives::{
     Certificate, CertificateError, Domain, EpochSet, MAX_COMMITTEE, Signature as ChainSignature,
+    Vote as ChainVote,
 };
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -56,11 +57,19 @@ pub(crate) struct EngineVerifier {
     valid: Arc<Mutex<HashMap<(B256, ChainAddress), Signature>>>,
     /// Not checked yet, the oldest first.
     heard: Arc<Mutex<VecDeque<SignedMessage<Ctx, Vote>>>>,
+    /// The last vote with its digest. In a step of a round nearly all sign the same.
+    last: Arc<Mutex<Option<(ChainVote, B256)>>>,
 }
 
 impl EngineVerifier {
     pub(crate) fn new(domain: Domain, height_sets: HeightSets) -> Self {
-        Self { domain, height_sets, valid: Arc::default(), heard: Arc::default() }
+        Self {
+            domain,
+            height_sets,
+            valid: Arc::default(),
+            heard: Arc::default(),
+            last: Arc::default(),
+        }
     }
 
     /// Notes a vote that the engine will get. It asks for one after the other, and in a list each costs a third.
@@ -118,7 +127,13 @@ impl EngineVerifier {
         signer: ChainAddress,
     ) -> Option<Claim> {
         let vote = chain_vote(&self.height_sets, vote).filter(|_| signature.binding.is_none())?;
-        Claim::of(self.domain.vote_digest(&vote), &signature.main, signer)
+        Claim::of(self.digest(vote), &signature.main, signer)
+    }
+
+    fn digest(&self, vote: ChainVote) -> B256 {
+        let mut last = self.last.lock();
+        last.take_if(|(last, _)| *last != vote);
+        last.get_or_insert_with(|| (vote, self.domain.vote_digest(&vote))).1
     }
 
     fn is_known(&self, Claim { signed, signer }: &Claim) -> bool {
