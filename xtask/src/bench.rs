@@ -13,7 +13,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<ExitCode> {
     setup::contracts()?;
     let mut build = cargo();
     build.args(["build", "--release", "--package", "ande-node", "--package", "ande-bench"]);
-    build.args(["--features", "ande-node/packaged"]);
+    build.args(["--features", "ande-node/packaged,ande-bench/jemalloc"]);
     step("build for release (a first build takes ten minutes and more)", &mut build)?;
     devnet::run_instead("release/ande-bench", args)
 }

@@ -39,6 +39,11 @@ mod token;
 mod validators;
 mod virtual_time;
 
+/// That of packaged nodes, whose code `virtual_time` and `data` run in this process.
+#[cfg(feature = "jemalloc")]
+#[global_allocator]
+static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
+
 fn main() -> std::process::ExitCode {
     command::main()
 }

@@ -100,7 +100,10 @@ impl Voter {
         hash: B256,
         block: Bytes,
     ) -> Result<
-        (Vec<u8>, impl Future<Output = Option<Vec<(ChainAddress, Vec<u8>)>>> + use<>),
+        (
+            Vec<u8>,
+            impl Future<Output = Option<impl Iterator<Item = (ChainAddress, Vec<u8>)> + use<>>> + use<>,
+        ),
         EngineError,
     > {
         let (start, signer) = (&self.start, self.effects.signer.clone());
@@ -112,7 +115,9 @@ impl Voter {
         let encoded = |(relay, share)| {
             Some((relay, Codec.encode(&ProposalPart::Share(Box::new(share))).ok()?.into()))
         };
-        let shares = async move { coding?.sign(&signer).await?.into_iter().map(encoded).collect() };
+        // As in a node, no share waits until the later ones are encoded.
+        let shares =
+            async move { Some(coding?.sign(&signer).await?.into_iter().filter_map(encoded)) };
         Ok((Codec.encode(&SignedConsensusMsg::Proposal(proposal)).map_err(stopped)?.into(), shares))
     }
 

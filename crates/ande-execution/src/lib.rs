@@ -8,7 +8,6 @@
 //!
 //! No type of the EVM library leaves this crate: interfaces speak alloy's types.
 
-mod cores;
 mod engine_api;
 mod error;
 mod evm;

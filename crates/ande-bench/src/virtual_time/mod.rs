@@ -46,6 +46,8 @@ struct Row {
 struct Rows(Vec<Row>);
 
 pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Result<()> {
+    // So many threads make and join the shares of a validator.
+    rayon::ThreadPoolBuilder::new().num_threads(options.cores.into()).build_global()?;
     let mut rows = Vec::new();
     for block_bytes in BLOCK_BYTES {
         for &count in &options.sets {

@@ -1,17 +1,21 @@
 //! From a block to its shares and back, by a Reed-Solomon code whose first shares are the block itself.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::Range};
 
 use alloy_primitives::{Address, B256, Bytes};
 use ande_consensus::StartHeight;
+use ande_cores::on_all_cores;
 use ande_primitives::{Height, Signature, inclusion_proofs};
-use reed_solomon_simd::rate::{DefaultRateDecoder, RateDecoder as _};
+use reed_solomon_simd::{
+    Error, ReedSolomonEncoder,
+    rate::{DefaultRateDecoder, RateDecoder as _},
+};
 use tokio::task::JoinHandle;
 
 use super::{MANIFEST_TAG, Manifest, Share, digest, erasures::FewShares, plan::Plan, share_bytes};
 use crate::signing::EngineSigner;
 
-/// Shares are joined in so many stripes, so that the work on those of a full block stays in the cache of a core.
+/// Shares are made and joined in so many stripes. Cores take one each, and that of a full block stays in their cache.
 const STRIPES: usize = 4;
 /// The code treats each piece of so many bytes by itself.
 const PIECE: usize = 64;
@@ -56,9 +60,9 @@ impl Unsigned {
         for short in shares.iter_mut().filter(|share| share.len() < size) {
             *short = [&short[..], &vec![0; size - short.len()]].concat().into();
         }
-        let coded = reed_solomon_simd::encode(needed, total - needed, &shares).ok()?;
-        shares.extend(coded.into_iter().map(Bytes::from));
-        let digests: Vec<B256> = shares.iter().map(|share| digest(share)).collect();
+        let coded = Bytes::from(encode(&shares, total - needed, size).ok()?);
+        shares.extend(coded.chunks(size).map(|it| coded.slice_ref(it)));
+        let digests = on_all_cores(shares.iter(), |share| digest(share));
         let length = block.len().try_into().ok()?;
         let (root, proofs) = inclusion_proofs(&digests);
         let signature = Signature::from_bytes([0; 65]);
@@ -86,32 +90,59 @@ pub(crate) struct Enough {
 impl Enough {
     /// The bytes of the block. Takes milliseconds. Of shares that are of no block, others give other bytes, as when a
     /// proposer streams another block to each.
-    pub(crate) fn join(&self) -> Result<Vec<u8>, reed_solomon_simd::Error> {
+    pub(crate) fn join(&self) -> Result<Vec<u8>, Error> {
         let Manifest { length, needed, total, .. } = self.manifest;
-        let size = share_bytes(length as usize, needed);
-        let (coded, width) = (total - needed, size.div_ceil(STRIPES).next_multiple_of(PIECE));
-        let mut decoder =
-            DefaultRateDecoder::new(needed, coded, width, FewShares::default(), None)?;
-        let mut block = vec![0; needed * size];
-        for stripe in (0..size).step_by(width).map(|start| start..size.min(start + width)) {
-            let mut put = |index: usize, bytes: &[u8]| {
-                block[index * size..][stripe.clone()].copy_from_slice(bytes);
-            };
-            decoder.reset(needed, coded, stripe.len())?;
+        let (coded, size) = (total - needed, share_bytes(length as usize, needed));
+        let mut block = in_stripes(needed, size, |stripe, made| {
+            let mut decoder =
+                DefaultRateDecoder::new(needed, coded, stripe.len(), FewShares::default(), None)?;
             for (&index, share) in &self.shares {
                 let bytes = &share[stripe.clone()];
                 if index < needed {
                     decoder.add_original_shard(index, bytes)?;
-                    put(index, bytes);
+                    made[index].copy_from_slice(bytes);
                 } else {
                     decoder.add_recovery_shard(index - needed, bytes)?;
                 }
             }
-            decoder.decode()?.restored_original_iter().for_each(|(index, bytes)| put(index, bytes));
-        }
+            for (index, bytes) in decoder.decode()?.restored_original_iter() {
+                made[index].copy_from_slice(bytes);
+            }
+            Ok(())
+        })?;
         block.truncate(length as usize);
         Ok(block)
     }
+}
+
+/// So many further shares to those that are the block itself, one behind the other.
+fn encode(block: &[Bytes], count: usize, size: usize) -> Result<Vec<u8>, Error> {
+    in_stripes(count, size, |stripe, made| {
+        let mut encoder = ReedSolomonEncoder::new(block.len(), count, stripe.len())?;
+        block.iter().try_for_each(|share| encoder.add_original_shard(&share[stripe.clone()]))?;
+        for (made, bytes) in made.iter_mut().zip(encoder.encode()?.recovery_iter()) {
+            made.copy_from_slice(bytes);
+        }
+        Ok(())
+    })
+}
+
+/// So many shares, one behind the other. `fill` gets a range of bytes, and these bytes of each share.
+fn in_stripes(
+    count: usize,
+    size: usize,
+    fill: impl Fn(Range<usize>, &mut [&mut [u8]]) -> Result<(), Error> + Sync,
+) -> Result<Vec<u8>, Error> {
+    let width = size.div_ceil(STRIPES).next_multiple_of(PIECE);
+    let mut made = vec![0; count * size];
+    let mut shares: Vec<_> = made.chunks_mut(size).map(|share| share.chunks_mut(width)).collect();
+    let stripes = (0..size).step_by(width).map(|start| {
+        let parts: Vec<_> = shares.iter_mut().filter_map(Iterator::next).collect();
+        (start..size.min(start + width), parts)
+    });
+    let filled = on_all_cores(stripes, |(stripe, mut parts)| fill(stripe, &mut parts));
+    filled.into_iter().collect::<Result<(), _>>()?;
+    Ok(made)
 }
 
 #[cfg(test)]
@@ -133,6 +164,11 @@ mod tests {
             let plan = Plan { needed, relays: vec![Address::ZERO; total] };
             let Unsigned { manifest, shares, .. } =
                 Unsigned::of(Height(1), B256::ZERO, &block, &plan).unwrap();
+            let (own, coded) = shares.split_at(needed);
+            assert!(
+                reed_solomon_simd::encode(needed, coded.len(), own).unwrap() == coded,
+                "stripes change the code"
+            );
             let mut shares: BTreeMap<_, _> = shares.into_iter().enumerate().collect();
             while shares.len() > needed {
                 shares.remove(&(random.next(total as u64) as usize));

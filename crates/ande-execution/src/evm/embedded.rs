@@ -5,6 +5,7 @@ use std::{sync::Arc, time::Duration};
 use alloy_consensus::Header;
 use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
 use alloy_primitives::{B256, Bytes};
+use ande_cores::with_parallel_time;
 use ande_primitives::Transactions;
 use async_trait::async_trait;
 use parking_lot::Mutex;
@@ -16,7 +17,7 @@ use super::{
 };
 use crate::{
     Attributes, ExecHead, ExecutionError, Executor, ForcedInput, Payload, PayloadStatus, Recovery,
-    cores::with_parallel_time, header::tip_header, state::BlockMeta,
+    header::tip_header, state::BlockMeta,
 };
 
 /// Runs blocks with revm on the state of this node.

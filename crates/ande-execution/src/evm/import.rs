@@ -54,7 +54,7 @@ pub fn finish_import(
 /// The header covers neither senders nor addresses of new contracts.
 fn name_true_accounts(receipts: &[ExecutedReceipt], transactions: &Transactions) -> bool {
     let signed = candidates(transactions, &NoSenders);
-    signed.len() == receipts.len()
+    signed.count() == receipts.len()
         && signed.iter().zip(receipts).all(|(signed, receipt)| {
             signed.as_ref().is_ok_and(|signed| {
                 let sender = signed.tx.signer();

@@ -3,13 +3,11 @@
 use alloy_consensus::{TxEnvelope, transaction::Recovered};
 use alloy_eips::eip2718::{Decodable2718 as _, Encodable2718 as _};
 use alloy_primitives::{Address, B256, Bytes};
+use ande_cores::{Pieces, on_all_cores};
 use ande_ecdsa::{AT_ONCE, Signed, recover_all};
 use ande_primitives::Transactions;
 
-use crate::{
-    cores::{Pieces, on_all_cores},
-    payload::is_allowed_length,
-};
+use crate::payload::is_allowed_length;
 
 const NO_SIGNER: &str = "its signature has no signer";
 

@@ -5,6 +5,7 @@
 
 use alloy_primitives::{B256, KECCAK256_EMPTY, U256};
 use alloy_rlp::{Decodable, Encodable, Header};
+use ande_cores::Pieces;
 
 use super::{
     Account, BlockMeta, Damage,
@@ -12,7 +13,6 @@ use super::{
     node::Reference,
     parts::{Part, Place},
 };
-use crate::cores::Pieces;
 
 /// The tables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use alloy_primitives::{B256, Bytes, U256};
+use ande_cores::Pieces;
 
 use super::{Account, BlockMeta, world::World};
-use crate::cores::Pieces;
 
 /// One account before and after a block.
 #[derive(Clone, Debug)]

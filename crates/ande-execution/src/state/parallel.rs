@@ -1,10 +1,11 @@
 //! Large changes of a trie on all cores: the children of its root have nothing in common.
 
+use ande_cores::on_all_cores;
+
 use super::{
     node::{Kind, Leaf, Link, Node},
     trie::Trie,
 };
-use crate::cores::on_all_cores;
 
 impl<V: Leaf> Trie<V> {
     /// Does the work of [`Trie::root`] with all processors and their vectors: for a trie of which much is new.

@@ -10,6 +10,7 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256, Bytes, keccak256};
+use ande_cores::Pieces;
 use parking_lot::{Mutex, RwLock};
 
 use super::{
@@ -26,7 +27,6 @@ use super::{
     world::World,
     writer::{Job, Queue, put_state, write_blocks},
 };
-use crate::cores::Pieces;
 
 /// The state of the chain: all of it on disk, a few blocks behind, and in memory what was changed
 /// lately.
@@ -142,7 +142,7 @@ impl StateStore {
         let mut chain = shared.chain.write();
         shared.queue.start_at(genesis.number);
         chain.genesis = Some(genesis);
-        let (changed, written) = (Some(job.deltas.len()), Arc::new(view.into()));
+        let (changed, written) = (Some(job.deltas.count()), Arc::new(view.into()));
         chain.recent.push_back(Recent { meta: genesis, world, changed, written });
         Ok(())
     }

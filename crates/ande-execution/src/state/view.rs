@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
+use ande_cores::on_all_cores;
 
 use super::{
     Account, BlockMeta, StateError, StateRead,
     codec::{Table, get_account, get_old_account, get_slot, slot_key},
     disk::DiskView,
     shared::Shared,
-    world::{World, in_key_order},
+    world::{World, keys_of},
 };
-use crate::cores::on_all_cores;
 
 /// Fewer accounts are not worth another thread.
 const READ_TOGETHER: usize = 64;
@@ -57,17 +57,11 @@ impl StateView {
         &self,
         addresses: Vec<Address>,
     ) -> impl Iterator<Item = (Address, Option<Account>)> {
-        let keys = in_key_order(&addresses, 0..addresses.len());
-        let read = on_all_cores(keys.chunks(READ_TOGETHER), |keys| {
-            keys.iter().map(|(key, _)| self.account_at(key).ok()).collect::<Vec<_>>()
+        let read = on_all_cores(addresses.chunks(READ_TOGETHER), |addresses| {
+            keys_of(addresses).iter().map(|key| self.account_at(key).ok()).collect::<Vec<_>>()
         });
-        let mut ranks = vec![0; keys.len()];
-        for (rank, (_, place)) in keys.iter().enumerate() {
-            ranks[*place] = rank;
-        }
-        addresses.into_iter().zip(ranks).filter_map(move |(address, rank)| {
-            Some((address, read[rank / READ_TOGETHER][rank % READ_TOGETHER]?))
-        })
+        let read = addresses.into_iter().zip(read.into_iter().flatten());
+        read.filter_map(|(address, account)| Some((address, account?)))
     }
 
     fn account_at(&self, key: &B256) -> Result<Option<Account>, StateError> {

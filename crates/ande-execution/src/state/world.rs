@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use alloy_primitives::{Address, B256, U256, keccak256};
 use alloy_rlp::Encodable as _;
 use alloy_trie::TrieAccount;
+use ande_cores::{Pieces, on_all_cores};
 use ande_keccak::hash_all;
 
 use super::{
@@ -18,7 +19,6 @@ use super::{
     stored::Stored,
     trie::{OnDisk, Trie},
 };
-use crate::cores::{Pieces, on_all_cores};
 
 /// Value of a storage slot, never zero.
 #[derive(Clone, Copy, Debug)]
@@ -54,17 +54,20 @@ impl Leaf for AccountLeaf {
 
 /// Changes whose hashing takes much longer, microseconds each, than waking threads for it.
 const MANY: usize = 200;
+/// Addresses whose keys one core makes.
+const HASHED_TOGETHER: usize = 512;
 
 /// The key of an account, its address and its change.
 type Keyed<'a> = (B256, (&'a Address, &'a AccountChange));
 
-/// The keys of addresses, each with its value, in the order of trie and tables. There neighbours share most of their way.
-pub(super) fn in_key_order<'a, T>(
-    addresses: impl IntoIterator<Item = &'a Address>,
-    values: impl IntoIterator<Item = T>,
-) -> Vec<(B256, T)> {
-    let hashes = hash_all(addresses.into_iter().map(|address| address.as_slice()));
-    let mut keys: Vec<_> = hashes.into_iter().zip(values).collect();
+/// The keys under which trie and tables have these accounts.
+pub(super) fn keys_of<'a>(addresses: impl IntoIterator<Item = &'a Address>) -> Vec<B256> {
+    hash_all(addresses.into_iter().map(|address| address.as_slice()))
+}
+
+/// In the order of trie and tables, where neighbours share most of their way.
+fn in_key_order<'a>(keyed: impl Iterator<Item = Keyed<'a>>) -> Vec<Keyed<'a>> {
+    let mut keys: Vec<_> = keyed.collect();
     // Numbers are compared faster than bytes.
     let number = |key: &B256| key.first_chunk().copied().map_or(0, u64::from_be_bytes);
     keys.sort_unstable_by(|(one, _), (other, _)| {
@@ -147,29 +150,32 @@ impl World {
         &mut self,
         changes: &BlockChanges,
     ) -> Result<Pieces<AccountDelta>, StateError> {
-        let keys = in_key_order(changes.accounts.keys(), &changes.accounts);
-        if keys.len() < MANY {
-            return self.change_each(&keys).map(Pieces::from);
+        let accounts = &changes.accounts;
+        let keys = Pieces(on_all_cores((0..accounts.len()).step_by(HASHED_TOGETHER), |start| {
+            keys_of(accounts[start..].keys().take(HASHED_TOGETHER))
+        }));
+        let keyed = || keys.iter().copied().zip(accounts);
+        if accounts.len() < MANY {
+            return self.change_each(keyed()).map(Pieces::from);
         }
         if self.accounts.can_be_divided()
-            && let Some(deltas) = self.change_in_parallel(&keys)?
+            && let Some(deltas) = self.change_in_parallel(keyed)?
         {
             return Ok(deltas);
         }
-        let deltas = self.change_each(&keys)?;
+        let deltas = self.change_each(keyed())?;
         self.accounts.hash_in_parallel();
         Ok(deltas.into())
     }
 
     /// Changes a copy for each first nibble, and joins them. None, and no change, when too few accounts remain for that.
-    fn change_in_parallel(
+    fn change_in_parallel<'a, I: Iterator<Item = Keyed<'a>>>(
         &mut self,
-        keys: &[Keyed<'_>],
+        keyed: impl Fn() -> I + Sync,
     ) -> Result<Option<Pieces<AccountDelta>>, StateError> {
-        let start = |first| keys.partition_point(|(key, _)| nibble(key, 0) < first);
         let copies = on_all_cores(0..16, |first| {
             let mut copy = self.clone();
-            let deltas = copy.change_each(&keys[start(first)..start(first + 1)])?;
+            let deltas = copy.change_each(keyed().filter(|(key, _)| nibble(key, 0) == first))?;
             // Now, while this core has the nodes in its cache.
             copy.accounts.hash_child(first);
             Ok((copy.accounts, deltas))
@@ -181,9 +187,13 @@ impl World {
         }))
     }
 
-    fn change_each(&mut self, keys: &[Keyed<'_>]) -> Result<Vec<AccountDelta>, StateError> {
+    fn change_each<'a>(
+        &mut self,
+        keyed: impl Iterator<Item = Keyed<'a>>,
+    ) -> Result<Vec<AccountDelta>, StateError> {
+        let keys = in_key_order(keyed);
         let mut deltas = Vec::with_capacity(keys.len());
-        for &(key, (address, AccountChange { account, wiped, slots })) in keys {
+        for (key, (address, AccountChange { account, wiped, slots })) in keys {
             if account.is_none() && slots.values().any(|value| !value.is_zero()) {
                 return Err(StateError::BadChange {
                     address: *address,

@@ -7,6 +7,7 @@ use std::{
 };
 
 use alloy_primitives::{B256, Bytes};
+use ande_cores::Pieces;
 use ande_failpoint::failpoint_blocking;
 use parking_lot::{Condvar, Mutex};
 
@@ -23,7 +24,6 @@ use super::{
     shared::Written,
     world::World,
 };
-use crate::cores::Pieces;
 
 /// A block to write.
 #[derive(Debug)]

@@ -16,7 +16,7 @@ thread_local! {
 }
 
 /// What `work` makes of each piece, in their order. A single piece wakes no other thread.
-pub(crate) fn on_all_cores<T, R: Send>(
+pub fn on_all_cores<T, R: Send>(
     pieces: impl ExactSizeIterator<Item = T> + Send,
     work: impl Fn(T) -> R + Sync,
 ) -> Vec<R> {
@@ -44,14 +44,17 @@ pub(crate) fn on_all_cores<T, R: Send>(
 
 /// A list in the pieces that cores have made. Joining them would be work for one core, on memory that is new to it.
 #[derive(Clone, Debug)]
-pub(crate) struct Pieces<T>(pub(crate) Vec<Vec<T>>);
+pub struct Pieces<T>(pub Vec<Vec<T>>);
 
 impl<T> Pieces<T> {
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &T> {
+    /// In their order.
+    pub fn iter(&self) -> impl Iterator<Item = &T> {
         self.0.iter().flatten()
     }
 
-    pub(crate) fn len(&self) -> usize {
+    /// Of all pieces together.
+    #[must_use]
+    pub fn count(&self) -> usize {
         self.0.iter().map(Vec::len).sum()
     }
 }
@@ -63,7 +66,7 @@ impl<T> From<Vec<T>> for Pieces<T> {
 }
 
 /// Does work, and says how much sooner it would have ended with a core for each piece of [`on_all_cores`].
-pub(crate) fn with_parallel_time<R>(work: impl FnOnce() -> R) -> (R, Duration) {
+pub fn with_parallel_time<R>(work: impl FnOnce() -> R) -> (R, Duration) {
     let before = PARALLEL_TIME.get();
     (work(), PARALLEL_TIME.get().saturating_sub(before))
 }
