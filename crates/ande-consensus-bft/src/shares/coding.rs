@@ -60,9 +60,13 @@ impl Unsigned {
         for short in shares.iter_mut().filter(|share| share.len() < size) {
             *short = [&short[..], &vec![0; size - short.len()]].concat().into();
         }
-        let coded = Bytes::from(encode(&shares, total - needed, size).ok()?);
-        shares.extend(coded.chunks(size).map(|it| coded.slice_ref(it)));
-        let digests = on_all_cores(shares.iter(), |share| digest(share));
+        let coded = encode(&shares, total - needed, size).ok()?;
+        let hashed = on_all_cores(0..total, |index| {
+            let joined = || coded.parts(index - needed).collect::<Vec<_>>().concat().into();
+            let share = shares.get(index).cloned().unwrap_or_else(joined);
+            (digest(&share), share)
+        });
+        let (digests, shares): (Vec<_>, _) = hashed.into_iter().unzip();
         let length = block.len().try_into().ok()?;
         let (root, proofs) = inclusion_proofs(&digests);
         let signature = Signature::from_bytes([0; 65]);
@@ -93,56 +97,62 @@ impl Enough {
     pub(crate) fn join(&self) -> Result<Vec<u8>, Error> {
         let Manifest { length, needed, total, .. } = self.manifest;
         let (coded, size) = (total - needed, share_bytes(length as usize, needed));
-        let mut block = in_stripes(needed, size, |stripe, made| {
+        let restored = Striped::make(size, |stripe| {
             let mut decoder =
                 DefaultRateDecoder::new(needed, coded, stripe.len(), FewShares::default(), None)?;
             for (&index, share) in &self.shares {
                 let bytes = &share[stripe.clone()];
                 if index < needed {
                     decoder.add_original_shard(index, bytes)?;
-                    made[index].copy_from_slice(bytes);
                 } else {
                     decoder.add_recovery_shard(index - needed, bytes)?;
                 }
             }
-            for (index, bytes) in decoder.decode()?.restored_original_iter() {
-                made[index].copy_from_slice(bytes);
-            }
-            Ok(())
+            Ok(decoder.decode()?.restored_original_iter().map(|(_, it)| it.to_vec()).collect())
         })?;
+        let (mut block, mut missing) = (Vec::with_capacity(needed * size), 0);
+        for index in 0..needed {
+            if let Some(share) = self.shares.get(&index) {
+                block.extend_from_slice(share);
+            } else {
+                restored.parts(missing).for_each(|part| block.extend_from_slice(part));
+                missing += 1;
+            }
+        }
         block.truncate(length as usize);
         Ok(block)
     }
 }
 
-/// So many further shares to those that are the block itself, one behind the other.
-fn encode(block: &[Bytes], count: usize, size: usize) -> Result<Vec<u8>, Error> {
-    in_stripes(count, size, |stripe, made| {
+/// So many further shares to those that are the block itself.
+fn encode(block: &[Bytes], count: usize, size: usize) -> Result<Striped, Error> {
+    Striped::make(size, |stripe| {
         let mut encoder = ReedSolomonEncoder::new(block.len(), count, stripe.len())?;
         block.iter().try_for_each(|share| encoder.add_original_shard(&share[stripe.clone()]))?;
-        for (made, bytes) in made.iter_mut().zip(encoder.encode()?.recovery_iter()) {
-            made.copy_from_slice(bytes);
-        }
-        Ok(())
+        Ok(encoder.encode()?.recovery_iter().map(Vec::from).collect())
     })
 }
 
-/// So many shares, one behind the other. `fill` gets a range of bytes, and these bytes of each share.
-fn in_stripes(
-    count: usize,
-    size: usize,
-    fill: impl Fn(Range<usize>, &mut [&mut [u8]]) -> Result<(), Error> + Sync,
-) -> Result<Vec<u8>, Error> {
-    let width = size.div_ceil(STRIPES).next_multiple_of(PIECE);
-    let mut made = vec![0; count * size];
-    let mut shares: Vec<_> = made.chunks_mut(size).map(|share| share.chunks_mut(width)).collect();
-    let stripes = (0..size).step_by(width).map(|start| {
-        let parts: Vec<_> = shares.iter_mut().filter_map(Iterator::next).collect();
-        (start..size.min(start + width), parts)
-    });
-    let filled = on_all_cores(stripes, |(stripe, mut parts)| fill(stripe, &mut parts));
-    filled.into_iter().collect::<Result<(), _>>()?;
-    Ok(made)
+/// For each stripe, its bytes of each share.
+///
+/// Cores could write into one zeroed buffer. But jemalloc zeroes a large one by giving its pages back to the system, and
+/// getting them again takes longer than a copy.
+struct Striped(Vec<Vec<Vec<u8>>>);
+
+impl Striped {
+    /// Shares of so many bytes. `parts` gets a range, and gives these bytes of each.
+    fn make(
+        size: usize,
+        parts: impl Fn(Range<usize>) -> Result<Vec<Vec<u8>>, Error> + Sync,
+    ) -> Result<Self, Error> {
+        let width = size.div_ceil(STRIPES).next_multiple_of(PIECE);
+        let stripes = (0..size).step_by(width).map(|start| start..size.min(start + width));
+        on_all_cores(stripes, parts).into_iter().collect::<Result<_, _>>().map(Self)
+    }
+
+    fn parts(&self, share: usize) -> impl Iterator<Item = &[u8]> {
+        self.0.iter().map(move |stripe| &stripe[share][..])
+    }
 }
 
 #[cfg(test)]
