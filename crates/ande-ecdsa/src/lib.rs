@@ -13,6 +13,8 @@ use secp256k1::{
     ecdsa::{RecoverableSignature, RecoveryId},
 };
 
+/// Signatures that are worked on at the same time.
+pub const LANES: usize = 8;
 /// Signatures that are recovered together and share their inversions. The points of more would not stay in the processor's cache.
 pub const AT_ONCE: usize = 64;
 
@@ -45,7 +47,7 @@ impl Signed {
     }
 }
 
-/// What [`Signed::recover`] says of each, in order. Lists of a multiple of eight are best.
+/// What [`Signed::recover`] says of each, in order. Lists of a multiple of [`LANES`] are best.
 #[must_use]
 pub fn recover_all(signed: &[Signed]) -> Vec<Option<Address>> {
     recover_with_hints(signed).into_iter().map(|found| found.map(|(signer, _)| signer)).collect()

@@ -174,7 +174,7 @@ mod tests {
         assert!(verifier.is_vote_by(&own, &own.signature, key(40).address()));
         assert_eq!(verifier.remembered(), 1, "the own vote waits for no list");
         assert!(verifier.is_vote_by(&votes[0], &votes[0].signature, key(0).address()));
-        assert_eq!(verifier.remembered(), 1 + 10, "the good ones of the first 16");
+        assert_eq!(verifier.remembered(), 1 + 19, "the good ones of the first 32");
         // Those in the first list are asked for last, and all of them twice.
         for (index, vote) in votes.iter().enumerate().rev().cycle().take(80) {
             let is_valid = verifier.is_vote_by(vote, &vote.signature, vote.signer.0);

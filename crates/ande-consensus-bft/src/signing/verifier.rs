@@ -1,12 +1,10 @@
 //! Checks what other validators signed.
 
-use std::{
-    collections::{HashMap, VecDeque},
-    sync::Arc,
-};
+use std::{collections::VecDeque, sync::Arc};
 
-use alloy_primitives::{Address as ChainAddress, B256, Signature};
-use ande_ecdsa::{Signed, recover_all};
+use alloy_primitives::{Address as ChainAddress, B256, Signature, map::HashMap};
+use ande_cores::on_idle_cores;
+use ande_ecdsa::{LANES, Signed, recover_all};
 use ande_primitives::{
     Certificate, CertificateError, Domain, EpochSet, MAX_COMMITTEE, Signature as ChainSignature,
     Vote as ChainVote,
@@ -31,7 +29,7 @@ const REMEMBERED: usize = 16 * MAX_COMMITTEE;
 /// Votes that are kept until they are asked for: those of a round of the largest set.
 const HEARD: usize = 2 * MAX_COMMITTEE;
 /// Votes that are checked together. With more, the engine would wait for some that it does not need.
-const AT_ONCE: usize = 16;
+const AT_ONCE: usize = 32;
 
 /// A signature, and whose it is said to be.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -107,7 +105,8 @@ impl EngineVerifier {
     fn check(&self, asked: Claim, others: impl Iterator<Item = Claim>) -> bool {
         let others = others.filter(|other| *other != asked && !self.is_known(other));
         let claims: Vec<Claim> = std::iter::once(asked).chain(others).collect();
-        let signers = recover_all(&claims.iter().map(|claim| claim.signed).collect::<Vec<_>>());
+        let signed: Vec<Signed> = claims.iter().map(|claim| claim.signed).collect();
+        let signers = on_idle_cores(&signed, LANES, recover_all);
         let mut valid = self.valid.lock();
         if valid.len() >= REMEMBERED {
             valid.clear();

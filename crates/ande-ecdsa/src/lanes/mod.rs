@@ -18,10 +18,7 @@ use ande_keccak::hash_all;
 use pulp::x86::V3;
 
 use self::simd::{Float, Ifma};
-use crate::{Hint, Signed};
-
-/// Signatures that are worked on at the same time.
-const LANES: usize = 8;
+use crate::{Hint, LANES, Signed};
 
 /// What a function gives with the best vectors of this processor, if it has any.
 macro_rules! with_vectors {
