@@ -285,8 +285,8 @@ impl Network {
                     self.send(me, None, now, Kind::Share, bytes.clone());
                 }
                 if let Some(block) = block {
-                    ensure!(*block == *self.block, "the shares give another block");
                     self.vote(me, now).await?;
+                    ensure!(*block == *self.block, "the shares give another block");
                 }
             }
             Kind::Consensus => {
