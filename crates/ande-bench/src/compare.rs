@@ -9,7 +9,7 @@ use alloy::{
     rpc::types::TransactionRequest,
 };
 use ande_devnet::{L2_CHAIN_ID, SignedTransaction, account_key};
-use eyre::{ContextCompat as _, Result, bail};
+use eyre::{ContextCompat as _, Result};
 
 use crate::{
     drive::{Drive, Outcome, drive},
@@ -107,10 +107,7 @@ async fn measure(
     token: bool,
     count: usize,
 ) -> Result<Outcome> {
-    let mut senders = target.senders(options.senders).await?;
-    let first = sign_all(&mut senders, L2_CHAIN_ID, Work::Transfer, WARM_UP, 0)?;
-    drive(&Drive { rate: None, ..plan.clone() }, Arc::new(first)).await?;
-    target.settled().await?;
+    let mut senders = warm_up(target, plan, options).await?;
     let work = if token {
         let address = deploy_token(target).await?;
         senders[0].nonce += 1;
@@ -121,15 +118,20 @@ async fn measure(
         Work::Transfer
     };
     let transactions = sign_all(&mut senders, L2_CHAIN_ID, work, count, 1)?;
-    let outcome = drive(plan, Arc::new(transactions)).await?;
-    if outcome.refused > 0 {
-        bail!(
-            "{} transactions were refused: {}",
-            outcome.refused,
-            outcome.first_refusal.unwrap_or_default()
-        );
-    }
-    Ok(outcome)
+    drive(plan, Arc::new(transactions)).await?.without_refusals()
+}
+
+/// Has some transfers certified and posted; gives their senders.
+pub(crate) async fn warm_up(
+    target: &Target,
+    plan: &Drive,
+    options: &Options,
+) -> Result<Vec<Sender>> {
+    let mut senders = target.senders(options.senders).await?;
+    let first = sign_all(&mut senders, L2_CHAIN_ID, Work::Transfer, WARM_UP, 0)?;
+    drive(&Drive { rate: None, ..plan.clone() }, Arc::new(first)).await?;
+    target.settled().await?;
+    Ok(senders)
 }
 
 /// Creates the token that is moved.

@@ -4,7 +4,7 @@
 //! | Where | What |
 //! |---|---|
 //! | `options`, `command` | the command line, and which measurement it asks for |
-//! | `compare`, `soak`, `overload`, `states`, `followers`, `failover`, `data`, `blob_space`, `sets`, `virtual_time` | the measurements |
+//! | `compare`, `serial`, `soak`, `overload`, `states`, `followers`, `failover`, `data`, `blob_space`, `sets`, `virtual_time` | the measurements |
 //! | `target` | what is measured: nodes or anvil |
 //! | `drive` | sends transactions and watches until they are in blocks |
 //! | `signed`, `token` | transactions, signed before the clock starts |
@@ -29,6 +29,7 @@ mod process;
 mod recovery_rate;
 mod report;
 mod request_rate;
+mod serial;
 mod sets;
 mod signed;
 mod soak;

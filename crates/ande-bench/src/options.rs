@@ -23,6 +23,7 @@ const BATCH_CONNECTIONS: usize = 64;
                   cargo xtask bench --start\n  cargo xtask bench --start --blocks 100000,1000000\n  \
                   cargo xtask bench --followers 0,5,50 --block-time-ms 1000\n  \
                   cargo xtask bench --blobs 10 --validators 1 --rate 1820 --block-time-ms 1000\n  \
+                  cargo xtask bench --serial 60 --rate 2000 --block-time-ms 2000\n  \
                   cargo xtask bench --sets 4,8,16,32 --block-time-ms 8000\n  \
                   cargo xtask bench --sets 4,8,16,32,64,100 --virtual-time\n  \
                   cargo xtask bench --failover 30 --block-time-ms 200"
@@ -109,6 +110,10 @@ pub(crate) struct Options {
     /// Only this: so many minutes of steady load, posted to a settlement chain with as many blobs as Ethereum.
     #[arg(long, value_name = "MINUTES", value_parser = clap::value_parser!(u16).range(1..=60), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets"])]
     pub(crate) blobs: Option<u16>,
+    /// Only this: so many seconds of steady load, and the serial part of a block on one validator that gets the cores
+    /// before all others.
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "percent", "percent_of_anvil"])]
+    pub(crate) serial: Option<u16>,
     /// Accounts of the large state; it has twice as many slots.
     #[arg(long, default_value_t = 1_000_000)]
     pub(crate) accounts: usize,

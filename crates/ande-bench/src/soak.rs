@@ -8,7 +8,7 @@ use std::{
 };
 
 use ande_devnet::L2_CHAIN_ID;
-use eyre::{ContextCompat as _, Result, bail};
+use eyre::{ContextCompat as _, Result};
 use serde::Serialize;
 
 use crate::{
@@ -126,11 +126,7 @@ async fn soak(
     let (mut soak, mut total) = (Soak::default(), 0);
     while start.elapsed() < time {
         let signed = sign_all(&mut senders, L2_CHAIN_ID, Work::Transfer, count, 0)?;
-        let outcome = drive(plan, Arc::new(signed)).await?;
-        if outcome.refused > 0 {
-            let reason = outcome.first_refusal.unwrap_or_default();
-            bail!("{} transactions were refused: {reason}", outcome.refused);
-        }
+        let outcome = drive(plan, Arc::new(signed)).await?.without_refusals()?;
         total += outcome.included;
         let disk = target.disk()?;
         let sample = Sample {

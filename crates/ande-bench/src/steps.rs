@@ -13,7 +13,7 @@ pub(crate) const STEPS: [&str; 3] = ["build", "validate", "commit"];
 pub(crate) struct StepTimes {
     pub(crate) whole: [Duration; 3],
     /// What more cores could save of it.
-    parallel: [Duration; 3],
+    pub(crate) parallel: [Duration; 3],
 }
 
 impl StepTimes {

@@ -85,7 +85,18 @@ pub(crate) async fn start(
     options: &Options,
     env: &[(&str, &str)],
 ) -> Result<Cluster> {
-    let config = ClusterConfig {
+    Cluster::start(config(dir, mode, validators, options, env)?, &|_| ()).await
+}
+
+/// What [`start`] starts.
+pub(crate) fn config(
+    dir: &Path,
+    mode: Mode,
+    validators: usize,
+    options: &Options,
+    env: &[(&str, &str)],
+) -> Result<ClusterConfig> {
+    Ok(ClusterConfig {
         bridge: false,
         fork: ande_devnet::Fork::LATEST,
         mode,
@@ -119,8 +130,7 @@ pub(crate) async fn start(
         },
         load_balancer: false,
         on_orphan: OnOrphan::Kill,
-    };
-    Cluster::start(config, &|_| ()).await
+    })
 }
 
 impl Target {

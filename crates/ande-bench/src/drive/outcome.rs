@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use eyre::{Result, ensure};
+
 use crate::{growth::Growth, process::Stages, steps::StepTimes};
 
 /// What was sent, and what became of it.
@@ -38,6 +40,13 @@ pub(crate) struct Outcome {
 }
 
 impl Outcome {
+    /// An error if a transaction was refused.
+    pub(crate) fn without_refusals(self) -> Result<Self> {
+        let reason = self.first_refusal.as_deref().unwrap_or_default();
+        ensure!(self.refused == 0, "{} transactions were refused: {reason}", self.refused);
+        Ok(self)
+    }
+
     /// Transactions in blocks per second.
     #[must_use]
     pub(crate) fn per_second(&self) -> f64 {
