@@ -46,6 +46,12 @@ impl<S> BucketSums<S> {
         Self { simd, buckets: buckets.collect(), points: Vec::new(), entries: Vec::new() }
     }
 
+    /// Makes room for what will be [added](Self::add).
+    pub(crate) fn reserve(&mut self, points: usize, entries: usize) {
+        self.points.reserve(points);
+        self.entries.reserve(entries);
+    }
+
     /// Each entry names one of these points, and a bucket.
     #[inline(always)]
     pub(crate) fn add(&mut self, points: &[Point], entries: impl Iterator<Item = (usize, usize)>) {

@@ -79,7 +79,9 @@ impl<S: Simd> pulp::NullaryFnOnce for Sum<S> {
 
     #[inline(always)]
     fn call(self) -> Self::Output {
-        let mut digits = BucketSums::new(self.simd, self.places.bits().len() * self.places.sizes());
+        let (places, factors) = (self.places.bits().len(), self.points.len() + 2 * self.keys.len());
+        let mut digits = BucketSums::new(self.simd, places * self.places.sizes());
+        digits.reserve(2 * factors, places * factors);
         self.spread(&self.points, &mut digits)?;
         self.spread(&self.keys, &mut digits)?;
         self.by_powers_of_two(&self.by_bit(&self.simd.vectorize(digits)?)?)
