@@ -2,10 +2,8 @@
 
 use std::{io, thread};
 
+use ande_cores::Priority;
 use tokio::sync::oneshot;
-
-/// Niceness of the work.
-const NICENESS: i32 = 10;
 
 /// Says whether the result of the work still has a receiver.
 pub(crate) type IsWanted<'a> = &'a (dyn Fn() -> bool + Sync);
@@ -18,12 +16,7 @@ pub(crate) fn start<T: Send + 'static>(
     let (reply, done) = oneshot::channel();
     thread::Builder::new().name("ande-batches".into()).spawn(move || {
         set_up();
-        // Only on Linux does `nice` apply to one thread.
-        if cfg!(target_os = "linux")
-            && let Err(error) = rustix::process::nice(NICENESS)
-        {
-            tracing::debug!(%error, "batches are made with the priority of everything else");
-        }
+        Priority::Background.take();
         let result = work(&|| !reply.is_closed());
         // Nobody may be waiting any more.
         let _ = reply.send(result);
@@ -31,11 +24,12 @@ pub(crate) fn start<T: Send + 'static>(
     Ok(done)
 }
 
-/// Does work on a thread of its own.
+/// As [`start`], and waits for the result.
 pub(crate) async fn finish<T: Send + 'static>(
+    set_up: impl FnOnce() + Send + 'static,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<T> {
-    start(|| (), |_| work())?.await.map_err(|_| io::Error::other("the thread panicked"))
+    start(set_up, |_| work())?.await.map_err(|_| io::Error::other("the thread panicked"))
 }
 
 #[cfg(all(test, target_os = "linux"))]
@@ -48,7 +42,7 @@ mod tests {
         let (usual, (tell, of_set_up)) = (niceness(), oneshot::channel());
         let of_work = start(move || tell.send(niceness()).unwrap(), move |_| niceness()).unwrap();
         assert_eq!(of_set_up.await, Ok(usual));
-        assert_eq!(of_work.await, Ok((usual + NICENESS).min(19)));
+        assert_eq!(of_work.await, Ok((usual + Priority::Background as i32).min(19)));
         assert_eq!(niceness(), usual);
     }
 

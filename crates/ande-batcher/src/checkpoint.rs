@@ -8,13 +8,13 @@ use ande_batch::{
     compact::{OutlinedBatch, complete},
 };
 use ande_consensus::{ConsensusSigner, DataLayer, DataLayerError, SignError};
-use ande_l1::L1View;
+use ande_l1::{BlobBundle, L1View};
 use ande_peer::{CheckpointRequest, PeerRefusal};
 use ande_primitives::{BatchHeader, DaKind, DaPointer, EpochSet, NodeId, Signature};
 use tokio::{sync::watch, time::Instant};
 use tracing::{debug, warn};
 
-use crate::{BatcherError, Ledger, attempt, blobs::check_blobs, ledger::blocks_of};
+use crate::{BatcherError, Ledger, attempt, background, blobs::check_blobs, ledger::blocks_of};
 
 /// Batches after the accepted one that are signed for others. A sign guard has room for all attempts of so many; with
 /// more, a hostile poster could make it close the batch that is due.
@@ -267,7 +267,12 @@ impl CheckpointService {
             .ok_or_else(|| PeerRefusal::Unavailable("its blocks are not here yet".to_owned()))?;
         let (set, domain) = (Arc::clone(set), self.signer.domain().clone());
         let (da, data) = (request.da, request.data.clone());
-        let verified = tokio::task::spawn_blocking(move || {
+        let set_up = move || {
+            if da.kind == DaKind::Blobs {
+                BlobBundle::make_tables_to_verify();
+            }
+        };
+        let verified = background::finish(set_up, move || {
             match request.da.kind {
                 DaKind::Calldata | DaKind::Celestia => {}
                 DaKind::Blobs => check_blobs(&request.da, &request.data, &request.proofs)

@@ -179,7 +179,8 @@ impl Ledger {
             }
             let set = store.set_in(era, epoch).await?.ok_or(BatcherError::MissingSet(epoch))?;
             if open.may_close(&rules, &set) {
-                let closing = background::finish(move || (open.close(&rules, &set), open, set));
+                let closing =
+                    background::finish(|| (), move || (open.close(&rules, &set), open, set));
                 let (built, same, set) =
                     closing.await.map_err(|source| BatcherError::Thread { index, source })?;
                 let built = built.map_err(|source| BatcherError::Cut { index, source })?;

@@ -1,7 +1,9 @@
-//! Work of a block that all cores share.
+//! Work of a block that all cores share, and the [`Priority`] of other work.
 //!
 //! The calling thread takes part. With rayon's iterators it would sleep until a thread of the pool gets a core, and then wait
 //! for a core itself.
+
+mod priority;
 
 use std::{
     cell::Cell,
@@ -10,6 +12,8 @@ use std::{
 };
 
 use parking_lot::Mutex;
+
+pub use self::priority::Priority;
 
 thread_local! {
     /// See [`with_parallel_time`].

@@ -18,6 +18,7 @@ use std::{
     time::Duration,
 };
 
+use ande_cores::Priority;
 use fjall::{AbstractTree as _, Database, Keyspace, PersistMode};
 pub use tuning::Reads;
 
@@ -27,6 +28,8 @@ const UNFINISHED: &str = "unfinished";
 /// With one more the library would wait inside a batch, also for a worker that has failed.
 const MAX_SEALED: usize = 3;
 const LOOK: Duration = Duration::from_millis(10);
+/// The library's name for the thread that sorts and merges.
+const WORKER: &str = "fjall:worker";
 
 /// Memory and disk that a database may use, in bytes.
 #[derive(Clone, Copy, Debug)]
@@ -155,6 +158,8 @@ pub fn rotate_full(database: &Database, tables: &[Keyspace], sizes: Sizes) -> fj
         table.tree.active_memtable().size() > full_size(table.path(), sizes.memtable)
     };
     for table in tables.iter().filter(is_full) {
+        // Not at the start, when the thread may still lack its name.
+        Priority::Background.give_to(WORKER);
         // No table may get ahead of the journal, and the worker may have made its own sync just before.
         database.persist(PersistMode::SyncData)?;
         while table.tree.sealed_memtable_count() >= MAX_SEALED {
@@ -241,6 +246,26 @@ mod tests {
         assert!(tables[0].tree.active_memtable().size() > 0);
         rotate_full(&database, &tables, Sizes { memtable: 1, ..SIZES }).unwrap();
         assert_eq!(tables[0].tree.active_memtable().size(), 0);
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn the_worker_gives_way() {
+        use rustix::process::{Pid, getpriority_process, nice};
+
+        let dir = tempfile::tempdir().unwrap();
+        let (database, tables) = open(dir.path(), SIZES, &TABLES, &[]).unwrap();
+        tables[0].insert("key", "value").unwrap();
+        // Now it runs.
+        tables[0].rotate_memtable_and_wait().unwrap();
+        tables[0].insert("key", "value").unwrap();
+        rotate_full(&database, &tables, Sizes { memtable: 1, ..SIZES }).unwrap();
+        let expected = (nice(0).unwrap() + Priority::Background as i32).min(19);
+        let mut threads = fs::read_dir("/proc/self/task").unwrap().flatten();
+        assert!(threads.any(|thread| {
+            let id = Pid::from_raw(thread.file_name().to_str().unwrap().parse().unwrap());
+            getpriority_process(id) == Ok(expected)
+        }));
     }
 
     #[test]

@@ -56,6 +56,11 @@ impl From<eip4844::Error> for KzgError {
     }
 }
 
+/// Makes the tables of [`verify`] now, unless they are there.
+pub fn make_tables_to_verify() {
+    LazyLock::force(&BLOBS);
+}
+
 /// Checks the proofs of several blobs at once.
 ///
 /// # Errors

@@ -126,6 +126,11 @@ impl BlobBundle {
         Ok(Self { blobs, proofs, cells: cells.concat() })
     }
 
+    /// Does the part of [`verify`](Self::verify) that a process needs only once. Blocks.
+    pub fn make_tables_to_verify() {
+        ande_kzg::make_tables_to_verify();
+    }
+
     /// Checks claimed commitments: 2 ms a blob. Blocks.
     ///
     /// # Errors

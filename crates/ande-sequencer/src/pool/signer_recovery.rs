@@ -2,6 +2,7 @@
 
 use std::{collections::VecDeque, sync::Arc};
 
+use ande_cores::Priority;
 use ande_ecdsa::AT_ONCE;
 use ande_pool::{PoolError, SigningChain, is_set_code};
 use ande_telemetry::Metrics;
@@ -16,8 +17,6 @@ use crate::SequencerError;
 
 /// Recoveries that may wait; more is more than a node can work off in the time a client waits.
 const MAX_WAITING: usize = 1 << 14;
-/// Niceness of the recovery of what comes in: a busy node takes less, and its blocks stay in time.
-const AFTER_BLOCKS: i32 = 5;
 /// So many transactions with hints count as one without: the more are confirmed together, the less each takes.
 const HINTS_A_RECOVERY: usize = 8;
 
@@ -174,12 +173,7 @@ fn without_courier(mut recovered: Vec<Recovered>, chain: SigningChain) -> Vec<Re
 }
 
 fn work_off(queue: &Queue, signers: &Signers) {
-    // Only on Linux does `nice` apply to one thread.
-    if cfg!(target_os = "linux")
-        && let Err(error) = rustix::process::nice(AFTER_BLOCKS)
-    {
-        tracing::debug!(%error, "signatures are recovered with the priority of blocks");
-    }
+    Priority::Intake.take();
     while let Some(jobs) = queue.take() {
         work(jobs, signers);
     }
