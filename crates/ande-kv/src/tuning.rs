@@ -16,16 +16,18 @@ use fjall::{
 pub enum Reads {
     /// Keys and ranges, for every block. Merges leave few files to look into.
     Many,
+    /// Only ranges, for every block. As for many, but without filters, which no range asks.
+    Ranges,
     /// Only single keys, for which filters rule most files out. There are more files and fewer merges.
     Keys,
-    /// Only ranges, and seldom. As for keys, but without filters, which no range asks.
+    /// Only ranges, and seldom. As for keys, but without filters.
     FewRanges,
 }
 
 /// The options of a new table with so many bytes in memory. It keeps them for good.
 pub(crate) fn options(reads: Reads, memtable: u64) -> KeyspaceCreateOptions {
     let merges = match reads {
-        Reads::Many => Leveled::default().with_table_target_size(8 * memtable),
+        Reads::Many | Reads::Ranges => Leveled::default().with_table_target_size(8 * memtable),
         // The library merges once for each new file, and halts the writer when 30 wait. With smaller files than these its
         // merges would fall behind in a table of many levels.
         Reads::Keys | Reads::FewRanges => Leveled::default()
@@ -41,7 +43,7 @@ pub(crate) fn options(reads: Reads, memtable: u64) -> KeyspaceCreateOptions {
         .index_block_partitioning_policy(PartitioningPolicy::all(true));
     match reads {
         Reads::Many | Reads::Keys => options,
-        Reads::FewRanges => options.filter_policy(FilterPolicy::disabled()),
+        Reads::Ranges | Reads::FewRanges => options.filter_policy(FilterPolicy::disabled()),
     }
 }
 
@@ -72,6 +74,7 @@ mod tests {
     #[test]
     fn a_table_is_merged_by_how_it_is_read() {
         assert!(matches!(files(Reads::Many, Reads::Many), (..=3, true)));
+        assert!(matches!(files(Reads::Ranges, Reads::Ranges), (..=3, false)));
         assert!(matches!(files(Reads::Keys, Reads::Keys), (6.., true)));
         assert!(matches!(files(Reads::FewRanges, Reads::FewRanges), (6.., false)));
     }

@@ -86,20 +86,24 @@ impl Table {
         Damage::Entry { table: self.name(), key: key.to_vec().into(), reason }
     }
 
+    /// What the checksum is over, in this order.
+    const fn covered<'a>(self, key: &'a [u8], content: &'a [u8]) -> [&'a [u8]; 4] {
+        [self.name().as_bytes(), &[0], key, content]
+    }
+
     fn sum(self, key: &[u8], content: &[u8]) -> [u8; SUM_BYTES] {
         let mut hasher = crc32fast::Hasher::new();
-        hasher.update(self.name().as_bytes());
-        hasher.update(&[0]);
-        hasher.update(key);
-        hasher.update(content);
+        self.covered(key, content).iter().for_each(|piece| hasher.update(piece));
         hasher.finalize().to_be_bytes()
     }
 
-    /// Appends the checksum.
-    pub(super) fn seal(self, key: &[u8], mut content: Vec<u8>) -> Vec<u8> {
-        let sum = self.sum(key, &content);
-        content.extend_from_slice(&sum);
-        content
+    /// The content with its checksum, in place of what `out` had. Short pieces are summed faster when they are joined.
+    pub(super) fn seal<'a>(self, key: &[u8], content: &[u8], out: &'a mut Vec<u8>) -> &'a [u8] {
+        out.clear();
+        self.covered(key, content).iter().for_each(|piece| out.extend_from_slice(piece));
+        let (start, sum) = (out.len() - content.len(), crc32fast::hash(out));
+        out.extend_from_slice(&sum.to_be_bytes());
+        &out[start..]
     }
 
     /// The content, if its checksum is right.
@@ -349,7 +353,7 @@ mod tests {
             }
             prop_assert!(get_u64(&bytes).is_none_or(|_| bytes.len() == 8));
             // Checksums belong to their place.
-            let sealed = Table::Accounts.seal(b"key", bytes.clone());
+            let sealed = Table::Accounts.seal(b"key", &bytes, &mut vec![7]).to_vec();
             prop_assert_eq!(Table::Accounts.unseal(b"key", &sealed), Ok(bytes.as_slice()));
             prop_assert!(Table::Accounts.unseal(b"kez", &sealed).is_err());
             prop_assert!(Table::Storage.unseal(b"key", &sealed).is_err());

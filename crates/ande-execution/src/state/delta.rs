@@ -5,7 +5,11 @@ use std::collections::BTreeMap;
 use alloy_primitives::{B256, Bytes, U256};
 use ande_cores::Pieces;
 
-use super::{Account, BlockMeta, world::World};
+use super::{
+    Account, BlockMeta,
+    trie::Trie,
+    world::{Slot, World},
+};
 
 /// One account before and after a block.
 #[derive(Clone, Debug)]
@@ -16,6 +20,9 @@ pub(super) struct AccountDelta {
     pub(super) after: Option<Account>,
     /// Changed slots in the order of their keys.
     pub(super) slots: Vec<SlotDelta>,
+    pub(super) storage_before: Trie<Slot>,
+    /// After the block.
+    pub(super) storage: Trie<Slot>,
 }
 
 /// One slot before and after a block, zero for none.

@@ -92,6 +92,7 @@ impl Disk {
         let parts = [Table::AccountParts, Table::StorageParts].map(Table::name);
         let tables = Table::ALL.map(|table| match table {
             Table::AccountHistory | Table::StorageHistory => (table.name(), Reads::FewRanges),
+            Table::AccountParts | Table::StorageParts => (table.name(), Reads::Ranges),
             _ => (table.name(), Reads::Many),
         });
         let opened = ande_kv::open(dir, sizes, &tables, &parts);
@@ -146,7 +147,14 @@ impl Disk {
 
     /// Changes that are made together or not at all.
     pub(super) fn batch(&self) -> Batch<'_> {
-        Batch { disk: self, batch: self.database.batch(), bytes: 0 }
+        self.batch_for(0)
+    }
+
+    /// With room for so many.
+    pub(super) fn batch_for(&self, entries: usize) -> Batch<'_> {
+        let batch = OwnedWriteBatch::with_capacity(self.database.clone(), entries);
+        let batch = batch.durability(Some(PersistMode::Buffer));
+        Batch { disk: self, batch, bytes: 0, scratch: Vec::new() }
     }
 
     /// Gives the room of what was pruned back. All batches must be durable.
@@ -178,12 +186,14 @@ pub(super) struct Batch<'a> {
     disk: &'a Disk,
     batch: OwnedWriteBatch,
     bytes: usize,
+    scratch: Vec<u8>,
 }
 
 impl Batch<'_> {
-    pub(super) fn put(&mut self, table: Table, key: &[u8], content: Vec<u8>) {
-        self.bytes += ENTRY_BYTES + key.len() + content.len();
-        self.batch.insert(self.disk.keyspace(table), key, table.seal(key, content));
+    pub(super) fn put(&mut self, table: Table, key: &[u8], content: impl AsRef<[u8]>) {
+        self.bytes += ENTRY_BYTES + key.len() + content.as_ref().len();
+        let value = table.seal(key, content.as_ref(), &mut self.scratch);
+        self.batch.insert(self.disk.keyspace(table), key, value);
     }
 
     pub(super) fn remove(&mut self, table: Table, key: &[u8]) {
@@ -192,13 +202,13 @@ impl Batch<'_> {
     }
 
     pub(super) fn put_format(&mut self) {
-        self.put(Table::Meta, FORMAT_KEY, FORMAT.to_be_bytes().to_vec());
+        self.put(Table::Meta, FORMAT_KEY, FORMAT.to_be_bytes());
     }
 
     /// Whether hashes of parts are still missing after this.
     pub(super) fn put_unfinished(&mut self, unfinished: bool) {
         if unfinished {
-            self.put(Table::Meta, UNFINISHED, Vec::new());
+            self.put(Table::Meta, UNFINISHED, []);
         } else {
             self.remove(Table::Meta, UNFINISHED);
         }
@@ -371,8 +381,8 @@ mod tests {
         for (table, mark) in [(Table::Changes, OLDEST), (Table::Receipts, OLDEST_RECEIPTS)] {
             for number in 0_u64..3 {
                 let mut batch = disk.batch();
-                batch.put(table, &number.to_be_bytes(), vec![7]);
-                batch.put(Table::Meta, mark, 2_u64.to_be_bytes().to_vec());
+                batch.put(table, &number.to_be_bytes(), [7]);
+                batch.put(Table::Meta, mark, 2_u64.to_be_bytes());
                 batch.commit().unwrap();
                 disk.keyspace(table).rotate_memtable_and_wait().unwrap();
             }

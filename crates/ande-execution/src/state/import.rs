@@ -87,11 +87,11 @@ impl StateImport {
                     put_slots(account.key.as_slice(), &account.slots);
                 }
                 for account in accounts {
-                    batch.put(Table::Accounts, account.key.as_slice(), account.row.to_vec());
+                    batch.put(Table::Accounts, account.key.as_slice(), &account.row);
                 }
             }
             (StateWant::Code(hash), StateChunk::Code(code)) => {
-                batch.put(Table::Code, hash.as_slice(), code.to_vec());
+                batch.put(Table::Code, hash.as_slice(), code);
             }
             _ => {}
         }
@@ -116,9 +116,9 @@ impl StateImport {
             batch.put(Table::Blocks, &block.number.to_be_bytes(), put_block(block));
         }
         let number = head.number.to_be_bytes();
-        batch.put(Table::Receipts, &number, receipts.to_vec());
-        batch.put(Table::Meta, OLDEST, number.to_vec());
-        batch.put(Table::Meta, OLDEST_RECEIPTS, number.to_vec());
+        batch.put(Table::Receipts, &number, receipts);
+        batch.put(Table::Meta, OLDEST, number);
+        batch.put(Table::Meta, OLDEST_RECEIPTS, number);
         batch.commit()?;
         build(&self.disk, &head)?;
         // With these the tables are a store.

@@ -27,6 +27,7 @@ mod node;
 mod options;
 mod parallel;
 mod parts;
+mod prefetch;
 mod proof;
 mod release;
 mod rewind;

@@ -30,12 +30,25 @@ pub(super) type Link<V> = Arc<Node<V>>;
 /// never changes while the node is shared.
 ///
 /// The fields stay in this order. Then all that a changed branch needs of its other children, the counter of the link
-/// and the reference, is in one line of the processor's cache.
-#[derive(Clone, Debug)]
+/// and the reference, is in at most two lines of the processor's cache.
+#[derive(Debug)]
 #[repr(C)]
 pub(super) struct Node<V> {
     reference: OnceLock<Reference>,
     pub(super) kind: Kind<V>,
+}
+
+impl<V: Clone> Clone for Node<V> {
+    fn clone(&self) -> Self {
+        self.prefetch_children();
+        Self { reference: self.reference.clone(), kind: self.kind.clone() }
+    }
+}
+
+impl<V> Drop for Node<V> {
+    fn drop(&mut self) {
+        self.prefetch_children();
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -214,7 +227,7 @@ impl<V: Leaf> Node<V> {
 
     /// Hashes new nodes, each with its depth, after the new nodes below them.
     fn hash_level(level: &[(&Self, usize)]) {
-        let mut below = Vec::new();
+        let mut below = Vec::with_capacity(2 * level.len());
         for (node, depth) in level {
             let is_new = |(child, _): &(&Self, usize)| child.reference.get().is_none();
             match &node.kind {

@@ -76,7 +76,7 @@ fn step(disk: &Arc<Disk>, from: u64, to: u64) -> Result<(), StateError> {
         return Err(Damage::Root { number, expected, found }.into());
     }
     let mut batch = disk.batch();
-    put_changes(&mut batch, &before, &after, &deltas.into())?;
+    put_changes(&mut batch, &before, &after, &deltas.into());
     remove_history(&view, &mut batch, to + 1..=from)?;
     for block in to + 1..=from {
         for table in [Table::Receipts, Table::Blocks] {

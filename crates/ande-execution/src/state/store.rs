@@ -131,9 +131,9 @@ impl StateStore {
             _retired: Vec::new(),
         };
         let mut batch = shared.disk.batch();
-        put_state(&mut batch, &job)?;
+        put_state(&mut batch, &job);
         batch.put(Table::Meta, GENESIS, put_block(&genesis));
-        batch.put(Table::Meta, OLDEST, genesis.number.to_be_bytes().to_vec());
+        batch.put(Table::Meta, OLDEST, genesis.number.to_be_bytes());
         batch.put_format();
         batch.commit()?;
         shared.disk.sync()?;

@@ -58,7 +58,11 @@ impl StateView {
         addresses: Vec<Address>,
     ) -> impl Iterator<Item = (Address, Option<Account>)> {
         let read = on_all_cores(addresses.chunks(READ_TOGETHER), |addresses| {
-            keys_of(addresses).iter().map(|key| self.account_at(key).ok()).collect::<Vec<_>>()
+            let keys = keys_of(addresses);
+            if let Source::Recent(world) = &self.source {
+                world.accounts().prefetch(keys.iter());
+            }
+            keys.iter().map(|key| self.account_at(key).ok()).collect::<Vec<_>>()
         });
         let read = addresses.into_iter().zip(read.into_iter().flatten());
         read.filter_map(|(address, account)| Some((address, account?)))

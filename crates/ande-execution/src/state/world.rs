@@ -56,6 +56,9 @@ impl Leaf for AccountLeaf {
 const MANY: usize = 200;
 /// Addresses whose keys one core makes.
 const HASHED_TOGETHER: usize = 512;
+/// Accounts that are changed before their nodes are hashed. With the siblings of these nodes they lie on about a thousand
+/// pages of memory, and a core remembers where little more than that are.
+const CHANGED_TOGETHER: usize = 48;
 
 /// The key of an account, its address and its change.
 type Keyed<'a> = (B256, (&'a Address, &'a AccountChange));
@@ -130,11 +133,6 @@ impl World {
         }
     }
 
-    /// The account with its storage, which stays in memory.
-    pub(super) fn leaf(&self, key: &B256) -> Result<Option<&AccountLeaf>, StateError> {
-        self.accounts.get(&self.stored, key)
-    }
-
     pub(super) const fn accounts(&self) -> &Trie<AccountLeaf> {
         &self.accounts
     }
@@ -156,14 +154,14 @@ impl World {
         }));
         let keyed = || keys.iter().copied().zip(accounts);
         if accounts.len() < MANY {
-            return self.change_each(keyed()).map(Pieces::from);
+            return self.change_each(&in_key_order(keyed())).map(Pieces::from);
         }
         if self.accounts.can_be_divided()
             && let Some(deltas) = self.change_in_parallel(keyed)?
         {
             return Ok(deltas);
         }
-        let deltas = self.change_each(keyed())?;
+        let deltas = self.change_each(&in_key_order(keyed()))?;
         self.accounts.hash_in_parallel();
         Ok(deltas.into())
     }
@@ -175,9 +173,13 @@ impl World {
     ) -> Result<Option<Pieces<AccountDelta>>, StateError> {
         let copies = on_all_cores(0..16, |first| {
             let mut copy = self.clone();
-            let deltas = copy.change_each(keyed().filter(|(key, _)| nibble(key, 0) == first))?;
-            // Now, while this core has the nodes in its cache.
-            copy.accounts.hash_child(first);
+            let keys = in_key_order(keyed().filter(|(key, _)| nibble(key, 0) == first));
+            let mut deltas = Vec::with_capacity(keys.len());
+            for neighbours in keys.chunks(CHANGED_TOGETHER) {
+                deltas.append(&mut copy.change_each(neighbours)?);
+                // Now, while this core has the nodes in its cache.
+                copy.accounts.hash_child(first);
+            }
             Ok((copy.accounts, deltas))
         });
         let copies = copies.into_iter().collect::<Result<Vec<_>, StateError>>()?;
@@ -187,13 +189,10 @@ impl World {
         }))
     }
 
-    fn change_each<'a>(
-        &mut self,
-        keyed: impl Iterator<Item = Keyed<'a>>,
-    ) -> Result<Vec<AccountDelta>, StateError> {
-        let keys = in_key_order(keyed);
+    fn change_each(&mut self, keys: &[Keyed<'_>]) -> Result<Vec<AccountDelta>, StateError> {
+        self.accounts.prefetch(keys.iter().map(|(key, _)| key));
         let mut deltas = Vec::with_capacity(keys.len());
-        for (key, (address, AccountChange { account, wiped, slots })) in keys {
+        for &(key, (address, AccountChange { account, wiped, slots })) in keys {
             if account.is_none() && slots.values().any(|value| !value.is_zero()) {
                 return Err(StateError::BadChange {
                     address: *address,
@@ -217,7 +216,8 @@ impl World {
     ) -> Result<Option<AccountDelta>, StateError> {
         let held = self.accounts.get(&self.stored, &key)?;
         let before = held.map(|leaf| leaf.account);
-        let mut storage = held.map(|leaf| leaf.storage.clone()).unwrap_or_default();
+        let storage_before = held.map(|leaf| leaf.storage.clone()).unwrap_or_default();
+        let mut storage = storage_before.clone();
         let mut slots = BTreeMap::new();
         let stored = self.stored.slots(&key);
         if (wiped || account.is_none()) && !storage.is_empty() {
@@ -249,13 +249,14 @@ impl World {
                 if slots.len() >= MANY {
                     storage.hash_in_parallel();
                 }
-                self.accounts.insert(&self.stored, key, AccountLeaf { account, storage })?;
+                let leaf = AccountLeaf { account, storage: storage.clone() };
+                self.accounts.insert(&self.stored, key, leaf)?;
             }
             None => {
                 self.accounts.remove(&self.stored, &key)?;
             }
         }
         let slots = slots.into_values().collect();
-        Ok(Some(AccountDelta { key, before, after: account, slots }))
+        Ok(Some(AccountDelta { key, before, after: account, slots, storage_before, storage }))
     }
 }

@@ -122,7 +122,7 @@ fn large_blocks_lead_to_the_reference_root_also_when_they_leave_few_accounts() {
         let (mut world, mut model) = (World::default(), Model::new());
         for block in 0..4 {
             let mut changes = BlockChanges::default();
-            for number in 0..600 {
+            for number in 0..1_000 {
                 let held = model.get(&address(number)).map(|(account, _)| *account);
                 let mut change = match block {
                     2 if number >= survivors => AccountChange::default(),

@@ -159,6 +159,8 @@ impl State {
     }
 }
 
+/// The account, its history and about two parts.
+const ENTRIES_PER_ACCOUNT: usize = 4;
 /// Blocks between two times that the room of pruned ones is given back.
 const FREE_EVERY: u64 = 1_024;
 
@@ -171,8 +173,8 @@ pub(super) fn write_blocks(
 ) -> Result<(), StateError> {
     for job in jobs {
         failpoint_blocking("state-before-write");
-        let mut batch = disk.batch();
-        put_state(&mut batch, job)?;
+        let mut batch = disk.batch_for(ENTRIES_PER_ACCOUNT * job.deltas.count());
+        put_state(&mut batch, job);
         put_history(&mut batch, job);
         prune(disk, &mut batch, job.meta.number, options, kept_from)?;
         failpoint_blocking("state-before-commit");
@@ -189,16 +191,15 @@ pub(super) fn write_blocks(
 }
 
 /// The state after the block, its code and receipts, and the block as the new head.
-pub(super) fn put_state(batch: &mut Batch<'_>, job: &Job) -> Result<(), StateError> {
-    put_changes(batch, &job.before, &job.after, &job.deltas)?;
+pub(super) fn put_state(batch: &mut Batch<'_>, job: &Job) {
+    put_changes(batch, &job.before, &job.after, &job.deltas);
     for (hash, code) in &job.codes {
-        batch.put(Table::Code, hash.as_slice(), code.to_vec());
+        batch.put(Table::Code, hash.as_slice(), code);
     }
     let number = job.meta.number.to_be_bytes();
-    batch.put(Table::Receipts, &number, job.receipts.to_vec());
+    batch.put(Table::Receipts, &number, &job.receipts);
     batch.put(Table::Blocks, &number, put_block(&job.meta));
     batch.put(Table::Meta, HEAD, put_block(&job.meta));
-    Ok(())
 }
 
 /// The accounts, slots and parts that are different between two states.
@@ -207,23 +208,18 @@ pub(super) fn put_changes(
     before: &World,
     after: &World,
     deltas: &Pieces<AccountDelta>,
-) -> Result<(), StateError> {
-    for AccountDelta { key, after: account, slots, .. } in deltas.iter() {
-        let storage = |world: &World| {
-            let leaf = world.leaf(key)?;
-            Ok::<_, StateError>(leaf.map(|leaf| leaf.storage.clone()).unwrap_or_default())
-        };
-        let storage_after = storage(after)?;
+) {
+    for AccountDelta { key, after: account, slots, storage_before, storage, .. } in deltas.iter() {
         match account {
             Some(account) => {
-                let account = put_account(account, storage_after.part());
+                let account = put_account(account, storage.part());
                 batch.put(Table::Accounts, key.as_slice(), account);
             }
             None => batch.remove(Table::Accounts, key.as_slice()),
         }
         if !slots.is_empty() {
             let keys: Vec<_> = slots.iter().map(|slot| slot.key).collect();
-            changed_parts(&storage(before)?, &storage_after, &keys, &mut |place, part| {
+            changed_parts(storage_before, storage, &keys, &mut |place, part| {
                 put(batch, Table::StorageParts, key.as_slice(), place, part);
             });
         }
@@ -243,7 +239,6 @@ pub(super) fn put_changes(
         put(batch, Table::AccountParts, &[], place, part);
     });
     put(batch, Table::AccountParts, &[], Place::ROOT, after.part());
-    Ok(())
 }
 
 /// What the block replaced.
@@ -297,7 +292,7 @@ fn prune(
                 batch.remove(Table::Blocks, &forgotten.to_be_bytes());
             }
         }
-        batch.put(Table::Meta, OLDEST_RECEIPTS, new_receipts.to_be_bytes().to_vec());
+        batch.put(Table::Meta, OLDEST_RECEIPTS, new_receipts.to_be_bytes());
     }
     failpoint_blocking("state-after-prune");
     Ok(())
@@ -312,7 +307,7 @@ fn prune_history(
 ) -> Result<(), StateError> {
     // The state after block `new` needs what later blocks replaced, not what it replaced itself.
     remove_history(view, batch, oldest + 1..=new)?;
-    batch.put(Table::Meta, OLDEST, new.to_be_bytes().to_vec());
+    batch.put(Table::Meta, OLDEST, new.to_be_bytes());
     Ok(())
 }
 
