@@ -4,6 +4,7 @@
 //! again. Here a database is made beside its place and moved there when it is complete, so that it is
 //! whole or not there at all, whenever the process dies.
 
+mod replaced;
 mod tuning;
 
 use std::{
@@ -13,13 +14,14 @@ use std::{
     ops::Range,
     panic,
     path::{Path, PathBuf},
-    sync::LazyLock,
+    sync::{Arc, LazyLock},
     thread,
     time::Duration,
 };
 
 use ande_cores::Priority;
 use fjall::{AbstractTree as _, Database, Keyspace, PersistMode};
+use replaced::DropReplaced;
 pub use tuning::Reads;
 
 /// Appended to the name of the directory in which a database is made.
@@ -124,6 +126,7 @@ fn open_in_place(
             .cache_size(sizes.cache)
             .max_journaling_size(sizes.journal)
             .worker_threads(1)
+            .with_compaction_filter_factories(Arc::new(|_| Some(Arc::new(DropReplaced))))
             .open()
     };
     // The library asserts some lengths that it reads from damaged journals.
