@@ -133,7 +133,8 @@ fn float(simd: V3, integers: __m512i) -> __m512i {
 
 /// Processors with AVX2 do as [`Float`] does, four lanes at a time.
 impl Simd for V3 {
-    const FEWEST: usize = 6;
+    /// Four take about as long one by one, but would have no hints.
+    const FEWEST: usize = 4;
 
     #[inline(always)]
     fn words(self) -> impl Words {
