@@ -187,21 +187,28 @@ fn compare<V: Leaf>(
         let end = keys.partition_point(|key| nibble(key, place.depth) <= index);
         let (changed, rest) = keys.split_at(end);
         keys = rest;
+        if changed.is_empty() && old.is_some() == new.is_some() {
+            continue;
+        }
         let child = place.child(index);
         match new {
-            Some(new) if old.is_none() || !changed.is_empty() => {
+            Some(new) => {
                 let part = new[index].as_ref().map(|node| node.part(child.depth));
                 if part.is_some() || old.is_some() {
                     put(child, part);
                 }
             }
             None if old.is_some() => put(child, None),
-            _ => {}
+            None => {}
         }
         if !changed.is_empty() {
-            let [before, after] =
-                [before, after].map(|at| at.and_then(|at| at.below(place.depth, index)));
-            compare(before, after, changed, child, put);
+            let after = after.and_then(|at| at.below(place.depth, index));
+            // The old node, which is in no cache, had at most one more leaf for each change.
+            let most = after.map_or(0, |at| at.node.leaves()) as usize + changed.len();
+            if most > PART_LEAVES as usize {
+                let before = before.and_then(|at| at.below(place.depth, index));
+                compare(before, after, changed, child, put);
+            }
         }
     }
 }

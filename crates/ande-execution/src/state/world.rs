@@ -56,8 +56,7 @@ impl Leaf for AccountLeaf {
 const MANY: usize = 200;
 /// Addresses whose keys one core makes.
 const HASHED_TOGETHER: usize = 512;
-/// Accounts that are changed before their nodes are hashed. With the siblings of these nodes they lie on about a thousand
-/// pages of memory, and a core remembers where little more than that are.
+/// Accounts that are changed before their nodes are hashed: few, so that the core still has these in its cache.
 const CHANGED_TOGETHER: usize = 48;
 
 /// The key of an account, its address and its change.
