@@ -60,7 +60,7 @@ async fn run(options: &Options) -> Result<()> {
     } else {
         compare::run(options, dir.path(), &say).await
     };
-    if outcome.is_err() {
+    if outcome.is_err() && dir.path().read_dir().is_ok_and(|mut files| files.next().is_some()) {
         say(&format!("data and logs of what failed stay in {}", dir.keep().display()));
     }
     outcome
