@@ -149,8 +149,17 @@ impl Chain {
     fn room(&self, pace: Pace) -> usize {
         let config = &self.parts.config;
         let accepted = self.parts.store.heads().borrow().safe;
+        let limit = config.max_unposted_bytes;
         let unposted = self.unposted.lock().bytes(accepted);
-        let room = room(config.max_block_bytes, unposted, config.max_unposted_bytes);
+        let room = room(config.max_block_bytes, unposted, limit);
+        if self.unposted.lock().has_newly_passed(limit) {
+            warn!(
+                unposted,
+                limit,
+                "posting is behind by more than batcher.max_unposted_bytes, so blocks have less room until it catches up; \
+                 check the settlement chain, the fee limits and the load of the processors"
+            );
+        }
         if room < config.max_block_bytes {
             debug!(unposted, room, "block gets smaller: batches wait for the settlement chain");
         }

@@ -19,6 +19,8 @@ pub(crate) struct Unposted {
     bytes: usize,
     /// Parent of the last block that was to fill a batch.
     filled_on: Option<Height>,
+    /// The limit that was found passed, until half of it is free again.
+    passed: Option<usize>,
 }
 
 impl Unposted {
@@ -56,6 +58,11 @@ impl Unposted {
         self.bytes
     }
 
+    /// Whether the bytes are above the limit, once for each backlog: it goes up and down with every batch.
+    pub(crate) const fn has_newly_passed(&mut self, limit: usize) -> bool {
+        self.bytes > limit && self.passed.replace(limit).is_none()
+    }
+
     /// Bytes of transactions with which the block on `parent` fills the batch, if that is less than `wanted`. Only one
     /// block of a batch is shortened, so that no transaction waits for more.
     pub(crate) fn fill(
@@ -91,6 +98,7 @@ impl Unposted {
             self.bytes = self.bytes.saturating_sub(*bytes);
             self.blocks.pop_front();
         }
+        self.passed.take_if(|limit| self.bytes <= *limit / 2);
     }
 }
 
@@ -106,6 +114,18 @@ pub(crate) fn room(full: usize, unposted: usize, limit: usize) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_backlog_passes_the_limit_once() {
+        let (mut unposted, mut height) = (Unposted::default(), 0);
+        let passed = [100, 101, 150, 51, 101, 50, 101].map(|bytes| {
+            height += 1;
+            unposted.push(Height(height), bytes);
+            unposted.forget(Height(height - 1));
+            unposted.has_newly_passed(100)
+        });
+        assert_eq!(passed, [false, true, false, false, false, false, true]);
+    }
 
     #[test]
     fn a_batch_is_filled_before_the_one_before_it_is_cut() {

@@ -220,6 +220,12 @@ async fn a_backlog_stops_growing_and_drains_in_blobs() -> Result<()> {
             let before = cluster.cluster().tip().await?.batchIndex;
             cluster.processes().anvil().stop().await?;
             let acknowledged = fill(cluster).await?;
+            wait_until("a proposer warns", Duration::from_secs(60), async || {
+                let nodes = cluster.cluster().nodes().iter();
+                let logs = nodes.map(|node| std::fs::read_to_string(node.dir().join("node.log")));
+                Ok(logs.flatten().find(|log| log.contains("posting is behind")))
+            })
+            .await?;
             cluster.processes().anvil().start().await?;
             drain(cluster, &acknowledged).await?;
 
