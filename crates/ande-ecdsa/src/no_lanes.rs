@@ -1,11 +1,12 @@
 //! In place of `lanes` on other processors than x86: all is left to libsecp256k1.
 
 use alloy_primitives::Address;
+use ande_simd::Backend;
 
 use crate::{Hint, Signed};
 
-pub(crate) fn has_vectors() -> bool {
-    false
+pub(crate) fn backend() -> Backend {
+    Backend::Scalar
 }
 
 pub(crate) fn recover_all(signed: &[Signed]) -> Vec<Option<(Address, Hint)>> {

@@ -63,14 +63,19 @@ pub const REPLAY: [&str; 2] = ["replay-after-execute", "replay-after-commit"];
 /// Where `corrupt` makes a node faulty: a wrong balance, a validator that contradicts itself, a
 /// proposer that leaves the forced transactions out, a validator that takes them for messages of the
 /// bridge and raises no alarm, one that votes down all proposers that weigh less than itself,
-/// or one that proposes the block of its second turn in its first.
-pub const FAULTS: [&str; 6] = [
+/// one that proposes the block of its second turn in its first, one that gives a new block a lock round,
+/// or wrong results of SIMD cryptography.
+pub const FAULTS: [&str; 10] = [
     "execute-balance",
     "sign-twice",
     "build-without-forced",
     "forced-as-messages",
     "judge-lighter",
     "propose-later-round",
+    "claim-earlier-round",
+    "simd-ecdsa",
+    "simd-keccak",
+    "simd-kzg",
 ];
 
 /// Whether a fault happens here.

@@ -1,6 +1,7 @@
 //! Sponges of FIPS 202, one in each lane of a vector. A lane that is done takes the next input.
 
-use alloy_primitives::B256;
+use alloy_primitives::{B256, keccak256};
+use ande_simd::{Backend, SelfTest};
 use pulp::{NullaryFnOnce, cast, x86::V3};
 
 use crate::simd::{Avx512, Simd};
@@ -16,13 +17,39 @@ const ROUND_CONSTANTS: [u64; 24] = round_constants();
 const ROTATIONS: [u64; 25] =
     [0, 1, 62, 28, 27, 36, 44, 6, 55, 20, 3, 10, 43, 25, 39, 41, 45, 15, 21, 8, 18, 2, 61, 56, 14];
 
-/// The hash of each, in order; none on other processors, and for a few inputs.
-pub(crate) fn hash_all(inputs: &[&[u8]]) -> Option<Vec<B256>> {
-    if inputs.len() < FEWEST {
-        return None;
+static SELF_TEST: SelfTest = SelfTest::new("keccak", passes_self_test);
+
+pub(crate) fn backend() -> Backend {
+    if !SELF_TEST.allows_simd() {
+        Backend::Scalar
+    } else if Avx512::is_available() {
+        Backend::Avx512
+    } else if V3::is_available() {
+        Backend::Avx2
+    } else {
+        Backend::Scalar
     }
+}
+
+/// The hash of each input, in order. None for a few inputs, and when SIMD is unavailable or switched off.
+pub(crate) fn hash_all(inputs: &[&[u8]]) -> Option<Vec<B256>> {
+    if inputs.len() >= FEWEST && SELF_TEST.allows_simd() { hash_widest(inputs) } else { None }
+}
+
+/// Compares with alloy's hashes, for every input length up to two blocks.
+fn passes_self_test() -> bool {
+    let bytes: Vec<u8> = (0..=u8::MAX).cycle().take(2 * RATE).collect();
+    let inputs: Vec<&[u8]> = (0..=bytes.len()).map(|start| &bytes[start..]).collect();
+    hash_widest(&inputs).is_none_or(|hashes| hashes.into_iter().eq(inputs.iter().map(keccak256)))
+}
+
+fn hash_widest(inputs: &[&[u8]]) -> Option<Vec<B256>> {
     let eight = Avx512::try_new().map(|simd| hash_with(simd, inputs));
-    eight.or_else(|| V3::try_new().map(|simd| hash_with(simd, inputs)))
+    let mut hashes = eight.or_else(|| V3::try_new().map(|simd| hash_with(simd, inputs)))?;
+    if ande_failpoint::corrupts("simd-keccak") {
+        hashes.iter_mut().for_each(|hash| hash[31] ^= 1);
+    }
+    Some(hashes)
 }
 
 fn hash_with<const LANES: usize>(simd: impl Simd<LANES>, inputs: &[&[u8]]) -> Vec<B256> {
@@ -155,16 +182,45 @@ const fn round_constants() -> [u64; 24] {
 
 #[cfg(test)]
 mod tests {
-    use alloy_primitives::keccak256;
+    use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 
     use super::*;
 
-    /// The tests of lists reach only the widest vectors.
+    fn assert_matches_alloy_on_each_backend(inputs: &[Vec<u8>]) {
+        let inputs: Vec<&[u8]> = inputs.iter().map(Vec::as_slice).collect();
+        let expected: Vec<_> = inputs.iter().map(keccak256).collect();
+        if let Some(simd) = V3::try_new() {
+            assert_eq!(hash_with(simd, &inputs), expected, "AVX2");
+        }
+        if let Some(simd) = Avx512::try_new() {
+            assert_eq!(hash_with(simd, &inputs), expected, "AVX-512");
+        }
+    }
+
     #[test]
-    fn four_at_once_have_alloys_hashes() {
-        let Some(simd) = V3::try_new() else { return };
-        let bytes: Vec<u8> = (0..=u8::MAX).cycle().take(3 * RATE).collect();
-        let inputs: Vec<&[u8]> = (0..=bytes.len()).map(|start| &bytes[start..]).collect();
-        assert_eq!(hash_with(simd, &inputs), inputs.iter().map(keccak256).collect::<Vec<_>>());
+    fn inputs_that_look_like_padding_match_alloy() {
+        for byte in [0x00, 0x01, 0x80, 0x81, 0xff] {
+            let inputs: Vec<_> = (0..=8 * RATE).map(|length| vec![byte; length]).collect();
+            assert_matches_alloy_on_each_backend(&inputs);
+        }
+    }
+
+    #[test]
+    fn lanes_that_finish_at_different_times_match_alloy() {
+        let mut rng = StdRng::seed_from_u64(1);
+        let lengths = [0, 1, 32, 64, RATE - 2, RATE - 1, RATE, RATE + 1, 2 * RATE, 532, 4_000];
+        for case in 0..400 {
+            let mut inputs = vec![Vec::new(); 1 + case % 40];
+            for input in &mut inputs {
+                let length = if rng.random_ratio(1, 500) {
+                    Some(&131_072)
+                } else {
+                    lengths.choose(&mut rng)
+                };
+                input.resize(*length.unwrap(), 0);
+                rng.fill(&mut input[..]);
+            }
+            assert_matches_alloy_on_each_backend(&inputs);
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Sums of many points, each of which goes into one of many buckets.
 
 use ekzg_bls12_381::G1Point;
+use pulp::Arch;
 
 use crate::pairs;
 
@@ -11,6 +12,7 @@ const TOGETHER: usize = 512;
 ///
 /// The two must not have the same `x`. For sums of different entries of a table that would take the secret of the setup.
 pub(crate) struct Buckets {
+    arch: Arch,
     waiting: Vec<G1Point>,
     /// Apart from the points, so that it stays in the nearest cache.
     is_waiting: Vec<bool>,
@@ -21,9 +23,9 @@ pub(crate) struct Buckets {
 }
 
 impl Buckets {
-    pub(crate) fn new(count: usize) -> Self {
+    pub(crate) fn new(arch: Arch, count: usize) -> Self {
         let (waiting, is_waiting) = (vec![G1Point::default(); count], vec![false; count]);
-        Self { waiting, is_waiting, pairs: Vec::new(), homes: Vec::new() }
+        Self { arch, waiting, is_waiting, pairs: Vec::new(), homes: Vec::new() }
     }
 
     pub(crate) fn add(&mut self, bucket: usize, point: &G1Point) {
@@ -52,7 +54,7 @@ impl Buckets {
     }
 
     fn add_pairs(&mut self) {
-        let sums = pairs::sums(self.pairs.as_chunks().0);
+        let sums = pairs::sums(self.arch, self.pairs.as_chunks().0);
         self.pairs.clear();
         let homes = std::mem::replace(&mut self.homes, Vec::with_capacity(TOGETHER));
         for (bucket, sum) in homes.into_iter().zip(&sums) {

@@ -12,6 +12,7 @@ use ekzg_polynomial::domain::Domain;
 use ekzg_serialization::constants::{
     CELLS_PER_EXT_BLOB as CELLS, FIELD_ELEMENTS_PER_CELL as PARTS,
 };
+use pulp::Arch;
 
 use crate::{
     Point,
@@ -27,13 +28,14 @@ static ROOTS: LazyLock<Domain> = LazyLock::new(|| Domain::new(CELLS));
 pub(crate) static WEIGHTS: LazyLock<SetupTable<10>> = LazyLock::new(|| {
     SetupTable::of((0..PARTS).flat_map(|part| {
         let mut powers = vec![G1Projective::identity(); CELLS - POWERS];
-        powers.extend(SETUP[part..].iter().step_by(PARTS).rev().map(G1Projective::from));
+        powers
+            .extend(SETUP.g1_monomial[part..].iter().step_by(PARTS).rev().map(G1Projective::from));
         ROOTS.fft_g1(powers)
     }))
 });
 
 /// The commitment of a polynomial, and the proofs of its cells.
-pub(crate) fn commit_and_prove(coefficients: &[Scalar]) -> (Point, Vec<Point>) {
+pub(crate) fn commit_and_prove(arch: Arch, coefficients: &[Scalar]) -> (Point, Vec<Point>) {
     let mut terms = vec![Vec::new(); CELLS];
     for part in 0..PARTS {
         // The values at the inverse roots, divided by their number. So the plain transformation gives coefficients, and no
@@ -44,7 +46,7 @@ pub(crate) fn commit_and_prove(coefficients: &[Scalar]) -> (Point, Vec<Point>) {
             terms[root].push((part * CELLS + (CELLS - root) % CELLS, *value));
         }
     }
-    let powers = ROOTS.fft_g1(WEIGHTS.sums(&terms));
+    let powers = ROOTS.fft_g1(WEIGHTS.sums(arch, &terms));
     let proofs = g1_batch_normalize(&ROOTS.fft_g1(powers[..POWERS].to_vec()));
     let proofs = bit_reversed(&proofs).map(|proof| proof.to_compressed().into());
     (powers[CELLS - 1].to_compressed().into(), proofs.collect())

@@ -2,6 +2,9 @@
 //!
 //! Checking, committing and proving cells each make their tables of Ethereum's public setup with the first use, which takes up
 //! to seconds. Everything here computes for a long time: call it where blocking is allowed.
+//!
+//! The prover is ANDE's own. rust-eth-kzg is the reference: it verifies every proof before the caller gets it. After a
+//! mismatch, or when [`ande_simd`] is switched off, the reference also does the proving.
 
 mod buckets;
 mod cells;
@@ -9,21 +12,42 @@ mod field;
 mod pairs;
 mod polynomial;
 mod prover;
+mod reference;
 mod setup_table;
 
 use std::sync::LazyLock;
 
-use alloy_primitives::FixedBytes;
-use eip4844::{Context, VerifierError, constants::BYTES_PER_BLOB};
+use alloy_primitives::{FixedBytes, fixed_bytes, keccak256};
+use ande_simd::{Backend, SelfTest};
+use eip4844::{VerifierError, constants::BYTES_PER_BLOB};
+use pulp::Arch;
 
-pub use self::prover::{Proved, commit, commit_and_prove, make_tables};
+use self::reference::BLOBS;
 
 /// 4,096 elements of 32 bytes.
 pub type Blob = FixedBytes<BYTES_PER_BLOB>;
 /// A commitment or a proof.
 pub type Point = FixedBytes<48>;
 
-static BLOBS: LazyLock<Context> = LazyLock::new(Context::default);
+/// The name of this crate's primitive in logs.
+const PRIMITIVE: &str = "kzg";
+static SELF_TEST: SelfTest =
+    SelfTest::new(PRIMITIVE, || prover::commit(Arch::new(), &known_blob()) == Ok(KNOWN_COMMITMENT));
+/// The commitment of [`known_blob`] according to c-kzg.
+const KNOWN_COMMITMENT: Point = fixed_bytes!(
+    "0x8e41b60073e8bd45fb7a4023e9b788e696c6f24aca315679f2b36946756a8d2e1260e96993cb888173b3e6cef1597d06"
+);
+
+/// What is sent along with a blob.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Proved {
+    /// Its hash names the blob.
+    pub commitment: Point,
+    /// For [`verify`].
+    pub proof: Point,
+    /// The proofs of all cells, as transactions of EIP-7594 carry them.
+    pub cells: Vec<Point>,
+}
 
 /// Why blobs have no commitment, or another than claimed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -54,6 +78,59 @@ impl From<eip4844::Error> for KzgError {
             other => Self::Malformed(format!("{other:?}")),
         }
     }
+}
+
+/// The backend in use. Does not run the known-answer test, which needs the prover's tables and waits for their first use.
+#[must_use]
+pub fn backend() -> Backend {
+    if ande_simd::is_enabled() { pairs::backend(Arch::new()) } else { Backend::Scalar }
+}
+
+/// Makes the tables of [`commit_and_prove`] now, unless they are there.
+pub fn make_tables(with_cells: bool) {
+    if SELF_TEST.allows_simd() {
+        prover::make_tables(with_cells);
+        reference::make_verifier_tables(with_cells);
+    } else {
+        reference::make_prover_tables(with_cells);
+    }
+}
+
+/// Commitment of a blob. It has no proof to verify, so only the known-answer test covers it.
+///
+/// # Errors
+/// [`KzgError::Malformed`] when an element of the blob is none.
+pub fn commit(blob: &Blob) -> Result<Point, KzgError> {
+    if SELF_TEST.allows_simd() {
+        prover::commit(Arch::new(), blob)
+    } else {
+        reference::commit(blob)
+    }
+}
+
+/// Commitment of a blob and its proof, and if asked for those of its cells. The reference library has verified or made
+/// all of them.
+///
+/// # Errors
+/// As [`commit`].
+pub fn commit_and_prove(blob: &Blob, with_cells: bool) -> Result<Proved, KzgError> {
+    if SELF_TEST.allows_simd() {
+        let proved = prover::commit_and_prove(Arch::new(), blob, with_cells)?;
+        if reference::accepts(blob, &proved) {
+            return Ok(proved);
+        }
+        ande_simd::report_mismatch(PRIMITIVE);
+    }
+    reference::commit_and_prove(blob, with_cells)
+}
+
+/// A blob whose polynomial has coefficients of full size.
+fn known_blob() -> Blob {
+    let mut blob = Blob::ZERO;
+    for (index, element) in (0_u16..).zip(blob.0.as_chunks_mut::<32>().0) {
+        element[1..].copy_from_slice(&keccak256(index.to_be_bytes())[1..]);
+    }
+    blob
 }
 
 /// Makes the tables of [`verify`] now, unless they are there.

@@ -1,5 +1,6 @@
 //! Sums of many pairs of points, which share an inversion.
 
+use ande_simd::Backend;
 use blstrs::Fp;
 use ekzg_bls12_381::{G1Point, batch_inversion::batch_inverse, traits::Field as _};
 use pulp::{Arch, Simd, WithSimd};
@@ -12,8 +13,19 @@ type Pair = [G1Point; 2];
 /// With fewer lanes the library multiplies.
 const FEWEST_LANES: usize = 4;
 
-pub(crate) fn sums(pairs: &[Pair]) -> Vec<G1Point> {
-    Arch::new().dispatch(Sums(pairs))
+pub(crate) fn sums(arch: Arch, pairs: &[Pair]) -> Vec<G1Point> {
+    arch.dispatch(Sums(pairs))
+}
+
+/// The instructions that [`sums`] uses.
+pub(crate) fn backend(arch: Arch) -> Backend {
+    match arch {
+        #[cfg(target_arch = "x86_64")]
+        Arch::V4(_) => Backend::Avx512,
+        #[cfg(target_arch = "x86_64")]
+        Arch::V3(_) => Backend::Avx2,
+        _ => Backend::Scalar,
+    }
 }
 
 struct Sums<'a>(&'a [Pair]);
@@ -95,7 +107,7 @@ mod tests {
         for pairs in (0..=all.len()).map(|count| &all[..count]) {
             let sum = |[one, other]: &Pair| G1Point::from(G1Projective::from(one) + other);
             let expected: Vec<_> = pairs.iter().map(sum).collect();
-            assert_eq!(sums(pairs), expected);
+            assert_eq!(sums(Arch::new(), pairs), expected);
             assert_eq!(Sums(pairs).with_simd(pulp::Scalar), expected);
             assert_eq!(Sums(pairs).with_simd(pulp::Scalar256b), expected);
             assert_eq!(Sums(pairs).with_simd(pulp::Scalar512b), expected);

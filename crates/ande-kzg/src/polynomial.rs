@@ -3,15 +3,14 @@
 use std::sync::LazyLock;
 
 use eip4844::{TrustedSetup, constants::FIELD_ELEMENTS_PER_BLOB};
-use ekzg_bls12_381::{G1Point, Scalar};
+use ekzg_bls12_381::Scalar;
 use ekzg_polynomial::domain::Domain;
 use ekzg_serialization::deserialize_blob_to_scalars;
 
 use crate::{Blob, KzgError};
 
 /// Ethereum's public setup, lowest power first.
-pub(crate) static SETUP: LazyLock<Vec<G1Point>> =
-    LazyLock::new(|| TrustedSetup::default().g1_monomial);
+pub(crate) static SETUP: LazyLock<TrustedSetup> = LazyLock::new(TrustedSetup::default);
 static ROOTS: LazyLock<Domain> = LazyLock::new(|| Domain::new(FIELD_ELEMENTS_PER_BLOB));
 
 /// Lowest first. A blob has the values at the roots of one.

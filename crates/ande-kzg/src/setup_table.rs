@@ -5,6 +5,7 @@
 
 use alloy_primitives::U256;
 use ekzg_bls12_381::{G1Point, G1Projective, Scalar, g1_batch_normalize, traits::Group as _};
+use pulp::Arch;
 
 use crate::buckets::Buckets;
 
@@ -37,22 +38,22 @@ impl<const BITS: usize> SetupTable<BITS> {
     }
 
     /// The sum of each list, in which no point may be twice.
-    pub(crate) fn sums(&self, lists: &[Vec<Term>]) -> Vec<G1Projective> {
+    pub(crate) fn sums(&self, arch: Arch, lists: &[Vec<Term>]) -> Vec<G1Projective> {
         let groups = lists.chunks(BUCKETS.div_ceil(Self::SIZES));
-        let by_bit: Vec<_> = groups.flat_map(|lists| self.by_bit(lists)).collect();
+        let by_bit: Vec<_> = groups.flat_map(|lists| self.by_bit(arch, lists)).collect();
         let next =
             |above: G1Projective, sum: &Option<G1Point>| above.double() + sum.unwrap_or_default();
         by_bit.chunks(BITS).map(|sums| sums.iter().rfold(G1Projective::identity(), next)).collect()
     }
 
     /// For each list and bit the sum of the multiples whose digit has that bit in its size.
-    fn by_bit(&self, lists: &[Vec<Term>]) -> Vec<Option<G1Point>> {
-        let (mut sums, mut sizes) = (self.by_size(lists), Self::SIZES);
-        let mut by_bit = Buckets::new(lists.len() * BITS);
+    fn by_bit(&self, arch: Arch, lists: &[Vec<Term>]) -> Vec<Option<G1Point>> {
+        let (mut sums, mut sizes) = (self.by_size(arch, lists), Self::SIZES);
+        let mut by_bit = Buckets::new(arch, lists.len() * BITS);
         // Sizes that differ only in their last bit are joined, and lose it.
         for bit in 0..BITS {
             let fewer = sizes.div_ceil(2);
-            let mut halved = Buckets::new(lists.len() * fewer);
+            let mut halved = Buckets::new(arch, lists.len() * fewer);
             for (list, sums) in sums.chunks(sizes).enumerate() {
                 for (size, sum) in sums.iter().enumerate().skip(1) {
                     let Some(sum) = sum else { continue };
@@ -68,8 +69,8 @@ impl<const BITS: usize> SetupTable<BITS> {
     }
 
     /// For each list and size the sum of the multiples with such a digit.
-    fn by_size(&self, lists: &[Vec<Term>]) -> Vec<Option<G1Point>> {
-        let mut buckets = Buckets::new(lists.len() * Self::SIZES);
+    fn by_size(&self, arch: Arch, lists: &[Vec<Term>]) -> Vec<Option<G1Point>> {
+        let mut buckets = Buckets::new(arch, lists.len() * Self::SIZES);
         for (list, terms) in lists.iter().enumerate() {
             for (point, factor) in terms {
                 let (mut rest, mut carry) = (U256::from_le_bytes(factor.to_bytes_le()), false);
@@ -97,7 +98,7 @@ mod tests {
 
     #[test]
     fn factors_at_the_borders_of_digits_give_the_sums_of_the_library() {
-        let (points, mut lists, mut sums) = (&SETUP[..6], Vec::new(), Vec::new());
+        let (points, mut lists, mut sums) = (&SETUP.g1_monomial[..6], Vec::new(), Vec::new());
         for bit in 0..255 {
             let power = Scalar::from(2).pow_vartime([bit]);
             let near = [power - Scalar::ONE, power, power + Scalar::ONE];
@@ -105,7 +106,11 @@ mod tests {
             sums.extend(g1_lincomb(points, &factors));
             lists.push(factors.into_iter().enumerate().collect());
         }
-        assert!(SetupTable::<10>::of(points.iter().map(Into::into)).sums(&lists) == sums);
-        assert!(SetupTable::<13>::of(points.iter().map(Into::into)).sums(&lists) == sums);
+        assert!(
+            SetupTable::<10>::of(points.iter().map(Into::into)).sums(Arch::new(), &lists) == sums
+        );
+        assert!(
+            SetupTable::<13>::of(points.iter().map(Into::into)).sums(Arch::new(), &lists) == sums
+        );
     }
 }

@@ -58,16 +58,11 @@ fn inverse<S: Simd>(numbers: Element<S>) -> Option<Element<S>> {
 mod tests {
     use alloy_primitives::U256;
     use proptest::prelude::*;
-    use pulp::x86::V3;
 
     use super::*;
-    use crate::lanes::{
-        LANES,
-        simd::{Float, Ifma},
-    };
+    use crate::lanes::{LANES, test_support::on_each_backend};
 
-    fn inverts<S: Simd>(simd: Option<S>, numbers: &[[U256; LANES]]) {
-        let Some(simd) = simd else { return };
+    fn inverts<S: Simd>(simd: S, numbers: &[[U256; LANES]]) {
         let mut found: Vec<_> = numbers.iter().map(|lanes| Element::of(simd, *lanes)).collect();
         let found: Option<Vec<U256>> =
             invert_all(&mut found).map(|()| found.iter().flat_map(|it| it.to_numbers()).collect());
@@ -84,9 +79,7 @@ mod tests {
             if let Some(lanes) = numbers.get_mut(zero / LANES) {
                 lanes[zero % LANES] = U256::ZERO;
             }
-            inverts(Ifma::try_new(), &numbers);
-            inverts(Float::try_new(), &numbers);
-            inverts(V3::try_new(), &numbers);
+            on_each_backend!(|simd| inverts(simd, &numbers));
         }
     }
 }

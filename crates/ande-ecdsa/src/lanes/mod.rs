@@ -11,10 +11,13 @@ mod inversion;
 mod multiples;
 mod recovery;
 mod simd;
+#[cfg(test)]
+mod test_support;
 mod words;
 
 use alloy_primitives::Address;
 use ande_keccak::hash_all;
+use ande_simd::Backend;
 use pulp::x86::V3;
 
 use self::simd::{Float, Ifma};
@@ -30,8 +33,17 @@ macro_rules! with_vectors {
     };
 }
 
-pub(crate) fn has_vectors() -> bool {
-    V3::is_available()
+/// The best backend of this CPU.
+pub(crate) fn backend() -> Backend {
+    if Ifma::is_available() {
+        Backend::Avx512Ifma
+    } else if Float::is_available() {
+        Backend::Avx512
+    } else if V3::is_available() {
+        Backend::Avx2
+    } else {
+        Backend::Scalar
+    }
 }
 
 /// The accounts that signed, in order, as far as they were found here: none on other processors, and
@@ -49,5 +61,9 @@ pub(crate) fn confirm_all(hinted: &[(Signed, Hint)]) -> Option<Vec<Address>> {
 }
 
 fn accounts<'a>(hints: impl Iterator<Item = &'a Hint>) -> Vec<Address> {
-    hash_all(hints.map(|Hint(hint)| &hint[..64])).into_iter().map(Address::from_word).collect()
+    let mut hashes = hash_all(hints.map(|Hint(hint)| &hint[..64]));
+    if ande_failpoint::corrupts("simd-ecdsa") {
+        hashes.iter_mut().for_each(|hash| hash[31] ^= 1);
+    }
+    hashes.into_iter().map(Address::from_word).collect()
 }
