@@ -106,6 +106,22 @@ labels!(
         status
     }
 );
+labels!(
+    /// The implementation that a cryptographic primitive uses.
+    CryptoBackendLabels {
+        /// `ecdsa`, `keccak` or `kzg`.
+        primitive,
+        /// `scalar`, `avx2`, `avx512` or `avx512-ifma`.
+        backend
+    }
+);
+labels!(
+    /// Why the node rejected a consensus message or an HTTP request.
+    RejectionLabels {
+        /// The limit or check that failed, from a fixed list.
+        reason
+    }
+);
 
 /// A validator of the present set. Who sets these removes those that have left it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]

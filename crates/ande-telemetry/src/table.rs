@@ -5,10 +5,10 @@ use std::sync::Arc;
 use prometheus_client::registry::Registry;
 
 use crate::{
-    BatchStateLabels, BuildLabels, Counter, CounterFamily, DaLabels, FloatGauge, Gauge,
-    GaugeFamily, HeadLabels, Histogram, MethodLabels, PeerLabels, PoolDropLabels,
-    PoolRefusalLabels, SubscriptionEndLabels, TopicLabels, ValidatorLabels, ValidatorStatusLabels,
-    handles::Handle,
+    BatchStateLabels, BuildLabels, Counter, CounterFamily, CryptoBackendLabels, DaLabels,
+    FloatGauge, Gauge, GaugeFamily, HeadLabels, Histogram, MethodLabels, PeerLabels,
+    PoolDropLabels, PoolRefusalLabels, RejectionLabels, SubscriptionEndLabels, TopicLabels,
+    ValidatorLabels, ValidatorStatusLabels, handles::Handle,
 };
 
 /// Kind of a metric.
@@ -182,6 +182,10 @@ metrics! {
     // Network.
     p2p_peers: Gauge = "ande_p2p_peers_count", "peers",
         "Peers with an open consensus connection";
+    p2p_rejected: CounterFamily<RejectionLabels> = "ande_p2p_rejected_messages_total", "messages",
+        "Messages on the consensus network that were neither processed nor relayed";
+    p2p_bans: Counter = "ande_p2p_bans_total", "peers",
+        "Peers that were disconnected from the consensus network for invalid messages or flooding";
     gossip_dropped: Counter = "ande_gossip_dropped_total", "transactions",
         "Copies of transactions that did not get to a peer: its queue was full, or it did not take them. Those that stay in the pool are sent again";
     gossip_confirmed: Counter = "ande_gossip_confirmed_total", "transactions",
@@ -326,6 +330,8 @@ metrics! {
         "Time from a JSON-RPC call to its answer";
     rpc_connections: Gauge = "ande_rpc_connections", "connections",
         "Open connections of the public listeners";
+    rpc_shed: CounterFamily<RejectionLabels> = "ande_rpc_shed_total", "requests",
+        "Requests and connections that a listener rejected because a limit was reached";
     rpc_subscriptions: GaugeFamily<TopicLabels> = "ande_rpc_subscriptions", "subscriptions",
         "Open subscriptions of WebSocket clients";
     rpc_notifications: CounterFamily<TopicLabels> = "ande_rpc_notifications_total", "messages",
@@ -339,6 +345,10 @@ metrics! {
     // Node.
     build_info: GaugeFamily<BuildLabels> = "ande_build_info", "flag",
         "Always 1; the labels say what runs";
+    crypto_backend: GaugeFamily<CryptoBackendLabels> = "ande_crypto_backend_info", "flag",
+        "1 for the implementation that each cryptographic primitive uses";
+    crypto_mismatches: Counter = "ande_crypto_mismatches_total", "results",
+        "Results of optimized cryptography that differed from a known answer or from the reference library";
     node_draining: Gauge = "ande_node_draining", "flag",
         "1 while the node is out of the load balancer: before it stops, or by `ande drain`";
     node_time: FloatGauge = "ande_node_time_seconds", "seconds since 1970",
