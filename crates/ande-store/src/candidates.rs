@@ -87,7 +87,7 @@ impl Store {
             "{SELECT} WHERE c.height = ? ORDER BY c.round, c.body_id"
         )))
         .bind(to_sql("block height", height.0)?)
-        .fetch_all(&self.inner.readers)
+        .fetch_all(self.readers())
         .await
         .map_err(StoreError::sql("read candidates"))?;
         rows.iter().map(decode).collect()
@@ -107,7 +107,7 @@ impl Store {
         )))
         .bind(to_sql("block height", height.0)?)
         .bind(i64::from(round.0))
-        .fetch_optional(&self.inner.readers)
+        .fetch_optional(self.readers())
         .await
         .map_err(StoreError::sql("read candidates"))?;
         row.as_ref().map(decode).transpose()

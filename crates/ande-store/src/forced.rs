@@ -72,7 +72,7 @@ impl Store {
         )
         .bind(to_sql("forced index", from)?)
         .bind(clamped(limit))
-        .fetch_all(&self.inner.readers)
+        .fetch_all(self.readers())
         .await
         .map_err(StoreError::sql(READING))?;
         rows.iter().map(decode).collect()
@@ -83,7 +83,7 @@ impl Store {
     /// # Errors
     /// The database cannot be read or a row is damaged.
     pub async fn forced_end(&self) -> Result<ForcedPosition, StoreError> {
-        let connection = self.inner.readers.acquire().await;
+        let connection = self.readers().acquire().await;
         end_of(&mut *connection.map_err(StoreError::sql(READING))?).await
     }
 
@@ -92,7 +92,7 @@ impl Store {
     /// # Errors
     /// The database cannot be read or the value is damaged.
     pub async fn forced_start(&self) -> Result<ForcedStart, StoreError> {
-        meta::load_forced_start(&self.inner.readers).await
+        meta::load_forced_start(self.readers()).await
     }
 
     /// Sets that; durable on return. The position must not change once an entry is stored.

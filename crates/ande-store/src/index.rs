@@ -13,7 +13,7 @@ use ande_primitives::{Block, Height, Transactions};
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::mpsc;
 
-use crate::{KvBatch, KvError, KvStore, Space, Store, StoreError};
+use crate::{KvBatch, KvError, KvStore, Space, Store, StoreError, store::Role};
 
 const MARKER: &[u8] = b"persisted";
 /// Blocks that may wait for the index before the commit path waits for it.
@@ -177,9 +177,16 @@ impl Store {
     async fn locate(&self, txs: &[B256]) -> Result<Vec<Option<(Height, u32)>>, StoreError> {
         let inner = Arc::clone(&self.inner);
         let txs = txs.to_vec();
-        tokio::task::spawn_blocking(move || inner.index.locate(&txs))
-            .await
-            .map_err(|_| StoreError::Closed)?
+        let permit = if self.role == Role::Consensus {
+            None
+        } else {
+            Arc::clone(&inner.lookups).acquire_owned().await.ok()
+        };
+        let lookup = move || {
+            let _permit = permit;
+            inner.index.locate(&txs)
+        };
+        tokio::task::spawn_blocking(lookup).await.map_err(|_| StoreError::Closed)?
     }
 }
 

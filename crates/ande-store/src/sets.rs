@@ -66,7 +66,7 @@ impl Store {
             "SELECT era, epoch, body FROM sets WHERE epoch = ? ORDER BY era DESC LIMIT 1",
         )
         .bind(to_sql("epoch", epoch.0)?)
-        .fetch_optional(&self.inner.readers)
+        .fetch_optional(self.readers())
         .await
         .map_err(StoreError::sql("read a validator set"))?;
         let Some(row) = row else { return Ok(None) };
@@ -99,7 +99,7 @@ impl Store {
         if let Some(set) = self.set(epoch).await?.filter(|set| set.era == era) {
             return Ok(Some(set));
         }
-        Ok(read_set(&self.inner.readers, era, epoch).await?.map(Arc::new))
+        Ok(read_set(self.readers(), era, epoch).await?.map(Arc::new))
     }
 
     /// The set of the highest epoch of an era.
@@ -108,7 +108,7 @@ impl Store {
             "SELECT era, epoch, body FROM sets WHERE era = ? ORDER BY epoch DESC LIMIT 1",
         )
         .bind(i64::from(era.0))
-        .fetch_optional(&self.inner.readers)
+        .fetch_optional(self.readers())
         .await
         .map_err(StoreError::sql("read a validator set"))?;
         row.as_ref().map(|row| decode(row).map(Arc::new)).transpose()
@@ -119,7 +119,7 @@ impl Store {
     /// # Errors
     /// The database cannot be read or the row is damaged.
     pub async fn last_set(&self) -> Result<Option<Arc<EpochSet>>, StoreError> {
-        Ok(read_last_set(&self.inner.readers).await?.map(Arc::new))
+        Ok(read_last_set(self.readers()).await?.map(Arc::new))
     }
 }
 

@@ -13,7 +13,7 @@ use sqlx::{
     SqlSafeStr as _, SqlitePool,
     migrate::{Migration, MigrationType, Migrator},
 };
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 
 use crate::{
     ChainIdentity, ContractStart, EraStart, FjallStore, KvStore, StoreError,
@@ -33,6 +33,8 @@ pub(crate) const DATABASE: &str = "ande.sqlite";
 const HOT: &str = "hot";
 /// Bytes of blocks read at once while the index is brought up to the tip.
 const REPLAY_BYTES: usize = 8 << 20;
+/// Concurrent index lookups for clients and peers. Block execution needs threads of the same blocking pool.
+const MAX_LOOKUPS: usize = 64;
 
 /// Choices at the opening of a store.
 #[derive(Clone, Debug, Default)]
@@ -45,6 +47,15 @@ pub struct StoreOptions {
 #[derive(Clone, Debug)]
 pub struct Store {
     pub(crate) inner: Arc<Inner>,
+    pub(crate) role: Role,
+}
+
+/// Who reads through a handle. Each role has its own database connections, so none waits behind another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    Node,
+    Consensus,
+    Clients,
 }
 
 #[derive(Debug)]
@@ -54,6 +65,13 @@ pub(crate) struct Inner {
     pub(crate) readers: SqlitePool,
     /// For many blocks at once: the small reads of consensus must not wait behind these.
     pub(crate) range_readers: SqlitePool,
+    /// Reserved for [`Store::for_consensus`].
+    consensus_readers: SqlitePool,
+    /// Replace `readers` and `range_readers` for [`Store::for_clients`].
+    client_readers: SqlitePool,
+    client_range_readers: SqlitePool,
+    /// Limits the blocking threads that all other handles occupy with index lookups.
+    pub(crate) lookups: Arc<Semaphore>,
     pub(crate) log_copier: LogCopier,
     /// Held while a block is committed.
     pub(crate) tip: tokio::sync::Mutex<Tip>,
@@ -117,6 +135,10 @@ impl Store {
             writer,
             readers,
             range_readers: sql::open_readers(&database).await?,
+            consensus_readers: sql::open_readers(&database).await?,
+            client_readers: sql::open_readers(&database).await?,
+            client_range_readers: sql::open_readers(&database).await?,
+            lookups: Arc::new(Semaphore::new(MAX_LOOKUPS)),
             log_copier: LogCopier::default(),
             tip: tokio::sync::Mutex::new(tip),
             recent: RwLock::new(recent),
@@ -132,7 +154,37 @@ impl Store {
             lock: Mutex::new(Some(lock)),
         };
         tracing::info!(dir = %dir.display(), height = %inner.heads.borrow().latest, "store opened");
-        Ok(Self { inner: Arc::new(inner) })
+        Ok(Self { inner: Arc::new(inner), role: Role::Node })
+    }
+
+    /// A handle for building and validating blocks. Its reads of candidates, validator sets, forced transactions and
+    /// the transaction index never queue behind the reads of other handles, which clients can multiply at will.
+    #[must_use]
+    pub fn for_consensus(self) -> Self {
+        Self { role: Role::Consensus, ..self }
+    }
+
+    /// A handle for RPC clients, whose reads then do not delay posting or syncing validators.
+    #[must_use]
+    pub fn for_clients(self) -> Self {
+        Self { role: Role::Clients, ..self }
+    }
+
+    /// This handle's connections for small reads.
+    pub(crate) fn readers(&self) -> &SqlitePool {
+        match self.role {
+            Role::Node => &self.inner.readers,
+            Role::Consensus => &self.inner.consensus_readers,
+            Role::Clients => &self.inner.client_readers,
+        }
+    }
+
+    /// This handle's connections for reading many blocks at once.
+    pub(crate) fn range_readers(&self) -> &SqlitePool {
+        match self.role {
+            Role::Node | Role::Consensus => &self.inner.range_readers,
+            Role::Clients => &self.inner.client_range_readers,
+        }
     }
 
     /// The chain that the data directory belongs to.
@@ -192,6 +244,9 @@ impl Store {
         }
         self.inner.readers.close().await;
         self.inner.range_readers.close().await;
+        self.inner.consensus_readers.close().await;
+        self.inner.client_readers.close().await;
+        self.inner.client_range_readers.close().await;
         self.inner.writer.close().await;
         drop(tip);
         drop(self.inner.lock.lock().take());
@@ -306,4 +361,43 @@ async fn blocking<T: Send + 'static>(
         .await
         .map_err(|_| StoreError::Closed)?
         .map_err(index::hot)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use alloy_primitives::{Address, B256};
+    use ande_primitives::Round;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn consensus_reads_while_clients_hold_every_connection_and_lookup_thread() {
+        let dir = tempfile::tempdir().unwrap();
+        let identity = ChainIdentity {
+            l1_chain_id: 1,
+            consensus: Address::ZERO,
+            coordinator: Address::ZERO,
+            l2_chain_id: 2,
+            genesis_hash: B256::ZERO,
+        };
+        let clients = Store::open(dir.path(), identity).await.unwrap();
+        let mut connections = Vec::new();
+        for _ in 0..clients.readers().options().get_max_connections() {
+            connections.push(clients.readers().acquire().await.unwrap());
+        }
+        let _lookups = clients.inner.lookups.acquire_many(MAX_LOOKUPS as u32).await.unwrap();
+
+        let store = clients.clone().for_consensus();
+        let reads = async {
+            assert!(store.set_at(Height(1)).await.unwrap().is_none());
+            assert!(store.built_candidate(Height(1), Round(0)).await.unwrap().is_none());
+            assert!(store.candidates(Height(1)).await.unwrap().is_empty());
+            assert!(store.forced(0, 1).await.unwrap().is_empty());
+            assert_eq!(store.included(&[B256::ZERO]).await.unwrap(), [false]);
+        };
+        let done = tokio::time::timeout(Duration::from_secs(20), reads).await;
+        assert!(done.is_ok(), "consensus waits behind the reads of clients");
+    }
 }
