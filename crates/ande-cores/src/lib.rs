@@ -7,7 +7,6 @@ mod priority;
 
 use std::{
     cell::Cell,
-    sync::{Arc, LazyLock},
     time::{Duration, Instant},
 };
 
@@ -47,29 +46,6 @@ pub fn on_all_cores<T, R: Send>(
     results.into_iter().flatten().map(|(result, _)| result).collect()
 }
 
-/// What `work` makes of a list, in pieces of a multiple of `unit` items, one for each core.
-///
-/// For callers that must not wait behind other work, as [`on_all_cores`] does until each thread has had a look: a piece
-/// that no core has begun, the caller makes itself.
-pub fn on_idle_cores<T, R>(list: &[T], unit: usize, work: fn(&[T]) -> Vec<R>) -> Vec<R>
-where
-    T: Clone + Send + 'static,
-    R: Clone + Send + Sync + 'static,
-{
-    let length = list.len().div_ceil(rayon::current_num_threads()).max(1).next_multiple_of(unit);
-    let (first, rest) = list.split_at(length.min(list.len()));
-    let offer = |piece: Vec<T>| {
-        let made = Arc::new(LazyLock::new(move || work(&piece)));
-        let offered = made.clone();
-        rayon::spawn(move || _ = LazyLock::force(&offered));
-        made
-    };
-    let others: Vec<_> = rest.chunks(length).map(Vec::from).map(offer).collect();
-    let mut made = work(first);
-    others.iter().for_each(|piece| made.extend_from_slice(piece));
-    made
-}
-
 /// A list in the pieces that cores have made. Joining them would be work for one core, on memory that is new to it.
 #[derive(Clone, Debug)]
 pub struct Pieces<T>(pub Vec<Vec<T>>);
@@ -101,7 +77,7 @@ pub fn with_parallel_time<R>(work: impl FnOnce() -> R) -> (R, Duration) {
 
 #[cfg(test)]
 mod tests {
-    use std::{collections::HashSet, sync::Barrier, thread};
+    use std::{collections::HashSet, thread};
 
     use parking_lot::Condvar;
 
@@ -117,33 +93,6 @@ mod tests {
             let expected: Vec<u32> = (0..count).map(|piece| 2 * piece).collect();
             assert_eq!(on_all_cores(0..count, |piece| 2 * piece), expected);
         }
-    }
-
-    #[test]
-    fn a_list_is_made_whole_and_in_order_while_all_threads_are_busy() {
-        let (three, all) = (threads(3), Barrier::new(3));
-        three.broadcast(|_| {
-            all.wait();
-            let lists = (0..100).map(|count| Vec::from_iter(0..count));
-            let made =
-                Vec::from_iter(lists.clone().map(|it| on_idle_cores(&it, 8, <[u8]>::to_vec)));
-            all.wait();
-            assert_eq!(made, Vec::from_iter(lists));
-        });
-    }
-
-    #[test]
-    fn idle_cores_take_a_piece_each_and_at_the_same_time() {
-        static BEGUN: (Mutex<usize>, Condvar) = (Mutex::new(0), Condvar::new());
-        let length_beside = |piece: &[u8]| {
-            let mut begun = BEGUN.0.lock();
-            *begun += 1;
-            BEGUN.1.notify_all();
-            BEGUN.1.wait_while_for(&mut begun, |begun| *begun < 3, Duration::from_secs(20));
-            vec![(piece.len(), *begun - 1)]
-        };
-        let made = threads(3).install(|| on_idle_cores(&[0; 35], 8, length_beside));
-        assert_eq!(made, [(16, 2), (16, 2), (3, 2)]);
     }
 
     #[test]
