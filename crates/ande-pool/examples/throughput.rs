@@ -46,7 +46,7 @@ fn recover(raw: Bytes) -> PooledTransaction {
     let hash = keccak256(&raw);
     let transaction = UnrecoveredTransaction::decode(raw, hash, CHAIN_ID).unwrap();
     let sender = transaction.signed().recover().unwrap();
-    transaction.by_sender(sender)
+    transaction.by_sender(Some(sender)).unwrap()
 }
 
 fn main() {

@@ -6,26 +6,27 @@
 use alloy_consensus::Transaction;
 use alloy_eips::eip7702::SignedAuthorization;
 use alloy_primitives::{Address, U256};
-use ande_ecdsa::{Signed, recover_all};
+use ande_ecdsa::Signed;
 
 use crate::{Account, Pool, PoolError, PooledTransaction, SigningChain};
+
+/// An implementation of signature recovery.
+pub(crate) type RecoverAll = fn(&[Signed]) -> Vec<Option<Address>>;
 
 /// Who signed the authorizations of a transaction. Those that the EVM skips in any state have nobody.
 pub(crate) fn authorities(
     tx: &impl Transaction,
     chain: SigningChain,
+    recover: RecoverAll,
 ) -> Result<Box<[Address]>, PoolError> {
     let Some(list) = tx.authorization_list() else { return Ok(Box::default()) };
-    if list.is_empty() {
-        return Err(PoolError::NoAuthorization);
-    }
     let signed = |it: &SignedAuthorization| {
         let signature = it.signature().ok()?;
         let is_for_here = it.chain_id.is_zero() || it.chain_id == U256::from(chain.id);
         is_for_here.then(|| Signed { digest: it.signature_hash(), signature })
     };
     let signed: Vec<Signed> = list.iter().filter_map(signed).collect();
-    let mut authorities: Vec<Address> = recover_all(&signed).into_iter().flatten().collect();
+    let mut authorities: Vec<Address> = recover(&signed).into_iter().flatten().collect();
     authorities.sort_unstable();
     authorities.dedup();
     match chain.courier.filter(|account| authorities.contains(account)) {

@@ -32,6 +32,16 @@ pub enum PoolError {
     /// An EIP-7702 transaction that delegates nobody.
     #[error("set code tx must have at least one authorization tuple")]
     NoAuthorization,
+    /// More EIP-7702 authorizations than the mempool accepts.
+    #[error(
+        "too many authorizations: {count}, limit {limit}; split them over several transactions"
+    )]
+    TooManyAuthorizations {
+        /// Authorizations in the transaction.
+        count: usize,
+        /// Authorizations allowed.
+        limit: usize,
+    },
     /// A transaction or an authorization of the bridge's courier.
     #[error("signed by {0}, which signs for the bridge alone")]
     Courier(Address),
@@ -101,7 +111,7 @@ pub enum PoolError {
         /// The floor.
         needed: u64,
     },
-    /// More gas than a transaction may have (EIP-7825).
+    /// More gas than a transaction may have: by EIP-7825, or by the mempool's policy.
     #[error("transaction gas limit too high (cap: {cap}, tx: {gas})")]
     GasCap {
         /// Gas limit of the transaction.
@@ -181,7 +191,9 @@ impl PoolError {
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::Empty | Self::Malformed(_) | Self::NoAuthorization => "malformed",
-            Self::Oversized { .. } | Self::InitCodeSize { .. } => "oversized",
+            Self::Oversized { .. }
+            | Self::InitCodeSize { .. }
+            | Self::TooManyAuthorizations { .. } => "oversized",
             Self::Blob | Self::SetCode | Self::UnknownType(_) => "type",
             Self::ChainId { .. } | Self::Unprotected => "chain_id",
             Self::InvalidSender | Self::Courier(_) => "signature",

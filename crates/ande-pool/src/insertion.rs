@@ -5,7 +5,7 @@ use std::{cmp::Reverse, sync::Arc, time::Duration};
 use alloy_primitives::{Address, B256};
 
 use crate::{
-    Account, Pool, PoolError, PooledTransaction,
+    Account, Pool, PoolError, PooledTransaction, UnrecoveredTransaction,
     queue::{Entry, Queue, Standing},
 };
 
@@ -45,15 +45,26 @@ impl Pool {
         if self.by_hash.contains_key(&tx.hash()) {
             return Ok(Inserted { kind: InsertKind::Duplicate, evicted: Vec::new() });
         }
-        tx.check_fork(self.accounts.next_fork())?;
-        self.check_price(&tx)?;
-        let account = self.accounts.account(tx.sender())?;
-        if self.by_sender.get(&tx.sender()).is_some_and(|queue| queue.account() != account) {
-            self.edit(tx.sender(), |queue| queue.set_account(account));
-        }
+        self.policy().check(&tx)?;
+        let account = self.read_sender(&tx)?;
         let slot = self.find_slot(&tx, account)?;
         self.check_delegations(&tx, account.unwrap_or_default())?;
         self.put(tx, slot, now, Queue::of(Ok(account)))
+    }
+
+    /// Checks fee, nonce, balance and replacement price, as [`insert`](Self::insert) will. Callers use it to reject a
+    /// transaction before they recover its authorizations.
+    ///
+    /// # Errors
+    /// The first rule that the transaction breaks.
+    pub fn check_sender(
+        &mut self,
+        tx: &UnrecoveredTransaction,
+        sender: Address,
+    ) -> Result<(), PoolError> {
+        let tx = tx.without_authorities(sender);
+        let first = Queue::of(Ok(self.read_sender(&tx)?));
+        self.check_account(&tx, self.by_sender.get(&sender).unwrap_or(&first)).map(drop)
     }
 
     /// Takes a transaction back that was acknowledged before a restart. State, prices and room are
@@ -106,20 +117,17 @@ impl Pool {
         Some(self.by_sender.get(sender)?.tail()?.tx.hash())
     }
 
-    fn check_price(&self, tx: &PooledTransaction) -> Result<(), PoolError> {
-        let (gas, limit) = (tx.gas_limit(), self.limits().block_gas_limit);
-        if gas > limit {
-            return Err(PoolError::BlockGasLimit { gas, limit });
-        }
-        let (tip, needed) = (tx.max_priority_fee_per_gas(), self.limits().min_tip);
-        if tip < needed {
-            return Err(PoolError::Underpriced { tip, needed });
-        }
+    /// Checks the base fee, then reads the sender's account and brings its queue up to date.
+    fn read_sender(&mut self, tx: &PooledTransaction) -> Result<Option<Account>, PoolError> {
         let (max_fee, base_fee) = (tx.max_fee_per_gas(), self.base_fee);
         if max_fee < base_fee {
             return Err(PoolError::FeeBelowBaseFee { sender: tx.sender(), max_fee, base_fee });
         }
-        Ok(())
+        let account = self.accounts.account(tx.sender())?;
+        if self.by_sender.get(&tx.sender()).is_some_and(|queue| queue.account() != account) {
+            self.edit(tx.sender(), |queue| queue.set_account(account));
+        }
+        Ok(account)
     }
 
     fn check_bump(
@@ -138,15 +146,13 @@ impl Pool {
         }
     }
 
-    /// Checks the transaction against its sender's account, which its queue has if there is one,
-    /// and against the sender's other transactions.
-    fn find_slot(
+    /// Checks nonce, balance and replacement price. Returns the hash of the transaction that this one replaces.
+    fn check_account(
         &self,
         tx: &PooledTransaction,
-        account: Option<Account>,
-    ) -> Result<Slot, PoolError> {
-        let (nonce, first) = (tx.nonce(), Queue::of(Ok(account)));
-        let queue = self.by_sender.get(&tx.sender()).unwrap_or(&first);
+        queue: &Queue,
+    ) -> Result<Option<B256>, PoolError> {
+        let nonce = tx.nonce();
         if let Some(account) = queue.account() {
             if nonce < account.nonce {
                 return Err(PoolError::NonceTooLow { next: account.nonce, nonce });
@@ -160,6 +166,19 @@ impl Pool {
                 return Err(PoolError::InsufficientFunds { balance, queued, cost });
             }
         }
+        queue.get(nonce).map(|old| self.check_bump(&old.tx, tx)).transpose()
+    }
+
+    /// Checks the transaction against its sender's account, which its queue has if there is one,
+    /// and against the sender's other transactions.
+    fn find_slot(
+        &self,
+        tx: &PooledTransaction,
+        account: Option<Account>,
+    ) -> Result<Slot, PoolError> {
+        let (nonce, first) = (tx.nonce(), Queue::of(Ok(account)));
+        let queue = self.by_sender.get(&tx.sender()).unwrap_or(&first);
+        let replaces = self.check_account(tx, queue)?;
         let (standing, held, limit) = if queue.reaches(nonce) {
             let standing = queue.standing(nonce, self.limits().guaranteed_per_sender);
             (standing, queue.run_len(), self.limits().max_per_sender)
@@ -167,8 +186,8 @@ impl Pool {
             let waiting = queue.len() - queue.run_len();
             (Standing::Waiting, waiting, self.limits().max_queued_per_sender)
         };
-        if let Some(old) = queue.get(nonce) {
-            return Ok(Slot { replaces: Some(self.check_bump(&old.tx, tx)?), standing });
+        if replaces.is_some() {
+            return Ok(Slot { replaces, standing });
         }
         if held >= limit {
             return Err(PoolError::AccountLimit { limit });

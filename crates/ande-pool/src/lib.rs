@@ -16,11 +16,13 @@ mod insertion;
 mod intrinsic;
 mod limits;
 mod order;
+mod policy;
 mod pool;
 mod queue;
 mod removal;
 mod selection;
 mod transaction;
+mod unrecovered;
 
 pub use account::{Account, AccountError, AccountSource, UnknownAccounts};
 pub use error::PoolError;
@@ -28,9 +30,10 @@ pub use horizon::Prospect;
 pub use insertion::{InsertKind, Inserted};
 pub use limits::PoolLimits;
 pub use order::{Rank, check_order, order_by_tip};
+pub use policy::AdmissionPolicy;
 pub use pool::Pool;
 pub use selection::BlockRoom;
 pub use transaction::{
-    PooledTransaction, SigningChain, TransactionSummary, UnrecoveredTransaction, check_type,
-    is_set_code,
+    PooledTransaction, SigningChain, TransactionSummary, check_type, is_set_code,
 };
+pub use unrecovered::UnrecoveredTransaction;

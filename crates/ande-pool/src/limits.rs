@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use alloy_eips::eip7825::MAX_TX_GAS_LIMIT_OSAKA;
+
 /// Upper limits, each enforced on every insertion.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PoolLimits {
@@ -18,6 +20,11 @@ pub struct PoolLimits {
     pub guaranteed_per_sender: usize,
     /// Gas of a block: no transaction may ask for more.
     pub block_gas_limit: u64,
+    /// Maximum gas limit of one transaction, in every fork. Nothing can interrupt a running transaction, so this
+    /// bounds how far one can delay a block.
+    pub max_transaction_gas: u64,
+    /// Maximum number of EIP-7702 authorizations in one transaction. Each costs a signature recovery.
+    pub max_authorizations: usize,
     /// Lowest tip per gas in wei.
     pub min_tip: u128,
     /// Percentage by which a replacement must raise both fee and tip.
@@ -39,6 +46,8 @@ impl Default for PoolLimits {
             max_queued_per_sender: 64,
             guaranteed_per_sender: 16,
             block_gas_limit: 30_000_000,
+            max_transaction_gas: MAX_TX_GAS_LIMIT_OSAKA,
+            max_authorizations: 64,
             min_tip: 0,
             price_bump_percent: 10,
             gapped_until_percent: 90,

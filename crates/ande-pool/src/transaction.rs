@@ -1,50 +1,31 @@
 //! A checked transaction.
 
-use alloy_consensus::{EthereumTxEnvelope, SignableTransaction as _, Transaction as _, TxEip4844};
-use alloy_eips::{
-    eip2718::{Decodable2718 as _, Encodable2718 as _},
-    eip7825::MAX_TX_GAS_LIMIT_OSAKA,
-};
+use alloy_eips::eip7825::MAX_TX_GAS_LIMIT_OSAKA;
 use alloy_primitives::{Address, B256, Bytes, U256};
-use ande_ecdsa::{Hint, Signed};
+use ande_ecdsa::Hint;
 use ande_forks::Fork;
-use ande_keccak::hash_encoded;
-use ande_primitives::MAX_TRANSACTION_BYTES;
 
-use crate::{
-    PoolError, Rank,
-    delegation::authorities,
-    intrinsic::{floor_gas, intrinsic_gas},
-};
+use crate::{PoolError, Rank};
 
-const TYPE_BLOB: u8 = 3;
-const TYPE_SET_CODE: u8 = 4;
-/// First byte of an RLP list: a legacy transaction has no type byte.
-const RLP_LIST: u8 = 0xc0;
+pub(crate) const TYPE_SET_CODE: u8 = 4;
 
 /// A signed transaction of type 0, 1, 2 or 4 whose signature was recovered and which no state could
 /// make invalid by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PooledTransaction {
-    raw: Bytes,
-    hash: B256,
-    summary: TransactionSummary,
-    gas_limit: u64,
-    intrinsic_gas: u64,
-    floor_gas: u64,
-    cost: U256,
+    pub(crate) raw: Bytes,
+    pub(crate) hash: B256,
+    pub(crate) summary: TransactionSummary,
+    pub(crate) gas_limit: u64,
+    pub(crate) intrinsic_gas: u64,
+    pub(crate) floor_gas: u64,
+    pub(crate) cost: U256,
+    /// Length of its authorization list (EIP-7702).
+    pub(crate) authorizations: usize,
     /// Accounts that it may delegate, each once.
     pub(crate) authorities: Box<[Address]>,
-    hint: Option<Box<Hint>>,
-    is_copy: bool,
-}
-
-/// A transaction that is right in every way that needs no signature recovery.
-#[derive(Clone, Debug)]
-pub struct UnrecoveredTransaction {
-    envelope: EthereumTxEnvelope<TxEip4844>,
-    /// Complete but for who signed it.
-    transaction: PooledTransaction,
+    pub(crate) hint: Option<Box<Hint>>,
+    pub(crate) is_copy: bool,
 }
 
 /// What is worth remembering of a transaction whose bytes are elsewhere: who signed it, which took
@@ -210,94 +191,6 @@ impl From<u64> for SigningChain {
     }
 }
 
-impl UnrecoveredTransaction {
-    /// Decodes and checks EIP-2718 bytes with this Keccak-256, in a microsecond or two, and a signature
-    /// recovery for each authorization.
-    ///
-    /// # Errors
-    /// The first rule that the transaction breaks.
-    pub fn decode(
-        raw: Bytes,
-        hash: B256,
-        chain: impl Into<SigningChain>,
-    ) -> Result<Self, PoolError> {
-        let (tx, chain) = (decode(&raw)?, chain.into());
-        match tx.chain_id() {
-            Some(have) if have != chain.id => {
-                return Err(PoolError::ChainId { have, want: chain.id });
-            }
-            None if !chain.or_any => return Err(PoolError::Unprotected),
-            _ => {}
-        }
-        let max_fee_per_gas = tx.max_fee_per_gas();
-        let max_priority_fee_per_gas = tx.priority_fee_or_price();
-        if max_priority_fee_per_gas > max_fee_per_gas {
-            return Err(PoolError::TipAboveMaxFee {
-                tip: max_priority_fee_per_gas,
-                max_fee: max_fee_per_gas,
-            });
-        }
-        if tx.nonce() == u64::MAX {
-            return Err(PoolError::NonceMax);
-        }
-        let (gas, needed) = (tx.gas_limit(), intrinsic_gas(&tx)?);
-        if gas < needed {
-            return Err(PoolError::IntrinsicGas { gas, needed });
-        }
-        let transaction = PooledTransaction {
-            hash,
-            raw,
-            summary: TransactionSummary {
-                sender: Address::ZERO,
-                nonce: tx.nonce(),
-                max_fee_per_gas,
-                max_priority_fee_per_gas,
-            },
-            gas_limit: gas,
-            intrinsic_gas: needed,
-            floor_gas: floor_gas(&tx),
-            authorities: authorities(&tx, chain)?,
-            hint: None,
-            is_copy: false,
-            // A 64-bit and a 128-bit number: only the sum can overflow.
-            cost: (U256::from(gas) * U256::from(max_fee_per_gas)).saturating_add(tx.value()),
-        };
-        Ok(Self { envelope: tx, transaction })
-    }
-
-    /// Its signature and what that is over.
-    #[must_use]
-    pub fn signed(&self) -> Signed {
-        Signed { digest: self.envelope.signature_hash(), signature: *self.envelope.signature() }
-    }
-
-    /// What [`signed`](Self::signed) says of each, in less time.
-    #[must_use]
-    pub fn all_signed(transactions: &[&Self]) -> Vec<Signed> {
-        let mut all = Vec::with_capacity(transactions.len());
-        hash_encoded(
-            transactions,
-            |one, out| match &one.envelope {
-                EthereumTxEnvelope::Legacy(it) => it.tx().encode_for_signing(out),
-                EthereumTxEnvelope::Eip2930(it) => it.tx().encode_for_signing(out),
-                EthereumTxEnvelope::Eip1559(it) => it.tx().encode_for_signing(out),
-                EthereumTxEnvelope::Eip4844(it) => it.tx().encode_for_signing(out),
-                EthereumTxEnvelope::Eip7702(it) => it.tx().encode_for_signing(out),
-            },
-            |one, _, digest| all.push(Signed { digest, signature: *one.envelope.signature() }),
-        );
-        all
-    }
-
-    /// The transaction of an account that is known to have signed it.
-    #[must_use]
-    pub fn by_sender(self, sender: Address) -> PooledTransaction {
-        let mut transaction = self.transaction;
-        transaction.summary.sender = sender;
-        transaction
-    }
-}
-
 /// Whether EIP-2718 bytes are of type 4, which delegates accounts (EIP-7702).
 #[must_use]
 pub fn is_set_code(raw: &[u8]) -> bool {
@@ -310,23 +203,4 @@ pub fn is_set_code(raw: &[u8]) -> bool {
 /// [`PoolError::SetCode`] before Prague.
 pub fn check_type(raw: &[u8], fork: Fork) -> Result<(), PoolError> {
     if is_set_code(raw) && fork < Fork::Prague { Err(PoolError::SetCode) } else { Ok(()) }
-}
-
-fn decode(raw: &Bytes) -> Result<EthereumTxEnvelope<TxEip4844>, PoolError> {
-    let first = *raw.first().ok_or(PoolError::Empty)?;
-    if raw.len() > MAX_TRANSACTION_BYTES {
-        return Err(PoolError::Oversized { size: raw.len(), limit: MAX_TRANSACTION_BYTES });
-    }
-    match first {
-        1 | 2 | TYPE_SET_CODE | RLP_LIST.. => {}
-        TYPE_BLOB => return Err(PoolError::Blob),
-        other => return Err(PoolError::UnknownType(other)),
-    }
-    let tx = EthereumTxEnvelope::<TxEip4844>::decode_2718_exact(raw)
-        .map_err(|error| PoolError::Malformed(error.to_string()))?;
-    // The hash of the bytes is the transaction's only if nobody could write it in another way.
-    if tx.encoded_2718() != raw.as_ref() {
-        return Err(PoolError::Malformed("not the canonical encoding".to_owned()));
-    }
-    Ok(tx)
 }

@@ -40,6 +40,8 @@ pub struct SequencerConfig {
     /// Whether each block that this node builds or votes for has a second of its own, which external
     /// execution clients insist on. For block times of at least a second.
     pub own_second: bool,
+    /// Whether this node sends and uses sender hints in transaction gossip.
+    pub sender_hints: bool,
 }
 
 impl SequencerConfig {
@@ -63,6 +65,7 @@ impl SequencerConfig {
             },
             forced_settling: Duration::from_secs(4),
             own_second: false,
+            sender_hints: false,
         }
     }
 

@@ -20,4 +20,6 @@ pub use chain::{
 pub use config::SequencerConfig;
 pub use error::SequencerError;
 pub use network::{Gossip, GossipPace, PeerDirectory};
+#[cfg(feature = "fuzzing")]
+pub use pool::fuzzing;
 pub use pool::{EvmAccounts, Ingress, Novelty, Refusal, SenderCache, Taken, TransactionPool};

@@ -5,7 +5,10 @@ use ande_primitives::MAX_TRANSACTION_BYTES;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::checker::{Checker, whole_millis};
+use super::{
+    checker::{Checker, whole_millis},
+    mode::Mode,
+};
 
 /// Memory of a pooled transaction beside its own bytes: its decoded form and its places in the
 /// pool's indices, rounded up.
@@ -28,6 +31,16 @@ pub struct RawPool {
     /// Transactions of each sender that leave a full pool after everybody's further ones, whatever these pay; at most
     /// `max_per_sender`.
     pub guaranteed_per_sender: usize,
+    /// Maximum gas limit of a transaction from a client or peer, in every fork. Nothing can interrupt a running
+    /// transaction, so raise it only if you trust all senders. From Osaka on the protocol allows 16777216 at most.
+    /// Blocks and forced transactions are exempt.
+    pub max_transaction_gas: u64,
+    /// Maximum number of EIP-7702 authorizations in a transaction from a client or peer. Each costs a signature
+    /// recovery. Blocks and forced transactions are exempt.
+    pub max_authorizations: usize,
+    /// Whether transaction gossip carries sender hints, which save CPU time in bursts but rely on unaudited
+    /// cryptography to verify a peer's claim about a sender. When absent: off in mode `contract`, on in the other modes.
+    pub sender_hints: Option<bool>,
     /// Lowest tip per gas, wei.
     pub min_tip: u64,
     /// Rise of fee and tip that a replacement needs, percent.
@@ -48,11 +61,21 @@ impl Default for RawPool {
             max_per_sender: limits.max_per_sender,
             max_queued_per_sender: limits.max_queued_per_sender,
             guaranteed_per_sender: limits.guaranteed_per_sender,
+            max_transaction_gas: limits.max_transaction_gas,
+            max_authorizations: limits.max_authorizations,
+            sender_hints: None,
             min_tip: 0,
             price_bump_percent: limits.price_bump_percent,
             gapped_until_percent: limits.gapped_until_percent,
             lifetime_ms: whole_millis(limits.lifetime),
         }
+    }
+}
+
+impl RawPool {
+    /// Hints are on by default only where one operator runs all nodes.
+    pub(super) fn sender_hints(&self, mode: Mode) -> bool {
+        self.sender_hints.unwrap_or(mode != Mode::Contract)
     }
 }
 
@@ -90,12 +113,20 @@ impl Checker {
         }
         self.within("pool.price_bump_percent", raw.price_bump_percent.into(), 0, 100);
         self.within("pool.gapped_until_percent", raw.gapped_until_percent.into(), 1, 100);
+        self.within("pool.max_transaction_gas", raw.max_transaction_gas, 21_000, 100_000_000_000);
         PoolLimits {
             max_transactions,
             max_bytes,
             max_per_sender,
             max_queued_per_sender: raw.max_queued_per_sender,
             guaranteed_per_sender: raw.guaranteed_per_sender,
+            max_transaction_gas: raw.max_transaction_gas,
+            max_authorizations: self.count(
+                "pool.max_authorizations",
+                raw.max_authorizations,
+                0,
+                5_000,
+            ),
             min_tip: raw.min_tip.into(),
             price_bump_percent: raw.price_bump_percent,
             gapped_until_percent: raw.gapped_until_percent,
@@ -125,6 +156,7 @@ mod tests {
     fn every_limit_has_its_key() {
         let text = "max_transactions = 100\nmax_bytes = 200000\nmax_per_sender = 30\n\
                     max_queued_per_sender = 0\nguaranteed_per_sender = 4\nmin_tip = 7\n\
+                    max_transaction_gas = 50000000\nmax_authorizations = 5\n\
                     price_bump_percent = 12\ngapped_until_percent = 50\nlifetime_ms = 60000";
         let expected = PoolLimits {
             max_transactions: 100,
@@ -132,6 +164,8 @@ mod tests {
             max_per_sender: 30,
             max_queued_per_sender: 0,
             guaranteed_per_sender: 4,
+            max_transaction_gas: 50_000_000,
+            max_authorizations: 5,
             min_tip: 7,
             price_bump_percent: 12,
             gapped_until_percent: 50,
@@ -139,6 +173,15 @@ mod tests {
             block_gas_limit: PoolLimits::default().block_gas_limit,
         };
         assert_eq!(check(text, None), Ok(expected));
+    }
+
+    #[test]
+    fn sender_hints_are_off_by_default_only_in_mode_contract() {
+        let hints = |text, mode| toml::from_str::<RawPool>(text).unwrap().sender_hints(mode);
+        assert!(!hints("", Mode::Contract) && hints("sender_hints = true", Mode::Contract));
+        for mode in [Mode::Single, Mode::Rotating, Mode::Health, Mode::Raft] {
+            assert!(hints("", mode) && !hints("sender_hints = false", mode), "{mode:?}");
+        }
     }
 
     #[test]

@@ -48,7 +48,8 @@ pub(super) async fn open(
     let sequencer = sequencer_config(config, &genesis);
     let senders = Arc::new(SenderCache::new());
     let client = execution::client(config, keys.client.clone())?;
-    let execution = execution::open(genesis, client, config, store, senders.clone()).await?;
+    let for_blocks = store.clone().for_consensus();
+    let execution = execution::open(genesis, client, config, &for_blocks, senders.clone()).await?;
     let limits = PoolLimits { block_gas_limit: execution.gas_limit, ..config.pool.clone() };
     let pool = Arc::new(
         TransactionPool::open(
@@ -120,6 +121,7 @@ fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
         fee_recipient: config.fee_recipient,
         // Some node of the cluster may have an external execution client.
         own_second: config.chain.block_time >= MIN_CLIENT_BLOCK_TIME,
+        sender_hints: config.sender_hints,
         forced_settling: forced_watch::settling(&config.l1),
         ..SequencerConfig::new(config.chain.l2_chain_id)
     }

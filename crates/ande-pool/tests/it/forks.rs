@@ -8,7 +8,7 @@ use ande_pool::{PoolError, PoolLimits, PooledTransaction, SigningChain};
 
 use crate::{
     state::pool,
-    transactions::{CHAIN_ID, Spec, dynamic, insert, key, raw, recover, sign},
+    transactions::{self, CHAIN_ID, Spec, dynamic, insert, key, raw, recover, sign},
 };
 
 /// Of `sender`, with an authorization of each account for a chain. Has gas for two.
@@ -34,7 +34,8 @@ fn delegating(sender: u8, account: u8) -> PooledTransaction {
 
 #[test]
 fn each_fork_brings_its_rules_and_takes_out_what_breaks_them() {
-    let (mut pool, state) = pool(PoolLimits::default());
+    let (mut pool, state) =
+        pool(PoolLimits { max_transaction_gas: u64::MAX, ..PoolLimits::default() });
     let data = Spec { input: 100, ..Spec::new(1, 0, 1) }.signed();
     let large =
         recover(raw(TxEip1559 { gas_limit: (1 << 24) + 1, ..dynamic() }), CHAIN_ID).unwrap();
@@ -99,4 +100,33 @@ fn authorizations_are_paid_for_and_none_is_of_a_published_key() {
         let refused = recover(set_code(0, &[(1, id), (9, id)]), chain);
         assert_eq!(refused, Err(PoolError::Courier(public)));
     }
+}
+
+#[test]
+fn the_mempool_caps_gas_before_osaka_too() {
+    let with_gas =
+        |gas_limit| recover(raw(TxEip1559 { gas_limit, ..dynamic() }), CHAIN_ID).unwrap();
+    let (cap, gas) = (1 << 24, (1 << 24) + 1);
+    for fork in [Fork::Cancun, Fork::Prague, Fork::Osaka] {
+        let (mut pool, state) = pool(PoolLimits::default());
+        state.set_fork(fork);
+        let rejected = insert(&mut pool, with_gas(gas)).map(drop);
+        assert_eq!(rejected, Err(PoolError::GasCap { gas, cap }), "{fork}");
+        insert(&mut pool, with_gas(cap)).unwrap();
+    }
+    let mut without_execution = transactions::pool(PoolLimits::default());
+    insert(&mut without_execution, with_gas(gas)).unwrap();
+}
+
+#[test]
+fn the_authorization_limit_applies_to_new_transactions_but_not_to_the_journal() {
+    let (mut pool, state) = pool(PoolLimits { max_authorizations: 1, ..PoolLimits::default() });
+    state.set_fork(Fork::Prague);
+    let two = recover(set_code(1, &[(5, 0), (6, 0)]), CHAIN_ID).unwrap();
+    let error = insert(&mut pool, two.clone()).unwrap_err();
+    assert_eq!(error, PoolError::TooManyAuthorizations { count: 2, limit: 1 });
+    assert!(!error.is_malformed(), "a peer may have a higher limit");
+    insert(&mut pool, delegating(2, 3)).unwrap();
+    pool.restore(two, std::time::Duration::ZERO).unwrap();
+    assert!(pool.follow_fork().is_empty());
 }

@@ -110,8 +110,9 @@ pub fn recover(raw: Bytes, chain: impl Into<SigningChain>) -> Result<PooledTrans
     let hash = keccak256(&raw);
     let transaction = UnrecoveredTransaction::decode(raw, hash, chain)?;
     assert_eq!(UnrecoveredTransaction::all_signed(&[&transaction; 3]), [transaction.signed(); 3]);
-    let sender = transaction.signed().recover().ok_or(PoolError::InvalidSender)?;
-    Ok(transaction.by_sender(sender))
+    let recovered = transaction.clone().by_sender(transaction.signed().recover());
+    assert_eq!(recovered, transaction.recover_with_libsecp256k1());
+    recovered
 }
 
 /// Room that only the number of transactions limits.

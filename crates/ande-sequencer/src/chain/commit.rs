@@ -29,16 +29,23 @@ impl Chain {
             )));
         }
         // Before the execution, which then finds the senders.
-        let transactions =
-            self.parts.pool.look_up(&commit.block.transactions).await.map_err(AppError::Fatal)?;
+        let pool = &self.parts.pool;
+        let corrections = pool.corrections();
+        let mut transactions =
+            pool.look_up(&commit.block.transactions).await.map_err(AppError::Fatal)?;
         let payload = Payload::of_block(&commit.block);
         failpoint("commit-before-execute").await;
-        self.execute(&tip, header, &payload, None).await.map_err(|verdict| {
+        let execute = || self.execute(&tip, header, &payload, None);
+        self.with_verified_senders(&tip, &commit.block, execute).await.map_err(|verdict| {
             AppError::Fatal(format!(
                 "block {} is certified but does not execute here: {verdict:?}",
                 header.height
             ))
         })?;
+        if pool.corrections() != corrections {
+            transactions =
+                pool.look_up(&commit.block.transactions).await.map_err(AppError::Fatal)?;
+        }
         failpoint("commit-after-execute").await;
         self.parts.store.commit(commit).await.map_err(fatal("committing a block"))?;
         failpoint("commit-after-store").await;
@@ -59,7 +66,7 @@ impl Chain {
             unposted.forget(accepted);
         }
         let sets_code = commit.block.transactions.iter().any(|raw| is_set_code(raw));
-        self.parts.pool.committed(&transactions, sets_code);
+        pool.committed(&transactions, sets_code);
         failpoint("commit-after-pool").await;
         self.observe(&tip, commit, &payload);
         Ok(())

@@ -2,7 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use alloy_primitives::keccak256;
 use alloy_rlp::Encodable as _;
 use ande_consensus::{AppError, Verdict};
 use ande_execution::{COURIER_BYTES, COURIER_GAS, ForcedInput, Payload};
@@ -16,7 +15,6 @@ use ande_primitives::{
 use parking_lot::Mutex;
 
 use super::{Chain, pace::QUICK_GAS, unavailable};
-use crate::pool::{Arrived, Busy};
 
 /// How long blocks that leave out a due entry are refused at one position in the queue. Some honest
 /// proposer had its turn by then: if its block did not get through, too many validators do not know
@@ -239,9 +237,8 @@ impl Chain {
         fork: Fork,
     ) -> Result<ForcedPlan, String> {
         let pool = &self.parts.pool;
-        let arrived = entries.iter().map(|it| Arrived::new(keccak256(&it.raw), it.raw.clone()));
-        let recovered = pool.recovery.recover(arrived.collect()).await;
-        let recovered = recovered.map_err(|_: Busy| "signatures cannot be recovered now")?;
+        let raws = entries.iter().map(|entry| entry.raw.clone()).collect();
+        let recovered = pool.recover_exempt(raws).await?;
         let mut forced = ForcedPlan::default();
         for (entry, transaction) in entries.into_iter().zip(recovered) {
             let before = forced.clone();
@@ -309,7 +306,7 @@ pub(crate) fn count_included(outcomes: &[ForcedOutcome]) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use alloy_primitives::{Address, B256, Bytes};
+    use alloy_primitives::{Address, B256, Bytes, keccak256};
     use ande_pool::UnrecoveredTransaction;
     use proptest::prelude::*;
 
@@ -346,7 +343,8 @@ mod tests {
         };
         let raw: Bytes = TxEnvelope::from(tx.into_signed(signature)).encoded_2718().into();
         let hash = keccak256(&raw);
-        UnrecoveredTransaction::decode(raw, hash, 1).unwrap().by_sender(Address::ZERO)
+        let unrecovered = UnrecoveredTransaction::decode(raw, hash, 1).unwrap();
+        unrecovered.by_sender(Some(Address::ZERO)).unwrap()
     }
 
     #[test]

@@ -114,6 +114,7 @@ impl Chain {
     /// # Errors
     /// [`SequencerError`] when database and executor cannot be brought together.
     pub async fn open(parts: ChainParts) -> Result<Self, SequencerError> {
+        let parts = ChainParts { store: parts.store.for_consensus(), ..parts };
         let tip = startup::catch_up(&parts.store, &*parts.executor).await?;
         parts.pool.caught_up();
         info!(height = tip.parent.height.0, hash = %tip.parent.hash, "chain opened");

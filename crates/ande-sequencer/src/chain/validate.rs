@@ -7,11 +7,11 @@ use ande_execution::{ExecutionError, ForcedInput, Payload, PayloadStatus};
 use ande_failpoint::{corrupts, failpoint};
 use ande_forks::Fork;
 use ande_pool::check_type;
-use ande_primitives::{Header, with_causes};
+use ande_primitives::{Block, Header, MAX_FORCED_PER_BATCH, with_causes};
 use ande_store::StoreError;
 
 use super::{
-    Chain, Ordering,
+    Chain, ChainParts, Ordering,
     candidate_rules::{check_candidate, check_time},
     forced_entries::check_outcomes,
     ordering::{base_fee, judge_order},
@@ -82,29 +82,64 @@ impl Chain {
             return Err(Verdict::Invalid("before Prague the beneficiary is the proposer".into()));
         }
         let included = check_outcomes(tip.forced, header, &payload).map_err(Verdict::Invalid)?;
-        let forced = match stage {
-            Stage::Candidate => Some(self.judge_forced(tip.forced, header, fork).await?),
-            Stage::Certified => None,
-        };
-        let transactions = self
-            .parts
-            .pool
-            .check_transactions(&candidate.block.transactions)
-            .await
-            .map_err(Verdict::Invalid)?;
-        if config.ordering == Ordering::TipDescending {
-            let base_fee =
-                base_fee(&payload).map_err(|error| Verdict::Invalid(error.to_string()))?;
-            judge_order(&transactions[included..], base_fee).map_err(Verdict::Invalid)?;
-        }
-        failpoint("validate-before-execute").await;
-        self.execute(&tip, header, &payload, forced).await?;
+        let check = || self.check_body(&tip, header, &payload, (fork, included), stage);
+        self.with_verified_senders(&tip, &candidate.block, check).await?;
         failpoint("validate-after-execute").await;
         self.store_candidate(candidate, stage)
             .await
             .map_err(|error| Verdict::Unknown(with_causes(&error)))?;
         failpoint("validate-after-store").await;
         Ok(())
+    }
+
+    /// The checks whose result depends on who signed the transactions. `included` counts the forced transactions at the
+    /// start of the block.
+    async fn check_body(
+        &self,
+        tip: &Tip,
+        header: &Header,
+        payload: &Payload,
+        (fork, included): (Fork, usize),
+        stage: Stage,
+    ) -> Result<(), Verdict> {
+        let forced = match stage {
+            Stage::Candidate => Some(self.judge_forced(tip.forced, header, fork).await?),
+            Stage::Certified => None,
+        };
+        let transactions = self.parts.pool.check_transactions(&payload.transactions).await;
+        let transactions = transactions.map_err(Verdict::Invalid)?;
+        if self.parts.config.ordering == Ordering::TipDescending {
+            let base_fee =
+                base_fee(payload).map_err(|error| Verdict::Invalid(error.to_string()))?;
+            judge_order(&transactions[included..], base_fee).map_err(Verdict::Invalid)?;
+        }
+        failpoint("validate-before-execute").await;
+        self.execute(tip, header, payload, forced).await
+    }
+
+    /// Runs `check`. If it finds the block invalid, recovers the senders of the block's transactions and of its forced
+    /// transactions with libsecp256k1, and runs `check` once more if any sender was wrong.
+    pub(super) async fn with_verified_senders<F: Future<Output = Result<(), Verdict>>>(
+        &self,
+        tip: &Tip,
+        block: &Block,
+        check: impl Fn() -> F,
+    ) -> Result<(), Verdict> {
+        let ChainParts { pool, store, .. } = &self.parts;
+        // The counter also shows corrections by the concurrent validation of a competing block.
+        let corrections = pool.corrections();
+        let verdict = check().await;
+        if !matches!(verdict, Err(Verdict::Invalid(_))) {
+            return verdict;
+        }
+        pool.recheck_senders(&block.transactions).await.map_err(Verdict::Unknown)?;
+        let from = tip.forced.up_to;
+        let count = block.header.forced_up_to.saturating_sub(from).min(MAX_FORCED_PER_BATCH);
+        let forced = store.forced(from, count as usize).await;
+        let forced = forced.map_err(|error| Verdict::Unknown(with_causes(&error)))?;
+        let forced = forced.into_iter().map(|entry| entry.raw).collect();
+        pool.recheck_senders(&forced).await.map_err(Verdict::Unknown)?;
+        if pool.corrections() == corrections { verdict } else { check().await }
     }
 
     /// Rivals do not keep a certified block out.

@@ -6,13 +6,14 @@ use ande_clock::TokenBucket;
 use ande_primitives::NodeId;
 use parking_lot::Mutex;
 
-/// Transactions of one peer per second on average: more than the recovery of signatures keeps up
-/// with on a small machine.
+/// Signature recoveries that one peer may cause per second on average: more than a small machine can do.
 const PER_SECOND: u32 = 20_000;
-/// Transactions of one peer at once before the average counts: what a pool holds.
+/// Recoveries that one peer may cause in a burst: enough to fill a mempool.
 const BURST: u32 = 40_000;
 /// Peers remembered before those that are full again are forgotten.
 const MAX_PEERS: usize = 1024;
+/// Cost of a new transaction: the recovery of its sender.
+const NEW: f64 = 1.0;
 /// Cost of a transaction that was here already.
 const DUPLICATE: f64 = 0.1;
 /// Cost of bytes that no honest node passes on.
@@ -32,7 +33,7 @@ pub(crate) enum Worth {
 impl Worth {
     const fn cost(self) -> f64 {
         match self {
-            Self::New => 1.0,
+            Self::New => NEW,
             Self::Duplicate => DUPLICATE,
             Self::Malformed => MALFORMED,
         }
@@ -44,20 +45,32 @@ impl Worth {
 pub(crate) struct PeerQuotas(Mutex<HashMap<NodeId, TokenBucket>>);
 
 impl PeerQuotas {
-    /// How many more a peer may bring.
-    pub(crate) fn room(&self, peer: NodeId, now: Instant) -> usize {
+    /// Returns how many of `wanted` transactions the peer may submit, and charges them as new in advance. Concurrent
+    /// requests therefore cannot overdraw the quota.
+    pub(crate) fn reserve(&self, peer: NodeId, wanted: usize, now: Instant) -> usize {
         let mut peers = self.0.lock();
         if peers.len() > MAX_PEERS {
             peers.retain(|_, allowance| !allowance.is_full(now));
         }
-        let new = || TokenBucket::new(PER_SECOND, BURST, now);
-        // At least zero, at most the burst.
-        peers.entry(peer).or_insert_with(new).available(now) as usize
+        let allowance =
+            peers.entry(peer).or_insert_with(|| TokenBucket::new(PER_SECOND, BURST, now));
+        // The cast turns a debt into zero.
+        let granted = wanted.min(allowance.available(now) as usize);
+        allowance.charge(granted as f64 * NEW);
+        granted
     }
 
-    /// Charges a peer for what it brought.
-    pub(crate) fn charge(&self, peer: NodeId, brought: impl Iterator<Item = Worth>) {
-        let cost: f64 = brought.map(Worth::cost).sum();
+    /// Corrects the charge for reserved transactions once their outcome is known.
+    pub(crate) fn settle(&self, peer: NodeId, brought: impl Iterator<Item = Worth>) {
+        self.charge(peer, brought.map(|worth| worth.cost() - NEW).sum());
+    }
+
+    /// Charges the recovery of EIP-7702 authorizations.
+    pub(crate) fn charge_authorizations(&self, peer: NodeId, count: usize) {
+        self.charge(peer, count as f64 * NEW);
+    }
+
+    fn charge(&self, peer: NodeId, cost: f64) {
         if let Some(allowance) = self.0.lock().get_mut(&peer) {
             allowance.charge(cost);
         }
@@ -75,17 +88,23 @@ mod tests {
         let (quotas, start) = (PeerQuotas::default(), Instant::now());
         let (bad, good) = (NodeId([1; 32].into()), NodeId([2; 32].into()));
         let bring = |peer, worth| {
-            let allowed = quotas.room(peer, start) > 0;
-            if allowed {
-                quotas.charge(peer, std::iter::once(worth));
-            }
-            allowed
+            let granted = quotas.reserve(peer, 1, start);
+            quotas.settle(peer, std::iter::repeat_n(worth, granted));
+            granted == 1
         };
         assert_eq!((0..1_000).filter(|_| bring(bad, Worth::Malformed)).count(), 200);
         assert_eq!((0..50_000).filter(|_| bring(good, Worth::New)).count(), 40_000);
-        assert_eq!((quotas.room(bad, start), quotas.room(good, start)), (0, 0));
-        let later = start + Duration::from_millis(10);
-        assert_eq!((quotas.room(bad, later), quotas.room(good, later)), (200, 200));
-        assert!((0..10_000).all(|_| bring(NodeId([3; 32].into()), Worth::Duplicate)));
+        let left = |now| [bad, good].map(|peer| quotas.reserve(peer, usize::MAX, now));
+        assert_eq!(left(start), [0, 0]);
+        assert_eq!(left(start + Duration::from_millis(10)), [200, 200]);
+        assert!((0..50_000).all(|_| bring(NodeId([3; 32].into()), Worth::Duplicate)));
+    }
+
+    #[test]
+    fn unfinished_requests_and_authorizations_use_up_the_quota() {
+        let (quotas, now, peer) = (PeerQuotas::default(), Instant::now(), NodeId([1; 32].into()));
+        assert_eq!(quotas.reserve(peer, 500, now), 500);
+        quotas.charge_authorizations(peer, 32_000);
+        assert_eq!(quotas.reserve(peer, usize::MAX, now), 7_500);
     }
 }

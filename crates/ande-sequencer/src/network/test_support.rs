@@ -26,5 +26,6 @@ pub(crate) fn with_input(sender: u8, nonce: u64, bytes: usize) -> PooledTransact
     };
     let raw: Bytes = TxEnvelope::from(tx.into_signed(signature)).encoded_2718().into();
     let hash = keccak256(&raw);
-    UnrecoveredTransaction::decode(raw, hash, 1).unwrap().by_sender(Address::with_last_byte(sender))
+    let unrecovered = UnrecoveredTransaction::decode(raw, hash, 1).unwrap();
+    unrecovered.by_sender(Some(Address::with_last_byte(sender))).unwrap()
 }

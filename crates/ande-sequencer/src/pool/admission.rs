@@ -16,7 +16,10 @@ use ande_store::StoreError;
 use ande_telemetry::PoolRefusalLabels;
 use tracing::warn;
 
-use super::{Arrived, Held, TransactionPool, journaling::Journaling, signer_recovery::Busy};
+use super::{
+    Held, TransactionPool, journaling::Journaling, screening::Charge, signer_recovery::Busy,
+    signers::Arrived,
+};
 
 /// Transactions inserted under one hold of the lock.
 const CHUNK: usize = 64;
@@ -117,7 +120,8 @@ impl Held {
 impl TransactionPool {
     /// Checks transactions of clients, takes them and makes them durable; one outcome for each, in order.
     pub async fn take(&self, raws: Vec<Bytes>) -> Vec<Taken> {
-        self.take_from(Origin::Client, raws.into_iter().map(|raw| (raw, None)).collect()).await
+        let raws = raws.into_iter().map(|raw| (raw, None)).collect();
+        self.take_from(Origin::Client, raws, &|_| ()).await
     }
 
     /// What fits into no block would wait for ever.
@@ -134,6 +138,7 @@ impl TransactionPool {
         &self,
         origin: Origin,
         raws: Vec<(Bytes, Option<Hint>)>,
+        charge: Charge<'_>,
     ) -> Vec<Taken> {
         let mut outcomes = Vec::with_capacity(raws.len());
         let mut waiting = Vec::with_capacity(raws.len());
@@ -148,7 +153,7 @@ impl TransactionPool {
         }
         // What somebody else was bringing at the same time, without success, is tried again.
         while !waiting.is_empty() {
-            waiting = self.round(origin, waiting, &mut outcomes).await;
+            waiting = self.round(origin, waiting, charge, &mut outcomes).await;
         }
         if origin == Origin::Client {
             self.journal_known(&mut outcomes).await;
@@ -169,6 +174,7 @@ impl TransactionPool {
         &self,
         origin: Origin,
         waiting: Vec<Arrival>,
+        charge: Charge<'_>,
         outcomes: &mut [Taken],
     ) -> Vec<Arrival> {
         let mut fresh = Vec::with_capacity(waiting.len());
@@ -187,22 +193,25 @@ impl TransactionPool {
         let arrived = fresh
             .iter()
             .map(|it| Arrived { hint: it.hint, ..Arrived::new(it.hash, it.raw.clone()) });
-        let recovered = match self.recovery.recover(arrived.collect()).await {
+        let recovered = match self.screen(arrived.collect(), charge).await {
             Ok(recovered) => recovered,
             Err(busy) => {
                 refuse(&fresh, &busy.into(), outcomes);
                 return Vec::new();
             }
         };
-        let mut checked = Vec::with_capacity(fresh.len());
+        let (mut checked, mut refused) = (Vec::with_capacity(fresh.len()), Vec::new());
         for (arrival, recovered) in fresh.into_iter().zip(recovered) {
             match recovered {
                 Ok(copy) if origin == Origin::Peer => checked.push((arrival, copy.into_copy())),
                 Ok(transaction) => checked.push((arrival, transaction)),
-                Err(error) => outcomes[arrival.place] = Err(error.into()),
+                Err(error) if error.is_malformed() => outcomes[arrival.place] = Err(error.into()),
+                Err(error) => refused.push((arrival, error)),
             }
         }
-        let Placed { new, duplicates, refused, left, journaling } = self.insert(origin, checked);
+        let Placed { new, duplicates, refused: not_inserted, left, journaling } =
+            self.insert(origin, checked);
+        refused.extend(not_inserted);
         match self.journal_new(&new, journaling).await {
             Ok(()) => self.announce(new, left, outcomes),
             Err(error) => refuse(&new, &unwritten(&error), outcomes),

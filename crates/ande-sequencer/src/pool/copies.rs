@@ -10,7 +10,7 @@ use alloy_primitives::{B256, Bytes};
 use ande_store::StoreError;
 use tracing::debug;
 
-use super::{Novelty, Taken, TransactionPool, admission::Origin};
+use super::{Novelty, Taken, TransactionPool, admission::Origin, screening::Charge};
 use crate::network::hinted;
 
 /// A copy that is still in the pool after so long gets into the journal.
@@ -18,9 +18,16 @@ const JOURNAL_AFTER: Duration = Duration::from_secs(5);
 
 impl TransactionPool {
     /// Checks and takes transactions of a peer; one outcome for each, in order.
-    pub(super) async fn take_copies(self: &Arc<Self>, list: Vec<Bytes>) -> Vec<Taken> {
-        let taken =
-            self.take_from(Origin::Peer, list.into_iter().map(hinted::split).collect()).await;
+    pub(super) async fn take_copies(
+        self: &Arc<Self>,
+        list: Vec<Bytes>,
+        charge: Charge<'_>,
+    ) -> Vec<Taken> {
+        // A peer may send hints although this node does not ask for them.
+        let uses_hints = self.recovery.signers.uses_hints;
+        let list = list.into_iter().map(hinted::split);
+        let list = list.map(|(raw, hint)| (raw, hint.filter(|_| uses_hints)));
+        let taken = self.take_from(Origin::Peer, list.collect(), charge).await;
         let new = taken.iter().flatten().filter(|(_, novelty)| *novelty != Novelty::Known);
         let new: Vec<B256> = new.map(|(hash, _)| *hash).collect();
         if !new.is_empty() {

@@ -102,10 +102,11 @@ impl TransactionIngress for Ingress {
     async fn submit_from(&self, peer: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>> {
         let mut outcomes = Vec::with_capacity(raws.len());
         for chunk in raws.chunks(AT_ONCE) {
-            let allowed = &chunk[..chunk.len().min(self.quotas.room(peer, Instant::now()))];
-            let taken =
-                self.pool.take_copies(allowed.iter().cloned().map(Into::into).collect()).await;
-            self.quotas.charge(peer, taken.iter().map(worth));
+            let allowed = &chunk[..self.quotas.reserve(peer, chunk.len(), Instant::now())];
+            let list = allowed.iter().cloned().map(Into::into).collect();
+            let charge = |count| self.quotas.charge_authorizations(peer, count);
+            let taken = self.pool.take_copies(list, &charge).await;
+            self.quotas.settle(peer, taken.iter().map(worth));
             outcomes.extend(taken.into_iter().map(|taken| match taken {
                 Ok((hash, _)) => Ok(hash),
                 Err(Refusal::Node(reason)) => Err(SubmitError::Unavailable(reason)),

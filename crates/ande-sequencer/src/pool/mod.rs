@@ -7,22 +7,26 @@
 mod admission;
 mod copies;
 mod evm_accounts;
+#[cfg(feature = "fuzzing")]
+pub mod fuzzing;
 mod inclusion;
 mod ingress;
 mod journal_pruner;
 mod journaling;
 mod pool_maintenance;
+mod screening;
 mod sender_cache;
+mod sender_recheck;
 mod signer_recovery;
 mod signers;
 mod submit_queue;
 
 use std::{
-    sync::Arc,
+    sync::{Arc, atomic::AtomicU64},
     time::{Duration, Instant},
 };
 
-use alloy_primitives::{Address, B256, Bytes, keccak256, map::B256Map};
+use alloy_primitives::{Address, B256, Bytes, map::B256Map};
 use alloy_rlp::Encodable as _;
 use ande_consensus::{PoolStatus, PooledEntry};
 use ande_pool::{BlockRoom, InsertKind, Pool, PooledTransaction, TransactionSummary};
@@ -37,8 +41,7 @@ pub use admission::{Novelty, Refusal, Taken};
 pub use evm_accounts::EvmAccounts;
 pub use ingress::Ingress;
 pub use sender_cache::SenderCache;
-pub(crate) use signer_recovery::Busy;
-pub(crate) use signers::Arrived;
+pub(crate) use sender_recheck::recheck_simd;
 
 use crate::{
     SequencerConfig, SequencerError,
@@ -46,7 +49,7 @@ use crate::{
 };
 use journal_pruner::JournalPruner;
 use signer_recovery::SignerRecovery;
-use signers::LookedUp;
+use signers::{LookedUp, Recovered};
 
 /// Largest header of an RLP list below 16 MiB.
 const RLP_LIST_HEADER: usize = 4;
@@ -60,7 +63,9 @@ pub struct TransactionPool {
     held: Arc<Mutex<Held>>,
     store: Store,
     pruner: JournalPruner,
-    pub(crate) recovery: SignerRecovery,
+    recovery: SignerRecovery,
+    /// How often [`sender_recheck`] has corrected senders.
+    corrections: AtomicU64,
     metrics: Metrics,
     started: Instant,
     pub(crate) room: BlockRoom,
@@ -117,7 +122,8 @@ impl TransactionPool {
             pruner: JournalPruner::new(store.clone(), Arc::downgrade(&held)),
             held,
             store,
-            recovery: SignerRecovery::new(senders, config.signing_chain(), &metrics)?,
+            recovery: SignerRecovery::new(senders, config, &metrics)?,
+            corrections: AtomicU64::new(0),
             metrics,
             started: Instant::now(),
             room,
@@ -131,15 +137,12 @@ impl TransactionPool {
     /// Takes back what was acknowledged before the start.
     async fn refill(&self) -> Result<(), SequencerError> {
         let journal = self.store.journal_load().await?;
-        let pending: Vec<_> = journal.into_iter().map(|raw| (keccak256(&raw), raw)).collect();
         let mut gone = Vec::new();
-        for chunk in pending.chunks(REFILL) {
-            let recovered = self
-                .recovery
-                .recover(chunk.iter().map(|(hash, raw)| Arrived::new(*hash, raw.clone())).collect())
-                .await
-                .map_err(|_: Busy| SequencerError::Threads("they do not answer".into()))?;
-            for ((hash, raw), outcome) in chunk.iter().zip(recovered) {
+        for chunk in journal.chunks(REFILL) {
+            let chunk = Transactions::from(chunk.to_vec());
+            let recovered =
+                self.recover_exempt(chunk.clone()).await.map_err(SequencerError::Threads)?;
+            for ((hash, raw), outcome) in chunk.hashes().iter().zip(&chunk).zip(recovered) {
                 let restored = outcome.and_then(|transaction| {
                     // Blocks may have become smaller.
                     self.check_size(raw)?;
@@ -233,6 +236,20 @@ impl TransactionPool {
             })
         });
         looked.await.map_err(|error| error.to_string())
+    }
+
+    /// Fully checks transactions to which the mempool's policy does not apply: forced and journaled ones. Does not use
+    /// the queue or the threads of clients and peers.
+    pub(crate) async fn recover_exempt(
+        &self,
+        raws: Transactions,
+    ) -> Result<Vec<Recovered>, String> {
+        if raws.is_empty() {
+            return Ok(Vec::new());
+        }
+        let signers = self.recovery.signers.clone();
+        let recovered = tokio::task::spawn_blocking(move || signers.recover_exempt(&raws));
+        recovered.await.map_err(|error| error.to_string())
     }
 
     /// Checks that all transactions of a proposed block are well-formed and signed for this chain.

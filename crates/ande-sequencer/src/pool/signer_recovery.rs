@@ -1,24 +1,32 @@
-//! Signature recovery away from the threads that serve requests.
+//! Signature recovery for clients and peers, away from the threads that serve requests.
+//!
+//! The queue can be full and its threads run at low priority, so block building and validation must never use it.
 
 use std::{collections::VecDeque, sync::Arc};
 
 use ande_cores::Priority;
 use ande_ecdsa::AT_ONCE;
-use ande_pool::{PoolError, SigningChain, is_set_code};
 use ande_telemetry::Metrics;
 use parking_lot::{Condvar, Mutex};
 use tokio::sync::oneshot;
 
 use super::{
     SenderCache,
-    signers::{Arrived, Recovered, Signers},
+    signers::{Arrived, Found, Signers},
 };
-use crate::SequencerError;
+use crate::{SequencerConfig, SequencerError};
 
 /// Recoveries that may wait; more is more than a node can work off in the time a client waits.
 const MAX_WAITING: usize = 1 << 14;
 /// So many transactions with hints count as one without: the more are confirmed together, the less each takes.
 const HINTS_A_RECOVERY: usize = 8;
+/// Decoding and hashing this many bytes counts as one recovery.
+const BYTES_A_RECOVERY: usize = 4096;
+
+/// The work that a transaction causes, in recoveries.
+fn recoveries(arrived: &Arrived) -> usize {
+    arrived.authorizations.max(1) + arrived.raw.len() / BYTES_A_RECOVERY
+}
 
 /// Too much waits already.
 #[derive(Clone, Copy, Debug)]
@@ -27,7 +35,7 @@ pub(crate) struct Busy;
 /// A piece of a list of transactions, and who waits for it.
 struct Job {
     arrived: Vec<Arrived>,
-    reply: oneshot::Sender<Vec<Recovered>>,
+    reply: oneshot::Sender<Vec<Found>>,
     /// Its time, in recoveries.
     cost: usize,
     /// Its place in line.
@@ -42,27 +50,29 @@ struct Waiting {
     jobs: VecDeque<Job>,
     /// The place in line that was reached.
     reached: u64,
+    /// Sum of [`recoveries`] over all jobs.
+    load: usize,
     /// No more will come.
     is_closed: bool,
 }
 
 impl Waiting {
-    fn len(&self) -> usize {
-        self.jobs.iter().map(|job| job.arrived.len()).sum()
-    }
-
     /// Takes a list and returns where the outcomes of its pieces arrive, in order.
-    fn push(&mut self, mut list: Vec<Arrived>) -> Vec<oneshot::Receiver<Vec<Recovered>>> {
+    fn push(&mut self, list: Vec<Arrived>) -> Vec<oneshot::Receiver<Vec<Found>>> {
         let mut due = self.reached;
         let mut outcomes = Vec::with_capacity(list.len().div_ceil(AT_ONCE));
-        while !list.is_empty() {
-            let (mut length, mut hints) = (0, 0);
-            while length < list.len() && hints < AT_ONCE * HINTS_A_RECOVERY {
-                hints += if list[length].hint.is_some() { 1 } else { HINTS_A_RECOVERY };
-                length += 1;
+        let mut list = list.into_iter();
+        while list.len() > 0 {
+            let (mut arrived, mut hints) = (Vec::with_capacity(list.len().min(AT_ONCE)), 0);
+            while hints < AT_ONCE * HINTS_A_RECOVERY
+                && let Some(one) = list.next()
+            {
+                let saved = if one.hint.is_some() { HINTS_A_RECOVERY - 1 } else { 0 };
+                hints += recoveries(&one) * HINTS_A_RECOVERY - saved;
+                self.load += recoveries(&one);
+                arrived.push(one);
             }
-            let (rest, cost) = (list.split_off(length), hints.div_ceil(HINTS_A_RECOVERY));
-            let arrived = std::mem::replace(&mut list, rest);
+            let cost = hints.div_ceil(HINTS_A_RECOVERY);
             due += cost as u64;
             let place = self.jobs.partition_point(|job| job.due <= due);
             let (reply, outcome) = oneshot::channel();
@@ -82,6 +92,7 @@ impl Waiting {
         });
         let count = count.count();
         let jobs: Vec<Job> = self.jobs.drain(..count).collect();
+        self.load -= jobs.iter().flat_map(|job| &job.arrived).map(recoveries).sum::<usize>();
         self.reached = jobs.last().map_or(self.reached, |job| job.due);
         jobs
     }
@@ -119,11 +130,15 @@ impl Drop for SignerRecovery {
 impl SignerRecovery {
     pub(crate) fn new(
         cache: Arc<SenderCache>,
-        chain: SigningChain,
+        config: &SequencerConfig,
         metrics: &Metrics,
     ) -> Result<Self, SequencerError> {
-        let signers =
-            Arc::new(Signers { cache, chain, confirmed: metrics.gossip_confirmed.clone() });
+        let signers = Arc::new(Signers {
+            cache,
+            chain: config.signing_chain(),
+            uses_hints: config.sender_hints,
+            confirmed: metrics.gossip_confirmed.clone(),
+        });
         let threads = rayon::ThreadPoolBuilder::new()
             .thread_name(|index| format!("ande-recover-{index}"))
             .build()
@@ -136,17 +151,18 @@ impl SignerRecovery {
     }
 
     /// Decodes and checks transactions, in order.
-    pub(crate) async fn recover(&self, mut arrived: Vec<Arrived>) -> Result<Vec<Recovered>, Busy> {
+    pub(super) async fn recover(&self, mut arrived: Vec<Arrived>) -> Result<Vec<Found>, Busy> {
         self.signers.name_known(&mut arrived);
-        let chain = self.signers.chain;
-        // Who signed authorizations is not remembered.
-        if arrived.iter().all(|it| it.sender.is_some() && !is_set_code(&it.raw)) {
-            return Ok(without_courier(self.signers.find(arrived), chain));
+        // Small transactions with known senders are cheaper to decode here than to queue.
+        let is_cheap =
+            |it: &Arrived| it.sender.is_some() && it.authorizations == 0 && recoveries(it) == 1;
+        if arrived.iter().all(is_cheap) {
+            return Ok(self.signers.find(arrived));
         }
         let mut recovered = Vec::with_capacity(arrived.len());
         let pieces = {
             let mut waiting = self.queue.waiting.lock();
-            if waiting.len() >= MAX_WAITING {
+            if waiting.load >= MAX_WAITING {
                 return Err(Busy);
             }
             waiting.push(arrived)
@@ -157,19 +173,8 @@ impl SignerRecovery {
         for piece in pieces {
             recovered.extend(piece.await.map_err(|_| Busy)?);
         }
-        Ok(without_courier(recovered, chain))
+        Ok(recovered)
     }
-}
-
-/// Nobody may send or queue a transaction of the courier: blocks get those from the executor.
-fn without_courier(mut recovered: Vec<Recovered>, chain: SigningChain) -> Vec<Recovered> {
-    let Some(courier) = chain.courier else { return recovered };
-    for one in &mut recovered {
-        if one.as_ref().is_ok_and(|transaction| transaction.sender() == courier) {
-            *one = Err(PoolError::Courier(courier));
-        }
-    }
-    recovered
 }
 
 fn work_off(queue: &Queue, signers: &Signers) {
@@ -226,11 +231,11 @@ mod tests {
         assert_eq!(next(&mut waiting), [(1, AT_ONCE)]);
         assert_eq!(next(&mut waiting), [(2, AT_ONCE)]);
         let (_one, _another) = (waiting.push(list(3, 1)), waiting.push(list(4, 1)));
-        assert_eq!(waiting.len(), 2 * AT_ONCE + 3);
+        assert_eq!(waiting.load, 2 * AT_ONCE + 3);
         assert_eq!(next(&mut waiting), [(3, 1), (4, 1), (1, AT_ONCE)]);
         assert_eq!(next(&mut waiting), [(2, AT_ONCE)]);
         assert_eq!(next(&mut waiting), [(1, 1)]);
-        assert_eq!((next(&mut waiting), waiting.len()), (vec![], 0));
+        assert_eq!((next(&mut waiting), waiting.load), (vec![], 0));
     }
 
     #[test]
@@ -243,6 +248,20 @@ mod tests {
         assert_eq!(next(&mut waiting), [(2, AT_ONCE), (1, most)]);
     }
 
+    #[test]
+    fn authorizations_and_bytes_count_as_recoveries() {
+        let delegating = |it| Arrived { authorizations: AT_ONCE, ..it };
+        let large = |it| Arrived { raw: vec![0; (AT_ONCE - 1) * BYTES_A_RECOVERY].into(), ..it };
+        for expensive in [delegating, large] {
+            let mut waiting = Waiting::default();
+            waiting.push(list(1, 3).into_iter().map(expensive).collect());
+            assert_eq!(waiting.load, 3 * AT_ONCE);
+            assert_eq!(next(&mut waiting), [(1, 1)]);
+            waiting.push(list(2, 1));
+            assert_eq!(next(&mut waiting), [(2, 1), (1, 1)]);
+        }
+    }
+
     /// The sender that the cache is told is not the one that signed.
     #[test]
     fn a_signer_is_found_once_when_its_block_overtakes_the_list() {
@@ -252,17 +271,19 @@ mod tests {
         let mut answer = waiting.push(vec![arrived(&in_block), arrived(&new)]).remove(0);
         senders.put_all([(in_block.hash(), in_block.summary())].into_iter());
         let confirmed = Metrics::new().gossip_confirmed.clone();
-        work(waiting.next(), &Signers { cache: senders.clone(), chain: 1.into(), confirmed });
+        let (cache, chain) = (senders.clone(), 1.into());
+        work(waiting.next(), &Signers { cache, chain, uses_hints: false, confirmed });
         let remembered = senders.get_all([new.hash()].iter())[0].map(|it| it.sender);
         let answer = answer.try_recv().unwrap();
-        let found: Vec<_> = answer.iter().flatten().map(|it| Some(it.sender())).collect();
+        let found: Vec<_> =
+            answer.into_iter().flat_map(Found::finish).map(|it| Some(it.sender())).collect();
         assert_eq!(found, [Some(in_block.sender()), remembered]);
     }
 
     #[tokio::test]
     async fn the_threads_answer_all_pieces_and_end_with_their_owner() {
         let recovery =
-            SignerRecovery::new(Arc::new(SenderCache::new()), 1.into(), &Metrics::new()).unwrap();
+            SignerRecovery::new(Arc::default(), &SequencerConfig::new(1), &Metrics::new()).unwrap();
         let queue = Arc::downgrade(&recovery.queue);
         let used = async move {
             for length in [1, 5 * AT_ONCE + 1, 1] {

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address, B256, Bytes};
-use ande_ecdsa::{AT_ONCE, Hint, Signed, confirm_all, recover_with_hints};
+use ande_cores::on_all_cores;
+use ande_ecdsa::{AT_ONCE, Hint, LANES, Signed, confirm_all, recover_with_hints};
 use ande_pool::{
-    PoolError, PooledTransaction, SigningChain, TransactionSummary, UnrecoveredTransaction,
+    AdmissionPolicy, PoolError, PooledTransaction, SigningChain, TransactionSummary,
+    UnrecoveredTransaction,
 };
 use ande_primitives::Transactions;
 use ande_telemetry::Counter;
@@ -20,6 +22,7 @@ pub(crate) type LookedUp = (B256, Result<TransactionSummary, PoolError>);
 pub(crate) type Recovered = Result<PooledTransaction, PoolError>;
 
 /// A transaction that came in.
+#[derive(Clone)]
 pub(crate) struct Arrived {
     pub(super) hash: B256,
     pub(super) raw: Bytes,
@@ -27,11 +30,35 @@ pub(crate) struct Arrived {
     pub(super) hint: Option<Hint>,
     /// Who signed it, if that was found out before.
     pub(super) sender: Option<Address>,
+    /// Checked before any recovery. With a policy, the authorizations are left for a [second pass](super::screening).
+    pub(super) policy: Option<AdmissionPolicy>,
+    /// In the second pass, how many authorizations there are to recover.
+    pub(super) authorizations: usize,
 }
 
 impl Arrived {
     pub(crate) const fn new(hash: B256, raw: Bytes) -> Self {
-        Self { hash, raw, hint: None, sender: None }
+        Self { hash, raw, hint: None, sender: None, policy: None, authorizations: 0 }
+    }
+}
+
+/// The result of one pass over a transaction.
+// Nearly every value is the large variant, so boxing it would only add an allocation.
+#[allow(clippy::large_enum_variant)]
+pub(super) enum Found {
+    /// Nothing is left to recover.
+    Done(Recovered),
+    /// The sender is known. The authorizations have not been recovered.
+    SenderOnly(Box<UnrecoveredTransaction>, Address),
+}
+
+impl Found {
+    /// Recovers what is left, on this thread.
+    pub(super) fn finish(self) -> Recovered {
+        match self {
+            Self::Done(recovered) => recovered,
+            Self::SenderOnly(transaction, sender) => transaction.by_sender(Some(sender)),
+        }
     }
 }
 
@@ -39,6 +66,7 @@ impl Arrived {
 pub(super) struct Signers {
     pub(super) cache: Arc<SenderCache>,
     pub(super) chain: SigningChain,
+    pub(super) uses_hints: bool,
     pub(super) confirmed: Counter,
 }
 
@@ -61,7 +89,7 @@ impl Signers {
         let missing = missing.map(|((hash, raw), _)| Arrived::new(*hash, raw.clone()));
         let mut found = self.find_all(missing.collect()).into_iter();
         let looked = hashes.iter().zip(known).map(|(hash, known)| {
-            let found = || found.next().map(|found| Ok(found?.summary()));
+            let found = || found.next().map(|found| Ok(found.finish()?.summary()));
             (*hash, known.map(Ok).or_else(found).unwrap_or(Err(PoolError::InvalidSender)))
         });
         let looked: Vec<LookedUp> = looked.collect();
@@ -69,6 +97,28 @@ impl Signers {
             self.cache.put_block(transactions, summaries);
         }
         looked
+    }
+
+    /// Fully checks transactions that are exempt from the mempool's policy, on all cores.
+    pub(super) fn recover_exempt(&self, raws: &Transactions) -> Vec<Recovered> {
+        let pieces = raws.hashes().chunks(LANES).zip(raws.chunks(LANES));
+        let found = on_all_cores(pieces, |(hashes, raws)| {
+            let arrived = hashes.iter().zip(raws);
+            let mut arrived: Vec<_> =
+                arrived.map(|(hash, raw)| Arrived::new(*hash, raw.clone())).collect();
+            self.name_known(&mut arrived);
+            self.find(arrived)
+        });
+        found.into_iter().flatten().map(|found| self.not_of_courier(found.finish())).collect()
+    }
+
+    /// Rejects a transaction that the bridge system account signed. Only the executor may put one into a block.
+    pub(super) fn not_of_courier(&self, recovered: Recovered) -> Recovered {
+        let transaction = recovered?;
+        match self.chain.courier {
+            Some(courier) if transaction.sender() == courier => Err(PoolError::Courier(courier)),
+            _ => Ok(transaction),
+        }
     }
 
     /// Notes the senders that are remembered.
@@ -80,7 +130,7 @@ impl Signers {
     }
 
     /// As [`find_once`](Self::find_once) on all cores.
-    fn find_all(&self, arrived: Vec<Arrived>) -> Vec<Recovered> {
+    fn find_all(&self, arrived: Vec<Arrived>) -> Vec<Found> {
         if arrived.len() <= AT_ONCE {
             return self.find_once(arrived);
         }
@@ -89,29 +139,50 @@ impl Signers {
 
     /// As [`find`](Self::find), with a last look into the cache, which learns the signers at once: on a busy node
     /// transactions and their block are worked on side by side.
-    pub(super) fn find_once(&self, mut arrived: Vec<Arrived>) -> Vec<Recovered> {
+    ///
+    /// Block validation takes a cached transaction as valid, so only fully checked ones are cached.
+    pub(super) fn find_once(&self, mut arrived: Vec<Arrived>) -> Vec<Found> {
         self.name_known(&mut arrived);
-        let recovered = self.find(arrived);
-        self.cache.put_all(recovered.iter().flatten().map(|it| (it.hash(), it.summary())));
-        recovered
+        let found = self.find(arrived);
+        self.cache.put_all(found.iter().filter_map(|found| match found {
+            Found::Done(Ok(transaction)) => Some((transaction.hash(), transaction.summary())),
+            _ => None,
+        }));
+        found
     }
 
     /// One outcome for each, in order.
-    pub(super) fn find(&self, arrived: Vec<Arrived>) -> Vec<Recovered> {
-        let decode = |Arrived { hash, raw, hint, sender }| {
-            Ok((UnrecoveredTransaction::decode(raw, hash, self.chain)?, hint, sender))
+    pub(super) fn find(&self, arrived: Vec<Arrived>) -> Vec<Found> {
+        let decode = |arrived: Arrived| {
+            let transaction =
+                UnrecoveredTransaction::decode(arrived.raw.clone(), arrived.hash, self.chain)?;
+            if let Some(policy) = &arrived.policy {
+                transaction.check_policy(policy)?;
+            }
+            Ok((transaction, arrived))
         };
         let decoded: Vec<Result<_, PoolError>> = arrived.into_iter().map(decode).collect();
-        let unknown = decoded.iter().flatten().filter(|(.., sender)| sender.is_none());
-        let (unknown, hints): (Vec<_>, Vec<_>) = unknown.map(|(it, hint, _)| (it, *hint)).unzip();
+        let unknown = decoded.iter().flatten().filter(|(_, arrived)| arrived.sender.is_none());
+        let (unknown, hints): (Vec<_>, Vec<_>) =
+            unknown.map(|(transaction, arrived)| (transaction, arrived.hint)).unzip();
         let mut found = self
             .confirm_or_recover(&UnrecoveredTransaction::all_signed(&unknown), &hints)
             .into_iter();
         let named = decoded.into_iter().map(|decoded| {
-            let (transaction, _, sender) = decoded?;
-            let found = sender.map(|sender| (sender, None)).or_else(|| found.next().flatten());
-            let (sender, hint) = found.ok_or(PoolError::InvalidSender)?;
-            Ok(transaction.by_sender(sender).with_hint(hint))
+            let (transaction, arrived) = match decoded {
+                Ok(decoded) => decoded,
+                Err(error) => return Found::Done(Err(error)),
+            };
+            let known = arrived.sender.map(|sender| (sender, None));
+            let (sender, hint) = known.or_else(|| found.next().flatten()).unzip();
+            if arrived.policy.is_some() && transaction.authorizations() > 0 {
+                return match sender {
+                    Some(sender) => Found::SenderOnly(Box::new(transaction), sender),
+                    None => Found::Done(Err(PoolError::InvalidSender)),
+                };
+            }
+            let hint = hint.flatten().filter(|_| self.uses_hints);
+            Found::Done(transaction.by_sender(sender).map(|it| it.with_hint(hint)))
         });
         named.collect()
     }

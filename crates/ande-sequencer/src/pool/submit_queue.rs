@@ -7,17 +7,37 @@ use std::sync::{Arc, Weak};
 
 use alloy_primitives::{B256, Bytes};
 use ande_consensus::SubmitError;
+use ande_pool::is_set_code;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use super::{TransactionPool, admission::Taken};
 use crate::network::{Gossip, hinted};
 
-/// Transactions that may wait to be taken; their clients wait with them.
+/// Total [`weight`] of the transactions that may wait to be taken; their clients wait with them.
 const QUEUE: usize = 1024;
-/// Transactions from which on a list takes no more: the last one waits for all of them.
+/// The [`weight`] at which a list is full: its last transaction waits for all the others.
 const LONGEST: usize = 256;
 /// Lists taken at the same time, so that one can be in the journal while the next is recovered.
 const LISTS: usize = 4;
+/// Size of the shortest EIP-7702 authorization that costs a recovery.
+const MIN_AUTHORIZATION_BYTES: usize = 27;
+
+/// An upper bound on the recoveries for a transaction, known without decoding it, and capped at one full list.
+fn weight(raw: &Bytes) -> usize {
+    if is_set_code(raw) { (1 + raw.len() / MIN_AUTHORIZATION_BYTES).min(LONGEST) } else { 1 }
+}
+
+/// Takes the next transactions up to a weight of [`LONGEST`]. Returns them with their weight.
+fn next_list(raws: &mut impl Iterator<Item = Bytes>) -> (Vec<Bytes>, usize) {
+    let (mut list, mut total) = (Vec::new(), 0);
+    while total < LONGEST
+        && let Some(raw) = raws.next()
+    {
+        total += weight(&raw);
+        list.push(raw);
+    }
+    (list, total)
+}
 
 /// Transactions, and who wants to know what became of them.
 type Submission = (Vec<Bytes>, oneshot::Sender<Vec<Taken>>);
@@ -48,7 +68,7 @@ impl SubmitQueue {
         let count = raws.len();
         let mut outcomes = Vec::with_capacity(count);
         while raws.len() > 0
-            && let Some(taken) = self.submit_some(raws.by_ref().take(LONGEST).collect()).await
+            && let Some(taken) = self.submit_some(next_list(&mut raws)).await
         {
             outcomes.extend(taken.into_iter().map(|taken| Ok(taken?.0)));
         }
@@ -58,8 +78,8 @@ impl SubmitQueue {
         outcomes
     }
 
-    async fn submit_some(&self, raws: Vec<Bytes>) -> Option<Vec<Taken>> {
-        let places = self.places.clone().acquire_many_owned(raws.len() as u32).await.ok()?;
+    async fn submit_some(&self, (raws, weight): (Vec<Bytes>, usize)) -> Option<Vec<Taken>> {
+        let places = self.places.clone().acquire_many_owned(weight as u32).await.ok()?;
         let (reply, taken) = oneshot::channel();
         self.queue.send(((raws, reply), places)).ok()?;
         taken.await.ok()
@@ -74,12 +94,13 @@ async fn take_lists(
     let slots = Arc::new(Semaphore::new(LISTS));
     // First a free slot: while there is none, the next list grows.
     while let Ok(slot) = slots.clone().acquire_owned().await {
-        let Some((first, _)) = waiting.recv().await else { return };
-        let (mut length, mut list) = (first.0.len(), vec![first]);
+        let Some((first, places)) = waiting.recv().await else { return };
+        let (mut length, mut list) = (places.num_permits(), vec![first]);
+        drop(places);
         while length < LONGEST
-            && let Ok((next, _)) = waiting.try_recv()
+            && let Ok((next, places)) = waiting.try_recv()
         {
-            length += next.0.len();
+            length += places.num_permits();
             list.push(next);
         }
         let Some(pool) = pool.upgrade() else { return };
@@ -108,5 +129,20 @@ async fn take_list(pool: &TransactionPool, gossip: &Gossip, list: Vec<Submission
     for (count, reply) in replies {
         // The client may be gone.
         let _ = reply.send(taken.by_ref().take(count).collect());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_holds_fewer_transactions_when_they_may_have_authorizations() {
+        let taken = |kind: u8, bytes: usize| {
+            next_list(&mut std::iter::repeat(Bytes::from(vec![kind; bytes]))).0.len()
+        };
+        assert_eq!(taken(2, 63 * MIN_AUTHORIZATION_BYTES), LONGEST);
+        assert_eq!(taken(4, 63 * MIN_AUTHORIZATION_BYTES), LONGEST / 64);
+        assert_eq!(taken(4, 128 << 10), 1);
     }
 }

@@ -3,6 +3,7 @@
 use alloy_primitives::{Bytes, TxKind, U256, keccak256};
 use ande_consensus::{Application as _, SubmitError, Verdict};
 use ande_execution::{Attributes, Payload, SenderSource as _};
+use ande_pool::PoolLimits;
 use ande_primitives::{Block, Round};
 
 use crate::fixture::{
@@ -14,6 +15,10 @@ async fn refusal(node: &Node, raw: Bytes) -> String {
         Err(SubmitError::Rejected(reason)) => reason,
         other => panic!("{other:?}"),
     }
+}
+
+fn without_gas_cap() -> PoolLimits {
+    PoolLimits { max_transaction_gas: u64::MAX, ..PoolLimits::default() }
 }
 
 fn counts(node: &Node) -> (usize, usize) {
@@ -235,7 +240,7 @@ async fn what_the_execution_refuses_is_not_proposed_for_ever() {
 #[tokio::test(flavor = "multi_thread")]
 async fn transactions_that_do_not_fit_by_gas_wait() {
     let dir = tempfile::tempdir().unwrap();
-    let node = Node::evm_with_sets(dir.path()).await;
+    let node = Node::limited_with_sets(dir.path(), without_gas_cap()).await;
     // Each asks for two thirds of a block and is allowed to; all are kept.
     let greedy: Vec<Bytes> = (0..3)
         .map(|who| {
@@ -293,7 +298,7 @@ async fn many_senders_with_any_tips_are_all_served_and_every_block_is_accepted()
 #[tokio::test(flavor = "multi_thread")]
 async fn later_rounds_leave_out_what_may_take_long() {
     let dir = tempfile::tempdir().unwrap();
-    let node = Node::evm_with_sets(dir.path()).await;
+    let node = Node::limited_with_sets(dir.path(), without_gas_cap()).await;
     let (giant, small) = (wallet(0).raw(|tx| tx.gas_limit = 20_000_000), wallet(1).tip(0, 1));
     for raw in [giant, wallet(0).tip(1, 1), small.clone()] {
         node.pool.admit(raw).await.unwrap();
@@ -311,7 +316,7 @@ async fn later_rounds_leave_out_what_may_take_long() {
 #[tokio::test(flavor = "multi_thread")]
 async fn large_transactions_that_never_get_their_gas_keep_nobody_out() {
     let dir = tempfile::tempdir().unwrap();
-    let node = Node::evm_with_sets(dir.path()).await;
+    let node = Node::limited_with_sets(dir.path(), without_gas_cap()).await;
     let large = |who, nonce, gas_limit, tip: u128| {
         wallet(who).raw(|tx| {
             (tx.nonce, tx.gas_limit, tx.max_priority_fee_per_gas) = (nonce, gas_limit, tip * GWEI);

@@ -8,7 +8,10 @@ use std::{
 
 use alloy::{
     consensus::{SignableTransaction, Signed, TxEip1559, TxEip7702, TxEnvelope},
-    eips::{eip2718::Encodable2718 as _, eip7702::Authorization},
+    eips::{
+        eip2718::Encodable2718 as _,
+        eip7702::{Authorization, SignedAuthorization},
+    },
     signers::{SignerSync as _, local::PrivateKeySigner},
 };
 use alloy_primitives::{Address, B256, Bytes, Signature, TxKind, U256, keccak256};
@@ -21,7 +24,7 @@ use ande_execution::{
 use ande_forks::{Fork, ForkOutlook, ForkSchedule};
 use ande_l1::L1View;
 use ande_peer::{PeerClient, PeerTimeouts};
-use ande_pool::{AccountSource, Pool, PoolLimits, UnknownAccounts};
+use ande_pool::{AccountSource, Pool, PoolLimits, PooledTransaction, UnknownAccounts};
 use ande_primitives::{
     Block, Certificate, Commit, CommitSignature, Committee, Domain, Epoch, EpochSet, Era, Height,
     Member, NodeKey, QuorumFraction, Round, ScheduleMode, ScheduleRules, ValidatorKey,
@@ -93,6 +96,13 @@ impl Wallet {
         TxEnvelope::from(tx.into_signed(signature)).encoded_2718().into()
     }
 
+    /// Its authorization for every chain, at nonce 0.
+    pub fn authorization(&self) -> SignedAuthorization {
+        let it = Authorization { chain_id: U256::ZERO, address: Address::repeat_byte(3), nonce: 0 };
+        let signature = self.0.sign_hash_sync(&it.signature_hash()).unwrap();
+        it.into_signed(signature)
+    }
+
     /// Its first transaction on a chain, which delegates an account that has sent none.
     pub fn delegate(&self, account: &Self, chain_id: u64) -> Bytes {
         self.delegate_with(account, chain_id, 0, 2)
@@ -100,15 +110,13 @@ impl Wallet {
 
     /// The same with a nonce and a tip in gwei.
     pub fn delegate_with(&self, account: &Self, chain_id: u64, nonce: u64, tip: u128) -> Bytes {
-        let it = Authorization { chain_id: U256::ZERO, address: Address::repeat_byte(3), nonce: 0 };
-        let signature = account.0.sign_hash_sync(&it.signature_hash()).unwrap();
         self.sign(TxEip7702 {
             chain_id,
             nonce,
             gas_limit: 50_000,
             max_fee_per_gas: 100 * GWEI,
             max_priority_fee_per_gas: tip * GWEI,
-            authorization_list: vec![it.into_signed(signature)],
+            authorization_list: vec![account.authorization()],
             ..Default::default()
         })
     }
@@ -190,21 +198,26 @@ pub struct Node {
 impl Node {
     /// With the executor that executes nothing.
     pub async fn open(dir: &Path) -> Self {
-        Self::open_with(dir, false).await
+        Self::open_with(dir, |_| ()).await
     }
 
     /// The same for a chain whose blocks are a second or more apart.
     pub async fn slow_with_sets(dir: &Path) -> Self {
-        Self::open_with(dir, true).await.and_sets().await
+        Self::open_with(dir, |config| config.own_second = true).await.and_sets().await
     }
 
-    async fn open_with(dir: &Path, own_second: bool) -> Self {
+    /// The same for a node that sends and uses sender hints.
+    pub async fn with_hints(dir: &Path) -> Self {
+        Self::open_with(dir, |config| config.sender_hints = true).await.and_sets().await
+    }
+
+    async fn open_with(dir: &Path, change: fn(&mut SequencerConfig)) -> Self {
         let genesis = NoneGenesis::new(L2_CHAIN);
         let store = open_store(dir, genesis.hash()).await;
         let index = Arc::new(StoreIndex(store.clone()));
         let executor = Arc::new(NoneExecutor::new(genesis, index));
         let pool = Pool::new(PoolLimits::default(), Arc::new(UnknownAccounts));
-        Self::assemble(store, executor, pool, Arc::default(), own_second, None).await
+        Self::assemble(store, executor, pool, Arc::default(), change, None).await
     }
 
     pub async fn with_sets(dir: &Path) -> Self {
@@ -213,7 +226,7 @@ impl Node {
 
     /// With the embedded EVM.
     pub async fn open_evm(dir: &Path) -> Self {
-        Self::open_evm_with(dir, "", PoolLimits::default(), |evm| Arc::new(evm)).await
+        Self::open_evm_with(dir, "", PoolLimits::default(), None, |evm| Arc::new(evm)).await
     }
 
     /// With the embedded EVM inside of something, and a pool with these limits.
@@ -221,6 +234,7 @@ impl Node {
         dir: &Path,
         more_accounts: &str,
         limits: PoolLimits,
+        pooled: Option<PooledTransaction>,
         wrap: impl FnOnce(EmbeddedExecutor) -> Arc<dyn Executor>,
     ) -> Self {
         let genesis = evm_genesis(more_accounts);
@@ -231,9 +245,12 @@ impl Node {
         let reader = executor.reader();
         let accounts: Arc<dyn AccountSource> = Arc::new(EvmAccounts::new(reader.clone()));
         let limits = PoolLimits { block_gas_limit: reader.gas_limit(), ..limits };
-        let pool = Pool::new(limits, accounts);
+        let mut pool = Pool::new(limits, accounts);
+        if let Some(transaction) = pooled {
+            pool.insert(transaction, Duration::ZERO).unwrap();
+        }
         let executor = wrap(executor);
-        Self::assemble(store, executor, pool, senders, false, Some(reader)).await
+        Self::assemble(store, executor, pool, senders, |_| (), Some(reader)).await
     }
 
     pub async fn evm_with_sets(dir: &Path) -> Self {
@@ -242,7 +259,13 @@ impl Node {
 
     /// With the embedded EVM and a pool with these limits.
     pub async fn limited_with_sets(dir: &Path, limits: PoolLimits) -> Self {
-        Self::open_evm_with(dir, "", limits, |evm| Arc::new(evm)).await.and_sets().await
+        Self::open_evm_with(dir, "", limits, None, |evm| Arc::new(evm)).await.and_sets().await
+    }
+
+    /// With the embedded EVM and a transaction that entered the mempool without a signature check.
+    pub async fn with_pooled(dir: &Path, pooled: PooledTransaction) -> Self {
+        let (limits, pooled) = (PoolLimits::default(), Some(pooled));
+        Self::open_evm_with(dir, "", limits, pooled, |evm| Arc::new(evm)).await.and_sets().await
     }
 
     /// With the gate in the genesis, and the embedded EVM inside of something.
@@ -254,7 +277,10 @@ impl Node {
         let accounts = link.accounts(AndeGate::DEPLOYED_BYTECODE.clone());
         let more =
             accounts.map(|(address, it)| format!(r#""{address}": {},"#, serde_json::json!(it)));
-        Self::open_evm_with(dir, &more.concat(), PoolLimits::default(), wrap).await.and_sets().await
+        Self::open_evm_with(dir, &more.concat(), PoolLimits::default(), None, wrap)
+            .await
+            .and_sets()
+            .await
     }
 
     async fn and_sets(self) -> Self {
@@ -269,17 +295,17 @@ impl Node {
         executor: Arc<dyn Executor>,
         pool: Pool,
         senders: Arc<SenderCache>,
-        own_second: bool,
+        change: fn(&mut SequencerConfig),
         evm: Option<EvmReader>,
     ) -> Self {
-        let config = SequencerConfig {
+        let mut config = SequencerConfig {
             heartbeat: Duration::from_secs(3600),
             ordering: if evm.is_some() { Ordering::TipDescending } else { Ordering::Arrival },
-            own_second,
             bridge: evm.as_ref().and_then(EvmReader::bridge).map(|link| link.bridge),
             fee_recipient: Some(TIPS),
             ..SequencerConfig::new(L2_CHAIN)
         };
+        change(&mut config);
         let metrics = Metrics::new();
         let pool =
             TransactionPool::open(pool, store.clone(), &config, senders.clone(), metrics.clone());

@@ -136,7 +136,7 @@ async fn transactions_of_one_sender_that_were_dealt_to_two_nodes_get_to_both() {
 #[tokio::test]
 async fn only_a_node_that_takes_hints_gets_them_and_both_find_the_same_signers() {
     let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
-    let nodes = [Node::with_sets(dirs[0].path()).await, Node::with_sets(dirs[1].path()).await];
+    let nodes = [Node::with_hints(dirs[0].path()).await, Node::with_hints(dirs[1].path()).await];
     let connected = connect_both(&nodes, [false, true]).await;
     for ((ingress, _), senders) in connected.iter().zip([0..120, 120..240]) {
         let submitted = signed(senders).into_iter().map(|(_, raw)| ingress.submit(raw.0));
@@ -153,11 +153,26 @@ async fn only_a_node_that_takes_hints_gets_them_and_both_find_the_same_signers()
     assert_eq!(has_confirmed, [false, Hint::is_supported()]);
 }
 
+/// Each node believes that the other takes hints, so the node with hints sends them.
+#[tokio::test]
+async fn a_node_with_hints_off_neither_sends_nor_uses_them_and_accepts_hinted_transactions() {
+    let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let nodes = [Node::with_sets(dirs[0].path()).await, Node::with_hints(dirs[1].path()).await];
+    let connected = connect_both(&nodes, [true; 2]).await;
+    for ((ingress, _), senders) in connected.iter().zip([0..120, 120..240]) {
+        let submitted = signed(senders).into_iter().map(|(_, raw)| ingress.submit(raw.0));
+        futures::future::try_join_all(submitted).await.unwrap();
+    }
+    wait_pending(&nodes, 240).await;
+    assert_eq!(nodes.each_ref().map(pooled), [signed(0..240), signed(0..240)]);
+    assert_eq!(nodes.map(|node| node.metrics.gossip_confirmed.get()), [0, 0]);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn no_hint_gives_a_transaction_to_another_sender() {
     let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
     for (dir, lies) in dirs.iter().zip([false, true]) {
-        let (node, all) = (Node::with_sets(dir.path()).await, signed(0..48));
+        let (node, all) = (Node::with_hints(dir.path()).await, signed(0..48));
         let decode =
             |raw: &Bytes| UnrecoveredTransaction::decode(raw.clone(), keccak256(raw), L2_CHAIN);
         let signatures: Vec<_> = all.iter().map(|(_, raw)| decode(raw).unwrap().signed()).collect();

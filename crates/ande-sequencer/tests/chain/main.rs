@@ -11,5 +11,7 @@ mod forks;
 mod full_pool;
 mod gossip;
 mod hostile;
+mod intake;
 mod lists;
 mod none;
+mod senders;
