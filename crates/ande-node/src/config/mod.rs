@@ -12,6 +12,7 @@ mod chain;
 mod checker;
 mod cluster;
 mod consensus;
+mod crypto;
 mod evm;
 mod execution_client;
 mod explain;
@@ -85,6 +86,8 @@ pub enum ConfigError {
 
 /// Loads and checks a configuration file with its overrides.
 ///
+/// Applies `crypto.simd = false` to the whole process, so that every command that reads the file obeys the setting.
+///
 /// # Errors
 /// [`ConfigError`] naming every problem that was found.
 pub fn load(file: &Path, overrides: &Overrides) -> Result<NodeConfig, ConfigError> {
@@ -99,6 +102,9 @@ fn load_with(
     let raw: RawConfig = layers::layers(file, theirs, overrides)?
         .extract()
         .map_err(|error| ConfigError::Parse(Box::new(error)))?;
+    if !raw.crypto.simd {
+        ande_simd::disable();
+    }
     let base = file.parent().filter(|parent| !parent.as_os_str().is_empty());
     let mut config =
         NodeConfig::check(raw, base.unwrap_or_else(|| Path::new(".")), memory::limit())?;

@@ -22,6 +22,7 @@ use super::{
     checker::{Checker, ConfigProblems},
     cluster::{ClusterConfig, RawCluster},
     consensus::{ConsensusTimeouts, RawConsensus},
+    crypto::RawCrypto,
     evm::RawEvm,
     execution_client::{ClientConfig, RawExecutionClient},
     follow::RawFollow,
@@ -36,9 +37,6 @@ use super::{
     shutdown::RawShutdown,
 };
 use crate::data_layer::{self, CelestiaConfig};
-
-/// Time between the deadlines of forced entries that were queued together: `ENTRY_PACE` of the contract.
-const FORCED_PACE: Duration = Duration::from_secs(5);
 
 /// The whole file.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -81,6 +79,8 @@ pub struct RawConfig {
     pub celestia: Option<RawCelestia>,
     /// Timers of the engine.
     pub consensus: RawConsensus,
+    /// Implementations of cryptography.
+    pub crypto: RawCrypto,
     /// Logging.
     pub log: RawLog,
     /// Shutdown.
@@ -107,6 +107,7 @@ impl Default for RawConfig {
             batcher: RawBatcher::default(),
             celestia: None,
             consensus: RawConsensus::default(),
+            crypto: RawCrypto::default(),
             log: RawLog::default(),
             shutdown: RawShutdown::default(),
         }
@@ -153,6 +154,8 @@ pub struct NodeConfig {
     pub ops_listen: SocketAddr,
     /// Limits of the pool, but for the gas of a block.
     pub pool: PoolLimits,
+    /// Whether transaction gossip carries sender hints.
+    pub sender_hints: bool,
     /// How batches are made and posted.
     pub batcher: BatcherConfig,
     /// Unposted bytes from which on blocks end where a batch is full.
@@ -194,13 +197,6 @@ impl NodeConfig {
         let is_near = mode != Mode::Contract && raw.execution_client.is_none();
         let timeouts = c.consensus(&raw.consensus, chain.block_time, is_near);
         let settles = mode == Mode::Contract || raw.l1.is_given();
-        if settles && chain.block_time > FORCED_PACE {
-            c.remarks.push(format!(
-                "chain.block_time_ms is above {}: a block may have room for one forced transaction only, so \
-                 strangers can queue them faster than the contract wants them posted",
-                FORCED_PACE.as_millis()
-            ));
-        }
         let beacon_urls = c.urls("l1.beacon_urls", &raw.l1.beacon_urls);
         let first_height = raw.l1.first_height;
         let l1 = c.l1(raw.l1, settles);
@@ -240,6 +236,7 @@ impl NodeConfig {
             rpc: c.rpc(&raw.rpc, raw.pool.min_tip.into()),
             ops_listen: c.listen("ops.listen", &raw.ops.listen),
             pool: c.pool(&raw.pool),
+            sender_hints: raw.pool.sender_hints(mode),
             batcher,
             fill_from_bytes: raw.batcher.fill_from_bytes,
             max_unposted_bytes: c.max_unposted_bytes(&raw.batcher),
@@ -370,16 +367,6 @@ pub(super) mod tests {
         assert_eq!(config.l1.finality, Finality::Depth(2));
         assert_eq!(config.p2p.advertise, "127.0.0.1:30303");
         assert!(config.execution_client.is_none());
-    }
-
-    #[test]
-    fn blocks_that_are_slower_than_the_forced_queue_are_remarked_on() {
-        for (block_time_ms, remarks) in [(5_000, 0), (5_001, 1)] {
-            let mut raw = usable();
-            raw.chain.block_time_ms = block_time_ms;
-            let config = NodeConfig::check(raw, Path::new("."), None).unwrap();
-            assert_eq!(config.remarks.len(), remarks, "{:?}", config.remarks);
-        }
     }
 
     #[test]

@@ -17,7 +17,7 @@ use ande_telemetry::{Metrics, ValidatorStatusLabels};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use super::{Node, chain::ChainServices};
+use super::{Node, chain::ChainServices, crypto};
 
 const INTERVAL: Duration = Duration::from_millis(500);
 
@@ -109,6 +109,7 @@ impl Observed {
         self.forced_queue().await;
         self.execution_client();
         self.machine();
+        crypto::export(metrics);
         metrics.uptime_ms.set(u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX));
     }
 
