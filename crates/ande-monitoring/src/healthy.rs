@@ -37,6 +37,8 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_execution_client_up", "", "0"),
     ("ande_execution_client_failures_total", "", "0"),
     ("ande_p2p_peers_count", "", "3"),
+    ("ande_p2p_bans_total", "", "0"),
+    ("ande_crypto_mismatches_total", "", "0"),
     ("ande_evm_transactions_total", "", "0+50"),
     ("ande_evm_txpool_pending", "", "5"),
     ("l2_batcher_queue_depth", "", "5"),

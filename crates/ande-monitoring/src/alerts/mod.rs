@@ -5,6 +5,7 @@ mod chain;
 mod edge;
 mod forks;
 mod nodes;
+mod security;
 mod settlement;
 
 use crate::Alert;
@@ -16,6 +17,7 @@ pub const ALERTS: &[(&str, &[Alert])] = &[
     ("forks", forks::ALERTS),
     ("settlement", settlement::ALERTS),
     ("bridge", bridge::ALERTS),
+    ("security", security::ALERTS),
     ("edge", edge::ALERTS),
 ];
 

@@ -151,6 +151,22 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     &[q("ande_p2p_peers_count{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
+                    "Rejected consensus messages",
+                    "ops",
+                    &[q(
+                        "sum by (reason) (rate(ande_p2p_rejected_messages_total{instance=~\"$instance\"}[$__rate_interval])) or vector(0)",
+                        "{{reason}}",
+                    )],
+                ),
+                lines(
+                    "Misbehaving peers disconnected in 10 minutes",
+                    "none",
+                    &[q(
+                        "increase(ande_p2p_bans_total{instance=~\"$instance\"}[10m])",
+                        "{{instance}}",
+                    )],
+                ),
+                lines(
                     "Traffic of the consensus network",
                     "Bps",
                     &[q(

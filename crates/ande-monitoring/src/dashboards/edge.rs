@@ -76,6 +76,14 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     &[q("ande_rpc_connections{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
+                    "Requests and connections rejected at a limit",
+                    "ops",
+                    &[q(
+                        "sum by (reason) (rate(ande_rpc_shed_total{instance=~\"$instance\"}[$__rate_interval])) or vector(0)",
+                        "{{reason}}",
+                    )],
+                ),
+                lines(
                     "Open subscriptions",
                     "none",
                     &[q(
