@@ -7,7 +7,7 @@ use ande_consensus::{EngineError, PeerAddress};
 use async_trait::async_trait;
 use malachitebft_app::spawn::{spawn_node_actor, spawn_sync_actor, spawn_wal_actor};
 use malachitebft_config::ConsensusConfig;
-use malachitebft_core_types::{SignedMessage, ThresholdParams, ValuePayload};
+use malachitebft_core_types::{CommitCertificate, SignedMessage, ThresholdParams, ValuePayload};
 use malachitebft_engine::{
     consensus::{Consensus, ConsensusParams, ConsensusRef},
     host::{HostMsg, HostRef},
@@ -21,10 +21,13 @@ use malachitebft_engine::{
     },
 };
 use malachitebft_metrics::{Metrics, SharedRegistry};
-use malachitebft_sync::PeerId;
+use malachitebft_sync::{PeerId, Response};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
 use tokio::{
-    sync::{mpsc, watch},
+    sync::{
+        mpsc::{self, error::TrySendError},
+        watch,
+    },
     task::JoinHandle,
     time::Instant,
 };
@@ -33,8 +36,8 @@ use tracing::warn;
 use crate::{
     codec::Codec,
     config::BftConfig,
-    context::{Address, Ctx, Height, Proposal, Vote},
-    network::Network,
+    context::{Address, BlockHash, Ctx, Height, Proposal, Vote},
+    network::{Network, Progress, QUEUED_PER_HEIGHT},
     signing::{EngineSigner, EngineVerifier, LoggedSigner},
     wire::ProposalPart,
 };
@@ -43,15 +46,25 @@ use crate::{
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 /// How often the log's lock is tried while its thread ends.
 const LOCK_POLL: Duration = Duration::from_millis(10);
+/// Capacity of the service's inbox for network events: several rounds of the largest validator set.
+const OBSERVED_CAPACITY: usize = 16 * ande_primitives::MAX_COMMITTEE;
 
-/// Something seen on the network, before the engine judges it.
+/// A network event that the service needs also while Malachite waits between heights. The network has verified all
+/// signatures except those of `Synced`.
 #[derive(Clone, Debug)]
 pub(crate) enum Observed {
-    Peer { peer: PeerId, connected: bool },
+    Peer {
+        peer: PeerId,
+        connected: bool,
+    },
     Vote(SignedMessage<Ctx, Vote>),
     Proposal(SignedMessage<Ctx, Proposal>),
-    Part(PeerId, ProposalPart),
+    Part(ProposalPart),
+    /// A quorum has prevoted for this block.
+    Polka(Height, BlockHash),
     Status(PeerId, Height),
+    /// The certificates of the blocks that a peer sent in response to a sync request.
+    Synced(Vec<CommitCertificate<Ctx>>),
 }
 
 /// Passes what it gets on to the service, in order.
@@ -78,13 +91,13 @@ impl Actor for Forward {
 }
 
 /// Sees all network events, also while the engine waits between heights.
-struct Watcher(EngineVerifier);
+struct Watcher;
 
 #[async_trait]
 impl Actor for Watcher {
     type Msg = NetworkEvent<Ctx>;
-    type State = mpsc::UnboundedSender<Observed>;
-    type Arguments = mpsc::UnboundedSender<Observed>;
+    type State = mpsc::Sender<Observed>;
+    type Arguments = mpsc::Sender<Observed>;
 
     async fn pre_start(
         &self,
@@ -103,26 +116,38 @@ impl Actor for Watcher {
         let observed = match event {
             NetworkEvent::PeerConnected(peer) => Observed::Peer { peer, connected: true },
             NetworkEvent::PeerDisconnected(peer) => Observed::Peer { peer, connected: false },
-            NetworkEvent::Vote(_, vote) => {
-                self.0.hear(vote.clone());
-                Observed::Vote(vote)
-            }
+            NetworkEvent::Vote(_, vote) => Observed::Vote(vote),
             NetworkEvent::Proposal(_, proposal) => Observed::Proposal(proposal),
-            NetworkEvent::ProposalPart(from, publisher, part) => match part.content {
-                StreamContent::Data(ProposalPart::Data(_)) | StreamContent::Fin => return Ok(()),
-                StreamContent::Data(part) => Observed::Part(publisher.unwrap_or(from), part),
+            NetworkEvent::ProposalPart(_, _, part) => match part.content {
+                // Streams reach the service through Malachite.
+                StreamContent::Data(ProposalPart::Init(_) | ProposalPart::Data(_))
+                | StreamContent::Fin => return Ok(()),
+                StreamContent::Data(part) => Observed::Part(part),
             },
+            NetworkEvent::PolkaCertificate(_, polka) => {
+                Observed::Polka(polka.height, polka.value_id)
+            }
+            NetworkEvent::SyncResponse(_, _, Some(Response::ValueResponse(response))) => {
+                let values = response.values.iter();
+                Observed::Synced(values.map(|it| it.certificate.trim_vote_extensions()).collect())
+            }
             NetworkEvent::Status(peer, status) => Observed::Status(peer, status.tip_height),
             _ => return Ok(()),
         };
-        inbox.send(observed).map_err(|_| "the service has stopped".into())
+        // Waiting for every event would only move the backlog into this actor's unbounded mailbox. A lost message costs
+        // a round at worst, but nothing would repair a lost change of a connection.
+        let is_closed = match observed {
+            Observed::Peer { .. } => inbox.send(observed).await.is_err(),
+            _ => matches!(inbox.try_send(observed), Err(TrySendError::Closed(_))),
+        };
+        if is_closed { Err("the service has stopped".into()) } else { Ok(()) }
     }
 }
 
 /// What the engine tells the service.
 pub(crate) struct Inboxes {
     pub host: mpsc::UnboundedReceiver<HostMsg<Ctx>>,
-    pub network: mpsc::UnboundedReceiver<Observed>,
+    pub network: mpsc::Receiver<Observed>,
 }
 
 /// The running actors.
@@ -148,6 +173,7 @@ pub(crate) struct Mailboxes {
 pub(crate) struct Parts {
     pub config: BftConfig,
     pub peers: watch::Receiver<Vec<PeerAddress>>,
+    pub progress: watch::Receiver<Option<Progress>>,
     pub identity: NetworkIdentity,
     pub address: Address,
     pub verifier: EngineVerifier,
@@ -220,11 +246,10 @@ async fn spawn(
     registry: &SharedRegistry,
     cells: &mut Vec<ActorCell>,
 ) -> Result<(Mailboxes, Inboxes), EngineError> {
-    let Parts { config, peers, identity, address, verifier, signer } = parts;
+    let Parts { config, peers, progress, identity, address, verifier, signer } = parts;
     let consensus_config = ConsensusConfig {
         value_payload: malachitebft_config::ValuePayload::ProposalAndParts,
-        // Two rounds of the largest set.
-        queue_per_height_capacity: 4 * ande_primitives::MAX_COMMITTEE,
+        queue_per_height_capacity: QUEUED_PER_HEIGHT,
         ..ConsensusConfig::default()
     };
     let sync_config = config.value_sync();
@@ -240,7 +265,8 @@ async fn spawn(
         })?;
     keep(wal.get_cell());
 
-    let network = Network::start(&config, &identity, peers, registry).await.map_err(|error| {
+    let network = Network::start(&config, &identity, peers, progress, verifier.clone(), registry);
+    let network = network.await.map_err(|error| {
         let listen = config.listen;
         EngineError::Start(format!("cannot start the network on {listen}: {error}"))
     })?;
@@ -251,9 +277,8 @@ async fn spawn(
         Actor::spawn(None, Forward(host_inbox), ()).await.map_err(start_error)?;
     keep(host.get_cell());
 
-    let (watch_inbox, observed) = mpsc::unbounded_channel();
-    let (watcher, _) =
-        Actor::spawn(None, Watcher(verifier.clone()), watch_inbox).await.map_err(start_error)?;
+    let (watch_inbox, observed) = mpsc::channel(OBSERVED_CAPACITY);
+    let (watcher, _) = Actor::spawn(None, Watcher, watch_inbox).await.map_err(start_error)?;
     keep(watcher.get_cell());
     network.cast(NetworkMsg::Subscribe(Box::new(watcher))).map_err(start_error)?;
 

@@ -4,6 +4,7 @@ use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
 use ande_consensus::{EngineError, Transfer};
 use ande_primitives::NodeKey;
+use ande_telemetry::Metrics;
 use malachitebft_config::ValueSyncConfig;
 use malachitebft_core_types::LinearTimeouts;
 
@@ -45,6 +46,8 @@ pub struct BftConfig {
     pub start_delay: Duration,
     /// Asks the engine to hand over its turn.
     pub transfer: Transfer,
+    /// Where the engine counts rejected messages and banned peers.
+    pub metrics: Metrics,
 }
 
 impl BftConfig {
@@ -73,6 +76,7 @@ impl BftConfig {
             vote_delta: vote_timeout / 2,
             start_delay: Duration::from_secs(2),
             transfer: Transfer::default(),
+            metrics: Metrics::new(),
         }
     }
 

@@ -21,6 +21,7 @@ use crate::{
     codec::Codec,
     context::Address,
     height_sets::HeightSets,
+    network::advertised_name,
     service::Service,
     signing::{EngineSigner, EngineVerifier},
 };
@@ -94,14 +95,16 @@ impl BftEngine {
         let proof = Codec.encode(&proof).map_err(|error| start(&error))?;
         let address = self.signer.address();
         let identity = NetworkIdentity::new_validator(
-            self.config.moniker.clone(),
+            advertised_name(&self.config.moniker),
             keypair(node_key).map_err(|error| start(&error))?,
             address.to_string(),
             proof,
         );
+        let progress = watch::Sender::new(None);
         let (actors, inboxes) = Actors::start(Parts {
             config: self.config.clone(),
             peers: self.peers.clone(),
+            progress: progress.subscribe(),
             identity,
             address: Address(address),
             verifier: verifier.clone(),
@@ -126,6 +129,7 @@ impl BftEngine {
             inboxes,
             faults: fault_reports,
             peers: self.peers.clone(),
+            progress,
             view: self.view.clone(),
         });
         Ok((service, actors))

@@ -1,6 +1,6 @@
 //! Evidence of contradictions, from the engine and from late messages.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
 use alloy_primitives::Address;
 use ande_consensus::{Evidence, SignedVote};
@@ -15,11 +15,8 @@ use crate::{
     signing::{chain_proposal, chain_vote},
 };
 
-/// Slots watched at once: votes of 32 heights of a large committee.
-const MAX_SLOTS: usize = 1 << 15;
-/// Contradicting votes kept per slot. More than two, so that an unsigned forgery that came first
-/// cannot hide a real contradiction.
-const MAX_PER_SLOT: usize = 4;
+/// Slots that are watched for one validator: those of two rounds at each of the kept heights.
+const SLOTS_PER_SIGNER: usize = 2 * 3 * (KEPT_HEIGHTS as usize + 1);
 
 fn signed(vote: ChainVote, signature: &EngineSignature) -> SignedVote {
     SignedVote { vote, signature: signature.main }
@@ -62,16 +59,16 @@ pub(crate) fn from_engine(
         .collect()
 }
 
-type Slot = (Height, Round, VoteKind, Address);
+/// Ordered by round first, so that a validator that signs votes for unreached rounds evicts only those votes.
+type Slot = (Round, Height, VoteKind);
 
-/// Finds contradictions that the engine does not see because one of the votes came when its
-/// height was closed.
+/// Finds equivocations that Malachite does not see because one of the votes arrived after its height was closed.
 ///
-/// Signatures are checked only when two votes of one slot differ, so watching costs a map entry
-/// per vote.
+/// The network has verified every vote that is watched here.
 #[derive(Debug, Default)]
 pub(crate) struct LateVotes {
-    slots: BTreeMap<Slot, Vec<SignedVote>>,
+    /// The first vote of each slot, or none once an equivocation in that slot has been reported.
+    signers: HashMap<Address, BTreeMap<Slot, Option<SignedVote>>>,
 }
 
 impl LateVotes {
@@ -106,31 +103,29 @@ impl LateVotes {
     ) -> Option<Evidence> {
         // Only members can be slashed, and only they may fill the map.
         height_sets.get(new.vote.height)?.committee.get(signer)?;
-        let slot = (new.vote.height, new.vote.round, new.vote.kind, signer);
-        if self.slots.len() >= MAX_SLOTS && !self.slots.contains_key(&slot) {
-            self.slots.pop_first();
+        let slots = self.signers.entry(signer).or_default();
+        let slot = (new.vote.round, new.vote.height, new.vote.kind);
+        let first = slots.entry(slot).or_insert(Some(new));
+        let conflict = first.filter(|first| first.vote != new.vote);
+        let evidence = conflict
+            .map(|first| Evidence { signer, first, second: new })
+            .filter(|evidence| evidence.is_proof(domain));
+        if evidence.is_some() {
+            *first = None;
         }
-        let known = self.slots.entry(slot).or_default();
-        if known.contains(&new) {
-            return None;
+        if slots.len() > SLOTS_PER_SIGNER {
+            slots.pop_last();
         }
-        if known.len() >= MAX_PER_SLOT {
-            known.retain(|it| it.signature.recover(domain.vote_digest(&it.vote)) == Ok(signer));
-        }
-        if known.len() >= MAX_PER_SLOT {
-            return None;
-        }
-        known.push(new);
-        known
-            .iter()
-            .map(|first| Evidence { signer, first: *first, second: new })
-            .find(|evidence| evidence.is_proof(domain))
+        evidence
     }
 
     /// Forgets heights too far below a height.
     pub(crate) fn prune(&mut self, current: Height) {
         let oldest = Height(current.0.saturating_sub(KEPT_HEIGHTS));
-        self.slots = self.slots.split_off(&(oldest, Round(0), VoteKind::Proposal, Address::ZERO));
+        self.signers.retain(|_, slots| {
+            slots.retain(|(_, height, _), _| *height >= oldest);
+            !slots.is_empty()
+        });
     }
 }
 
@@ -183,16 +178,25 @@ mod tests {
     }
 
     #[test]
-    fn forgeries_neither_accuse_nor_hide() {
+    fn a_slot_is_reported_once() {
         let mut late = LateVotes::default();
-        for hash in (3..).take(MAX_PER_SLOT) {
-            let mut forged = vote(1, 0, hash);
-            forged.signature = vote(2, 0, hash).signature;
-            assert!(watch(&mut late, &forged).is_none());
+        let reports = (1..9).filter_map(|hash| watch(&mut late, &vote(1, 0, hash)));
+        assert_eq!(reports.count(), 1);
+    }
+
+    #[test]
+    fn votes_for_unreached_rounds_hide_no_equivocation() {
+        let mut late = LateVotes::default();
+        for signer in [1, 2] {
+            assert!(watch(&mut late, &vote(signer, 0, 1)).is_none());
         }
-        assert!(watch(&mut late, &vote(1, 0, 1)).is_none());
-        let evidence = watch(&mut late, &vote(1, 0, 2)).unwrap();
-        assert!(evidence.is_proof(&domain()));
+        for round in (1..).take(SLOTS_PER_SIGNER + 1) {
+            assert!(watch(&mut late, &vote(1, round, 1)).is_none());
+        }
+        assert_eq!(late.signers[&key(1).address()].len(), SLOTS_PER_SIGNER);
+        for signer in [1, 2] {
+            assert!(watch(&mut late, &vote(signer, 0, 2)).is_some());
+        }
     }
 
     #[test]
@@ -202,12 +206,12 @@ mod tests {
         let mut far = vote(1, 0, 1);
         far.message.height = EngineHeight(8);
         assert!(watch(&mut late, &far).is_none());
-        assert!(late.slots.is_empty());
+        assert!(late.signers.is_empty());
         assert!(watch(&mut late, &vote(1, 0, 1)).is_none());
         late.prune(Height(7 + KEPT_HEIGHTS));
-        assert_eq!(late.slots.len(), 1);
+        assert_eq!(late.signers.len(), 1);
         late.prune(Height(8 + KEPT_HEIGHTS));
-        assert!(late.slots.is_empty());
+        assert!(late.signers.is_empty());
     }
 
     #[test]

@@ -16,11 +16,13 @@ use tracing::warn;
 use crate::{codec::Codec, context::Ctx, scheme::EngineSignature};
 
 /// Version and height.
-const HEADER: usize = 12;
+pub(crate) const HEADER: usize = 12;
 /// A flag, the length and a checksum.
 const ENTRY_HEADER: usize = 13;
 /// More than the entry of a vote has, and less than two.
 const VOTE_ENTRY: usize = 200;
+/// Malachite's tag of a timeout, the only kind of entry that does not state a length.
+const TIMEOUT_TAG: u8 = 2;
 
 pub(crate) fn log_path(dir: &Path) -> PathBuf {
     dir.join("engine.wal")
@@ -54,7 +56,10 @@ pub fn recover_log(
 }
 
 /// The height of a log, and where its entries end.
-fn usable(log: &[u8], last_vote: Option<(Height, Signature)>) -> Option<(Height, usize)> {
+pub(crate) fn usable(
+    log: &[u8],
+    last_vote: Option<(Height, Signature)>,
+) -> Option<(Height, usize)> {
     let height = Height(u64::from_be_bytes(*log.get(4..HEADER)?.first_chunk()?));
     let of_height = last_vote.filter(|(voted, _)| *voted == height);
     let mut lacking = of_height.map(|(_, signature)| EngineSignature::of_vote(signature));
@@ -80,7 +85,21 @@ fn entry_at(log: &[u8], place: usize) -> Option<&[u8]> {
     let length = u64::from_be_bytes(*header[1..].first_chunk()?);
     let entry = rest.get(..usize::try_from(length).ok()?)?;
     let is_whole = header[0] == 0 && header.ends_with(&crc32fast::hash(entry).to_be_bytes());
-    (is_whole && length > 0).then_some(entry)
+    (is_whole && is_well_formed(entry)).then_some(entry)
+}
+
+/// Whether Malachite can decode the entry without aborting. It allocates the length that an entry states before it reads
+/// the payload, and asserts that the round of a timeout fits 32 bits.
+pub(crate) fn is_well_formed(entry: &[u8]) -> bool {
+    match entry {
+        [TIMEOUT_TAG, _step, round @ ..] => {
+            round.try_into().is_ok_and(|round| i64::from_be_bytes(round) <= u32::MAX.into())
+        }
+        [_tag, rest @ ..] => rest
+            .split_first_chunk()
+            .is_some_and(|(length, payload)| u64::from_be_bytes(*length) == payload.len() as u64),
+        [] => false,
+    }
 }
 
 #[cfg(test)]

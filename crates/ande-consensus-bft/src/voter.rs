@@ -4,7 +4,7 @@ use std::{fmt, sync::Arc};
 
 use alloy_primitives::{Address as ChainAddress, B256};
 use ande_consensus::{ConsensusSigner, EngineError, StartHeight};
-use ande_primitives::{Domain, EpochSet};
+use ande_primitives::EpochSet;
 use bytes::Bytes;
 use malachitebft_codec::Codec as _;
 use malachitebft_core_consensus::{
@@ -31,7 +31,6 @@ use crate::{
 /// The state machine of the engine with its codec and its signatures. No round times out.
 pub struct Voter {
     start: StartHeight,
-    domain: Domain,
     shares: Collector,
     state: State<Ctx>,
     metrics: Metrics,
@@ -73,17 +72,16 @@ impl Voter {
             value_payload: ValuePayload::ProposalAndParts,
             enabled: true,
         };
-        let (domain, shares) =
-            (signer.domain().clone(), Collector::new(start.clone(), signer.address()));
+        let shares = Collector::new(start.clone(), signer.address());
         let effects = Effects {
-            verifier: EngineVerifier::new(domain.clone(), sets.clone()),
+            verifier: EngineVerifier::new(signer.domain().clone(), sets.clone()),
             signer: EngineSigner::new(signer, sets, mpsc::unbounded_channel().0),
             set: start.set.clone(),
             published: Vec::new(),
             has_decided: false,
         };
         let state = State::new(Ctx, height, set.clone(), params, 1, 1);
-        let mut voter = Self { start, domain, shares, state, metrics: Metrics::new(), effects };
+        let mut voter = Self { start, shares, state, metrics: Metrics::new(), effects };
         voter
             .process(Input::StartHeight(height, set, false, None, VoteExtensionPolicy::Disabled))
             .await?;
@@ -151,17 +149,9 @@ impl Voter {
     pub fn take_share(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
         let part = Codec.decode(Bytes::copy_from_slice(message)).map_err(stopped)?;
         let ProposalPart::Share(share) = part else { return Err(stopped("no share")) };
-        let taken = self.shares.take(&self.domain, &share, Way::Published).map_err(stopped)?;
+        let taken =
+            self.shares.take(&self.effects.verifier, &share, Way::Published).map_err(stopped)?;
         taken.enough.map(|enough| enough.join()).transpose().map_err(stopped)
-    }
-
-    /// Notes a message that the network has checked, and that waits to be [taken](Self::take_message).
-    pub fn hear(&self, message: &[u8]) {
-        if let Ok(SignedConsensusMsg::<Ctx>::Vote(vote)) =
-            Codec.decode(Bytes::copy_from_slice(message))
-        {
-            self.effects.verifier.hear(vote);
-        }
     }
 
     /// Takes a message of another voter; returns the messages for the others.

@@ -2,22 +2,15 @@
 
 use alloy_primitives::{Address, B256, U256};
 use alloy_rlp::Encodable as _;
-use ande_primitives::{Domain, Height, MAX_BLOCK_BYTES, Round, Signature, SignatureError};
+use ande_primitives::{Height, MAX_BLOCK_BYTES, Round, Signature};
 use bytes::Bytes;
 
-use crate::shares::Share;
+use crate::{shares::Share, signing::SignedPart};
 
 /// Bytes of a block in one part.
 pub(crate) const CHUNK_BYTES: usize = 128 << 10;
 /// Most data parts of one block.
 pub(crate) const MAX_CHUNKS: u64 = MAX_BLOCK_BYTES.div_ceil(CHUNK_BYTES) as u64;
-
-/// Tag of [`Init`] signatures under [`Domain::engine_digest`].
-const INIT_TAG: &str = "proposal-init";
-/// Tag of [`Wake`] signatures under [`Domain::engine_digest`].
-const WAKE_TAG: &str = "wake";
-/// Tag of [`Pass`] signatures under [`Domain::engine_digest`].
-const PASS_TAG: &str = "pass";
 
 /// First part of a stream: which block follows, and who streams it.
 ///
@@ -37,8 +30,15 @@ pub(crate) struct Init {
     pub signature: Signature,
 }
 
-impl Init {
-    /// The bytes the streamer signs under [`INIT_TAG`].
+impl SignedPart for Init {
+    const TAG: &str = "proposal-init";
+    // The block hash commits to the era, and a block of another era is dropped before it has any effect.
+    const IS_SAFE_TO_REPLAY: bool = true;
+
+    fn height(&self) -> Height {
+        self.height
+    }
+
     fn message(&self) -> Vec<u8> {
         let mut message = Vec::with_capacity(128);
         self.height.encode(&mut message);
@@ -50,14 +50,8 @@ impl Init {
         message
     }
 
-    /// What to pass to the signer.
-    pub(crate) fn signed_bytes(&self) -> (&'static str, Vec<u8>) {
-        (INIT_TAG, self.message())
-    }
-
-    /// Who signed.
-    pub(crate) fn streamer(&self, domain: &Domain) -> Result<Address, SignatureError> {
-        self.signature.recover(domain.engine_digest(INIT_TAG, &self.message()))
+    fn signature(&self) -> &Signature {
+        &self.signature
     }
 }
 
@@ -69,16 +63,19 @@ pub(crate) struct Wake {
     pub signature: Signature,
 }
 
-impl Wake {
-    /// What to pass to the signer.
-    pub(crate) fn signed_bytes(height: Height) -> (&'static str, Vec<u8>) {
-        (WAKE_TAG, U256::from(height.0).to_be_bytes::<32>().to_vec())
+impl SignedPart for Wake {
+    const TAG: &str = "wake";
+
+    fn height(&self) -> Height {
+        self.height
     }
 
-    /// Who signed.
-    pub(crate) fn caller(&self, domain: &Domain) -> Result<Address, SignatureError> {
-        let (tag, message) = Self::signed_bytes(self.height);
-        self.signature.recover(domain.engine_digest(tag, &message))
+    fn message(&self) -> Vec<u8> {
+        U256::from(self.height.0).to_be_bytes::<32>().to_vec()
+    }
+
+    fn signature(&self) -> &Signature {
+        &self.signature
     }
 }
 
@@ -91,19 +88,22 @@ pub(crate) struct Pass {
     pub signature: Signature,
 }
 
-impl Pass {
-    /// What to pass to the signer.
-    pub(crate) fn signed_bytes(height: Height, rounds: u32) -> (&'static str, Vec<u8>) {
-        let mut message = Vec::with_capacity(16);
-        height.encode(&mut message);
-        rounds.encode(&mut message);
-        (PASS_TAG, message)
+impl SignedPart for Pass {
+    const TAG: &str = "pass";
+
+    fn height(&self) -> Height {
+        self.height
     }
 
-    /// Who signed.
-    pub(crate) fn proposer(&self, domain: &Domain) -> Result<Address, SignatureError> {
-        let (tag, message) = Self::signed_bytes(self.height, self.rounds);
-        self.signature.recover(domain.engine_digest(tag, &message))
+    fn message(&self) -> Vec<u8> {
+        let mut message = Vec::with_capacity(16);
+        self.height.encode(&mut message);
+        self.rounds.encode(&mut message);
+        message
+    }
+
+    fn signature(&self) -> &Signature {
+        &self.signature
     }
 }
 

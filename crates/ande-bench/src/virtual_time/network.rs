@@ -23,10 +23,8 @@ use super::links::{Event, Happens, Links, Uplink};
 use crate::validators;
 
 const HASH: B256 = B256::repeat_byte(1);
-/// Bytes around a message: number, topic, framing and TCP.
-const ANONYMOUS_ENVELOPE: usize = 124;
-/// With publisher and signature.
-const SIGNED_ENVELOPE: usize = ANONYMOUS_ENVELOPE + 40 + 66;
+/// Bytes around a message: publisher, signature, sequence number, topic, framing and TCP.
+const ENVELOPE: usize = 230;
 
 /// What moves the clocks beside the links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,12 +64,11 @@ enum Kind {
 }
 
 impl Kind {
-    /// What the signature of a message's envelope covers, if it has one. Shares are handed over by HTTP, which signs their hash.
-    fn signed(self, bytes: &[u8]) -> Option<Cow<'_, [u8]>> {
+    /// What the signature of a message's envelope covers. Shares are handed over by HTTP, which signs their hash.
+    fn signed(self, bytes: &[u8]) -> Cow<'_, [u8]> {
         match self {
-            Self::Part => Some(bytes.into()),
-            Self::Handed => Some(body_hash(bytes).to_vec().into()),
-            Self::Share | Self::Consensus => None,
+            Self::Handed => body_hash(bytes).to_vec().into(),
+            Self::Part | Self::Share | Self::Consensus => bytes.into(),
         }
     }
 }
@@ -80,7 +77,7 @@ struct Message {
     kind: Kind,
     bytes: Vec<u8>,
     /// Of the envelope.
-    signature: Option<NodeSignature>,
+    signature: NodeSignature,
 }
 
 struct Validator {
@@ -89,9 +86,8 @@ struct Validator {
     idle_cores: usize,
     unchecked: VecDeque<usize>,
     is_engine_busy: bool,
-    /// Checked messages for the engine. It has heard of the first so many.
+    /// Checked messages for the engine.
     inbox: VecDeque<usize>,
-    heard: usize,
     streamed: Vec<u8>,
     decided_at: Option<Duration>,
 }
@@ -152,7 +148,6 @@ async fn start(count: usize, cores: usize, dir: &Path) -> Result<(Vec<Validator>
             unchecked: VecDeque::new(),
             is_engine_busy: false,
             inbox: VecDeque::new(),
-            heard: 0,
             streamed: Vec::new(),
             decided_at: None,
         });
@@ -180,9 +175,8 @@ impl Network {
         kind: Kind,
         bytes: Vec<u8>,
     ) {
-        let signature = kind.signed(&bytes).map(|signed| self.key.sign(&signed));
-        let envelope = if signature.is_some() { SIGNED_ENVELOPE } else { ANONYMOUS_ENVELOPE };
-        let (message, length) = (self.messages.len(), bytes.len() + envelope);
+        let signature = self.key.sign(&kind.signed(&bytes));
+        let (message, length) = (self.messages.len(), bytes.len() + ENVELOPE);
         self.messages.push(Message { kind, bytes, signature });
         match to {
             Some(to) => self.links.send(from, to, now(), message, length),
@@ -233,9 +227,7 @@ impl Network {
                 Happens::EngineStepEnds
             } else if let Some(message) = validator.unchecked.pop_front() {
                 let Message { kind, bytes, signature } = &self.messages[message];
-                if let Some((signed, signature)) = kind.signed(bytes).zip(signature.as_ref()) {
-                    self.key.id().verify(&signed, signature)?;
-                }
+                self.key.id().verify(&kind.signed(bytes), signature)?;
                 Happens::CheckEnds(message)
             } else {
                 break;
@@ -249,14 +241,7 @@ impl Network {
 
     /// Has a validator's engine take the next message.
     async fn take_next(&mut self, me: usize, now: &impl Fn() -> Duration) -> Result<()> {
-        let Validator { voter, inbox, heard, .. } = &mut self.all[me];
-        for message in inbox.iter().skip(*heard) {
-            if let Message { kind: Kind::Consensus, bytes, .. } = &self.messages[*message] {
-                voter.hear(bytes);
-            }
-        }
-        let message = inbox.pop_front().wrap_err("nothing waits")?;
-        *heard = inbox.len();
+        let message = self.all[me].inbox.pop_front().wrap_err("nothing waits")?;
         self.receive(me, message, now).await?;
         let Validator { voter, decided_at, .. } = &mut self.all[me];
         *decided_at = decided_at.or(voter.has_decided().then(now));

@@ -17,4 +17,3 @@ mod tests;
 pub(crate) struct Codec;
 
 pub(crate) use frame::CodecError;
-pub(crate) use stream::is_share;

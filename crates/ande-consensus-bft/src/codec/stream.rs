@@ -114,11 +114,6 @@ fn share(share: Share) -> Result<ProposalPart, CodecError> {
     Ok(ProposalPart::Share(Box::new(share)))
 }
 
-/// Whether a published part can be nothing but a share.
-pub(crate) fn is_share(bytes: &[u8]) -> bool {
-    unframe(bytes, MAX_PART_BYTES).is_ok_and(|(tag, _)| tag == Tag::StreamShare as u8)
-}
-
 #[derive(RlpEncodable, RlpDecodable)]
 struct Streamed<T: Encodable + Decodable> {
     stream: ChainBytes,

@@ -16,6 +16,8 @@ use malachitebft_network::{
     peer_scoring::{PERSISTENT_PEER_SCORE, VALIDATOR_SCORE},
 };
 
+use super::roster::Roster;
+
 /// The beginning of the names of all metrics of the network but the counts of peers.
 pub(super) const METRICS_PREFIX: &str = "malachitebft_network";
 
@@ -27,8 +29,6 @@ pub(super) struct Census {
     connections: HashMap<ConnectionId, (PeerId, bool)>,
     /// Of those that have said that they are of this chain. The engine takes these for connected.
     names: BTreeMap<PeerId, String>,
-    /// Of those that have proved their validator key.
-    pub keys: HashMap<PeerId, Vec<u8>>,
     pub validators: Vec<ValidatorInfo>,
     /// Peer id, listening address and consensus address of this node.
     own: [String; 3],
@@ -58,7 +58,6 @@ impl Census {
         Self {
             connections: HashMap::new(),
             names: BTreeMap::new(),
-            keys: HashMap::new(),
             validators: Vec::new(),
             own: [
                 identity.keypair.public().to_peer_id().to_string(),
@@ -80,7 +79,6 @@ impl Census {
                 self.connections.remove(&connection_id);
                 if num_established == 0 {
                     self.names.remove(&peer_id);
-                    self.keys.remove(&peer_id);
                 }
             }
             SwarmEvent::OutgoingConnectionError { .. } => {
@@ -92,15 +90,19 @@ impl Census {
     }
 
     /// A connected peer has said who it is. Tells whether that is news.
-    pub(super) fn identify(&mut self, peer: PeerId, agent: &str) -> bool {
-        let name = agent.strip_prefix("moniker=").unwrap_or("unknown");
+    pub(super) fn identify(&mut self, peer: PeerId, name: &str) -> bool {
         let is_new = self.names.insert(peer, name.to_owned()).is_none();
         self.counts.discovered.inc_by(is_new.into());
         is_new
     }
 
     /// Brings the metrics up to date.
-    pub(super) fn show(&mut self, gossip: &GossipsubBehaviour, topics: &ChannelNames) {
+    pub(super) fn show(
+        &mut self,
+        gossip: &GossipsubBehaviour,
+        topics: &ChannelNames,
+        roster: &Roster,
+    ) {
         let peers = |only_dialled: bool| -> HashSet<PeerId> {
             let connections =
                 self.connections.values().filter(|(_, dialled)| *dialled || !only_dialled);
@@ -123,10 +125,10 @@ impl Census {
             ])
         };
         let addresses: HashMap<_, _> =
-            self.validators.iter().map(|it| (&it.public_key, &*it.address)).collect();
+            self.validators.iter().map(|it| (&it.public_key[..], &*it.address)).collect();
         listed.show(self.names.keys().enumerate().filter_map(|(slot, peer)| {
             let (kind, address, score) =
-                match self.keys.get(peer).and_then(|key| addresses.get(key)) {
+                match roster.proven.get(peer).and_then(|key| addresses.get(key.as_slice())) {
                     Some(address) => ("validator", *address, VALIDATOR_SCORE),
                     None => ("persistent_peer", "none", PERSISTENT_PEER_SCORE),
                 };

@@ -10,10 +10,6 @@ use malachitebft_network::{
 use super::swarm::multiaddr;
 use crate::BftConfig;
 
-/// Nodes behind one address: several nodes of one machine or one translated network.
-const CONNECTIONS_PER_IP: usize = 1024;
-/// Connection slots in each direction; the committee limit with room for registered others.
-const CONNECTIONS: usize = 512;
 /// Twice the time in which peers tell each other what messages they have.
 const SLOW_BLOCKS: Duration = Duration::from_secs(2);
 
@@ -27,9 +23,8 @@ pub(super) fn config(engine: &BftConfig) -> Config {
         persistent_peers_only: true,
         discovery: DiscoveryConfig {
             enabled: false,
-            num_outbound_peers: CONNECTIONS,
-            num_inbound_peers: CONNECTIONS,
-            max_connections_per_ip: CONNECTIONS_PER_IP,
+            // `Slots` limits the connections.
+            max_connections_per_ip: usize::MAX,
             // A peer would wait half a minute after a restart.
             ip_throttle_duration: Duration::ZERO,
             ..DiscoveryConfig::default()
@@ -37,7 +32,8 @@ pub(super) fn config(engine: &BftConfig) -> Config {
         idle_connection_timeout: Duration::from_secs(15 * 60),
         pubsub_protocol: PubSubProtocol::GossipSub,
         gossipsub: mesh(engine.block_time),
-        pubsub_max_size: 4 << 20,
+        // A connection checks the signature of every envelope in an RPC before any rate limit applies.
+        pubsub_max_size: 256 << 10,
         // What the codec would refuse is not even buffered.
         pubsub_max_size_per_topic: PubSubMaxSizePerTopic {
             consensus: Some(4 << 10),

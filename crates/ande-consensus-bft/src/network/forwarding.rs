@@ -25,6 +25,11 @@ impl Received {
     pub(super) fn forward(&self, gossip: &mut GossipsubBehaviour) {
         gossip.report_message_validation_result(&self.id, &self.from, MessageAcceptance::Accept);
     }
+
+    /// Removes the message from gossipsub's cache without relaying it.
+    pub(super) fn discard(&self, gossip: &mut GossipsubBehaviour) {
+        gossip.report_message_validation_result(&self.id, &self.from, MessageAcceptance::Ignore);
+    }
 }
 
 /// The parts that wait, oldest first.

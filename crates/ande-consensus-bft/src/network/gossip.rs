@@ -38,12 +38,10 @@ pub(super) fn gossip(
     let mut settings = settings(config);
     settings
         .message_id_fn(move |message| ids.lock().id(hash(message), message.source, Instant::now()));
-    let signed = MessageAuthenticity::Signed(keys.clone());
-    join(config, Channel::consensus(), &settings, signed, registry)
+    join(config, &settings, keys, registry)
 }
 
-/// Those that the [anonymous](super::anonymous) one has too.
-pub(super) fn settings(config: &Config) -> ConfigBuilder {
+fn settings(config: &Config) -> ConfigBuilder {
     let (mesh, names, sizes) =
         (config.gossipsub, &config.channel_names, config.pubsub_max_size_per_topic);
     let mut settings = ConfigBuilder::default();
@@ -55,7 +53,7 @@ pub(super) fn settings(config: &Config) -> ConfigBuilder {
         .mesh_outbound_min(mesh.mesh_outbound_min)
         .iwant_followup_time(ANSWER)
         .flood_publish(mesh.enable_flood_publish)
-        // Nothing is passed on by itself: see `forwarding`.
+        // Gossipsub relays a message only after admission control has accepted it.
         .validate_messages();
     for (channel, size) in [
         (Channel::Consensus, sizes.consensus),
@@ -69,21 +67,22 @@ pub(super) fn settings(config: &Config) -> ConfigBuilder {
     settings
 }
 
-/// Gossipsub that knows only these channels.
-pub(super) fn join(
+/// Gossipsub that knows only the topics of consensus.
+fn join(
     config: &Config,
-    channels: &[Channel],
     settings: &ConfigBuilder,
-    authenticity: MessageAuthenticity,
+    keys: &Keypair,
     registry: &mut Registry,
 ) -> Result<GossipsubBehaviour, BoxError> {
-    let topics = channels.iter().map(|channel| channel.to_gossipsub_topic(&config.channel_names));
+    let topics = Channel::consensus()
+        .iter()
+        .map(|channel| channel.to_gossipsub_topic(&config.channel_names));
     let mut gossip = GossipsubBehaviour::new_with_subscription_filter(
-        authenticity,
+        MessageAuthenticity::Signed(keys.clone()),
         settings.build()?,
         WhitelistSubscriptionFilter(topics.clone().map(|topic| topic.hash()).collect()),
     )?;
-    // Scores that punish nobody. Without any, gossipsub waits for an answer for ever.
+    // Only the application score counts. Without scoring, gossipsub never stops waiting for a message that it requested.
     let scores = PeerScoreParams {
         ip_colocation_factor_weight: 0.0,
         behaviour_penalty_weight: 0.0,

@@ -1,15 +1,25 @@
 //! The validators' network: the protocols of the engine library, over connections that this module makes.
 //!
 //! The library's own loop speaks with a stranger until that says who it is, keeps dead connections, and gives up dialling.
-//! What goes over the wire is the same, also with our own settings of [`gossip`], until all peers take [`anonymous`] envelopes.
+//! The wire format is the same. In addition, this module limits [connections](slots) and their [rates](metered), and applies
+//! [admission control](admission) before Malachite sees a message or the node relays it.
 
-mod anonymous;
+mod admission;
+mod bans;
 mod census;
 mod config;
+#[cfg(feature = "test-support")]
+mod flooder;
 mod forwarding;
 mod gossip;
+mod inbound;
 mod key_proofs;
+mod message;
+mod metered;
 mod peers;
+mod rates;
+mod roster;
+mod slots;
 mod status_pace;
 mod swarm;
 #[cfg(test)]
@@ -27,7 +37,14 @@ use malachitebft_network::handle::Handle;
 use ractor::{Actor, ActorProcessingErr, SpawnErr};
 use tokio::sync::watch;
 
-use crate::{BftConfig, codec::Codec, context::Ctx};
+#[cfg(feature = "test-support")]
+pub use self::flooder::Flooder;
+use self::{admission::Admission, inbound::Policy, rates::Rates};
+pub(crate) use self::{
+    admission::{Progress, QUEUED_PER_HEIGHT},
+    roster::advertised_name,
+};
+use crate::{BftConfig, codec::Codec, context::Ctx, signing::EngineVerifier};
 
 /// Events that an actor may be behind before it loses some. With the library's 128 one round of a large set could do that.
 const EVENTS: usize = 16 * ande_primitives::MAX_COMMITTEE;
@@ -41,10 +58,15 @@ impl Network {
         engine: &BftConfig,
         identity: &NetworkIdentity,
         peers: watch::Receiver<Vec<PeerAddress>>,
+        progress: watch::Receiver<Option<Progress>>,
+        verifier: EngineVerifier,
         registry: &SharedRegistry,
     ) -> Result<NetworkRef<Ctx>, SpawnErr> {
-        let delay = config::forwarding_delay(engine);
-        let handle = traffic::start(config::config(engine), delay, identity, peers, registry)
+        let (rates, legacy) = (Rates { block_time: engine.block_time }, verifier.legacy.clone());
+        let admission = Box::new(Admission::new(verifier, rates));
+        let policy = Policy { admission, progress, legacy, rates, metrics: engine.metrics.clone() };
+        let (config, delay) = (config::config(engine), config::forwarding_delay(engine));
+        let handle = traffic::start(config, delay, identity, peers, policy, registry)
             .map_err(SpawnErr::StartupFailed)?;
         let network = Self(library::Network::new(Codec, tracing::Span::current()));
         Ok(Actor::spawn(None, network, handle).await?.0)

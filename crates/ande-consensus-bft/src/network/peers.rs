@@ -1,4 +1,4 @@
-//! Lets the listed peers in, and dials those without a connection.
+//! Lets the listed peers in unless they are banned, and dials those without a connection.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -18,7 +18,9 @@ use tokio::{
 use tracing::warn;
 
 use super::{
+    bans::Bans,
     key_proofs::KeyProofs,
+    roster::Roster,
     swarm::{Swarm, multiaddr},
 };
 use crate::address::{AddressError, host_and_port, peer_id};
@@ -51,6 +53,8 @@ pub(super) struct Peers {
     looked_up: HashSet<PeerId>,
     ticks: Interval,
     pub key_proofs: KeyProofs,
+    pub roster: Roster,
+    pub bans: Bans,
 }
 
 impl Peers {
@@ -65,6 +69,8 @@ impl Peers {
             looked_up: HashSet::new(),
             ticks,
             key_proofs: KeyProofs::default(),
+            roster: Roster::default(),
+            bans: Bans::default(),
         };
         peers.act(Due::NewList, swarm);
         peers
@@ -86,6 +92,11 @@ impl Peers {
                 self.look_up(swarm);
             }
             Due::Tick => {
+                for peer in self.bans.expire(Instant::now().into_std()) {
+                    if self.listed.contains_key(&peer) {
+                        swarm.behaviour_mut().listed.allow_peer(peer);
+                    }
+                }
                 self.look_up(swarm);
                 // They are dialled at the next tick, when both sides have seen the connections close.
                 for peer in self.key_proofs.tick() {
@@ -104,8 +115,10 @@ impl Peers {
         }
     }
 
-    pub(super) fn listed(&self) -> impl ExactSizeIterator<Item = &PeerId> {
-        self.listed.keys()
+    /// Closes the peer's connections and accepts no new ones for a while. Returns false if the peer is banned already.
+    pub(super) fn ban(&mut self, peer: PeerId, swarm: &mut Swarm) -> bool {
+        swarm.behaviour_mut().listed.disallow_peer(peer);
+        self.bans.ban(peer, Instant::now().into_std())
     }
 
     /// For the log.
@@ -121,7 +134,10 @@ impl Peers {
         let entry = |peer: &PeerAddress| {
             entry(peer).inspect_err(|error| warn!(node_id = %peer.node_id, %error, "peer left out"))
         };
-        let listed = self.list.borrow_and_update().iter().flat_map(entry).collect();
+        let list = self.list.borrow_and_update().clone();
+        let key = |peer: &PeerAddress| Some((peer_id(peer.node_id).ok()?.to_libp2p(), peer.signer));
+        self.roster.listed = list.iter().filter_map(key).collect();
+        let listed = list.iter().flat_map(entry).collect();
         let before = std::mem::replace(&mut self.listed, listed);
         self.listed.remove(swarm.local_peer_id());
         for (peer, old) in before {
@@ -132,14 +148,17 @@ impl Peers {
                 Some(_) => _ = swarm.disconnect_peer_id(peer),
             }
         }
-        for peer in self.listed.keys() {
+        for peer in self.listed.keys().filter(|peer| !self.bans.is_banned(peer)) {
             swarm.behaviour_mut().listed.allow_peer(*peer);
         }
     }
 
     fn look_up(&mut self, swarm: &Swarm) {
         for (&peer, listed) in &self.listed {
-            if !swarm.is_connected(&peer) && self.looked_up.insert(peer) {
+            if !swarm.is_connected(&peer)
+                && !self.bans.is_banned(&peer)
+                && self.looked_up.insert(peer)
+            {
                 let found = self.resolver.clone().look_up(listed.host.clone());
                 self.lookups.push(Box::pin(async move { Due::Dial(peer, found.await) }));
             }
@@ -159,6 +178,7 @@ impl Listed {
         found.sort_unstable();
         let place = self.dials.checked_rem(found.len()).ok_or("it has none of IPv4")?;
         let address = multiaddr(SocketAddr::new(found[place].ip(), self.port));
+        swarm.behaviour_mut().slots.note_address(peer, &address);
         // From the listening port, two that dial each other at once would get one connection that neither accepted.
         let options = DialOpts::peer_id(peer).addresses(vec![address]).allocate_new_port();
         // It is refused while the peer is connected or being dialled.

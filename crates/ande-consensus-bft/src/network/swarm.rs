@@ -17,7 +17,7 @@ use malachitebft_network::{
     behaviour::{self as library, NetworkEvent},
 };
 
-use super::{anonymous, gossip::gossip};
+use super::{gossip::gossip, metered::MeteredGossip, rates::Rates, slots::Slots};
 
 pub(super) type Swarm = libp2p::Swarm<Behaviour>;
 
@@ -26,22 +26,24 @@ pub(super) type Swarm = libp2p::Swarm<Behaviour>;
 pub(super) struct Behaviour {
     /// Comes first, so that no protocol learns of a connection that it refuses.
     pub listed: allow_block_list::Behaviour<AllowedPeers>,
+    pub slots: Slots,
     /// All but gossip.
     pub protocols: library::Behaviour,
-    pub gossip: library::GossipsubBehaviour,
-    pub anonymous: library::GossipsubBehaviour,
+    pub gossip: MeteredGossip,
 }
 
 /// A swarm that listens, and lets nobody in yet.
 pub(super) fn listen(
     config: &Config,
+    rates: Rates,
     identity: &NetworkIdentity,
     registry: &mut Registry,
 ) -> Result<Swarm, BoxError> {
     let without_gossip = Config { pubsub_protocol: PubSubProtocol::Broadcast, ..config.clone() };
     let mut protocols = library::Behaviour::new_with_metrics(&without_gossip, identity, registry)?;
-    let gossip = gossip(config, &identity.keypair, registry)?;
-    let anonymous = anonymous::gossip(config, registry)?;
+    // Malachite's limits do not tell members from strangers, so `Slots` replaces them.
+    *protocols.connection_limits.limits_mut() = Default::default();
+    let gossip = MeteredGossip::new(gossip(config, &identity.keypair, registry)?, rates);
     let proof = identity.validator.as_ref().and_then(|validator| validator.proof_bytes.clone());
     if let Some((proofs, proof)) = protocols.validator_proof.as_mut().zip(proof) {
         proofs.set_proof(proof);
@@ -54,7 +56,12 @@ pub(super) fn listen(
         .with_tokio()
         .with_other_transport(|_| transport)?
         .with_bandwidth_metrics(registry)
-        .with_behaviour(|_| Behaviour { listed: Default::default(), protocols, gossip, anonymous })?
+        .with_behaviour(|_| Behaviour {
+            listed: Default::default(),
+            slots: Slots::default(),
+            protocols,
+            gossip,
+        })?
         .with_swarm_config(|it| it.with_idle_connection_timeout(config.idle_connection_timeout))
         .build();
     swarm.listen_on(config.listen_addr.clone())?;

@@ -5,6 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use alloy_primitives::Address;
 use ande_consensus::PeerAddress;
 use bytes::Bytes;
 use futures::StreamExt as _;
@@ -26,16 +27,20 @@ use tokio::sync::{mpsc, watch};
 use tracing::{Instrument as _, debug, error, warn};
 
 use super::{
-    anonymous::{self, Subscribers},
+    admission::{Envelope, Rejection},
     census::{Census, METRICS_PREFIX},
-    forwarding::{HeldParts, LARGE, Received},
+    forwarding::{HeldParts, Received},
+    inbound::{Inbound, Policy},
     peers::{Due, Peers},
+    roster::parse_agent,
     status_pace::StatusPace,
-    swarm::{self, Behaviour, Swarm},
+    swarm::{self, Swarm},
 };
 
 /// Orders and events on their way between the task and the actor.
 const QUEUE: usize = 32;
+/// Unanswered sync requests of all peers outside the validator set. Malachite queues 96 in total.
+const OUTSIDER_SYNC_REQUESTS: usize = 32;
 
 /// Starts the task.
 pub(super) fn start(
@@ -43,10 +48,11 @@ pub(super) fn start(
     forwarding_delay: Duration,
     identity: &NetworkIdentity,
     peers: watch::Receiver<Vec<PeerAddress>>,
+    policy: Policy,
     registry: &SharedRegistry,
 ) -> Result<Handle, BoxError> {
-    let mut swarm =
-        registry.with_prefix(METRICS_PREFIX, |it| swarm::listen(&config, identity, it))?;
+    let mut swarm = registry
+        .with_prefix(METRICS_PREFIX, |it| swarm::listen(&config, policy.rates, identity, it))?;
     let me = engine_id(swarm.local_peer_id());
     let mut traffic = Traffic {
         peers: Peers::new(peers, &mut swarm),
@@ -57,7 +63,7 @@ pub(super) fn start(
         answers: HashMap::new(),
         held: HeldParts::new(forwarding_delay),
         status_pace: StatusPace::default(),
-        subscribers: Subscribers::default(),
+        inbound: Inbound::new(policy),
     };
     traffic.ask_for_statuses();
     let ((order, orders), (event, events)) = (mpsc::channel(QUEUE), mpsc::channel(QUEUE));
@@ -65,17 +71,17 @@ pub(super) fn start(
     Ok(Handle::new(me, order, events, task))
 }
 
-struct Traffic {
-    swarm: Swarm,
+pub(super) struct Traffic {
+    pub swarm: Swarm,
     config: Config,
-    peers: Peers,
+    pub peers: Peers,
     metrics: Metrics,
     census: Census,
-    /// Where the answers to requests for blocks go.
-    answers: HashMap<InboundRequestId, ResponseChannel>,
-    held: HeldParts,
+    /// Where the responses to sync requests go, and whether a member has sent the request.
+    answers: HashMap<InboundRequestId, (ResponseChannel, bool)>,
+    pub held: HeldParts,
     status_pace: StatusPace,
-    subscribers: Subscribers,
+    pub inbound: Inbound,
 }
 
 impl Traffic {
@@ -87,6 +93,13 @@ impl Traffic {
                         return;
                     }
                 }
+                Ok(()) = self.inbound.policy.progress.changed() => {
+                    for event in self.on_progress() {
+                        if events.send(event).await.is_err() {
+                            return;
+                        }
+                    }
+                }
                 order = orders.recv() => match order {
                     None | Some(CtrlMsg::Shutdown) => return,
                     Some(order) => self.obey(order),
@@ -94,7 +107,9 @@ impl Traffic {
                 Some(part) = self.held.due() => part.forward(&mut self.swarm.behaviour_mut().gossip),
                 due = self.peers.due() => {
                     if matches!(due, Due::Tick) {
-                        self.census.show(&self.swarm.behaviour().gossip, &self.config.channel_names);
+                        let gossip = &self.swarm.behaviour().gossip;
+                        self.census.show(gossip, &self.config.channel_names, &self.peers.roster);
+                        self.apply_roster();
                         self.ask_for_statuses_if_due();
                     }
                     self.peers.act(due, &mut self.swarm);
@@ -120,7 +135,7 @@ impl Traffic {
                 let _ = reply.send(sync.send_request(peer.to_libp2p(), request));
             }
             CtrlMsg::SyncReply(request, data) => {
-                if let Some((answer, sync)) =
+                if let Some(((answer, _), sync)) =
                     self.answers.remove(&request).zip(protocols.sync.as_mut())
                 {
                     // Fails when the peer has gone or waits no longer.
@@ -134,7 +149,8 @@ impl Traffic {
             CtrlMsg::ValidatorProofVerified { peer_id, public_key: Some(key), .. }
                 if self.swarm.is_connected(&peer_id.to_libp2p()) =>
             {
-                self.census.keys.insert(peer_id.to_libp2p(), key);
+                let key = Address::try_from(&key[..]).map(|key| (peer_id.to_libp2p(), key));
+                self.peers.roster.proven.extend(key);
             }
             CtrlMsg::UpdateValidatorSet(validators) => self.census.validators = validators,
             // Nobody here asks for the state of the library's loop, or changes its list.
@@ -143,15 +159,8 @@ impl Traffic {
     }
 
     fn publish(&mut self, channel: Channel, data: Bytes) {
-        let Behaviour { gossip, anonymous, .. } = self.swarm.behaviour_mut();
         let topic = channel.to_gossipsub_topic(&self.config.channel_names);
-        let is_anonymous = anonymous::suits(&self.config, channel, &data)
-            && self.subscribers.include_all(self.peers.listed(), anonymous);
-        let published = match is_anonymous {
-            true => anonymous.publish(topic, anonymous::with_nonce(&data)),
-            false => gossip.publish(topic, data),
-        };
-        match published {
+        match self.swarm.behaviour_mut().gossip.publish(topic, data) {
             // The node itself says when it lacks peers.
             Ok(_) | Err(PublishError::NoPeersSubscribedToTopic) => {}
             Err(error) => error!(%channel, %error, "a message was not published"),
@@ -176,6 +185,10 @@ impl Traffic {
                 }
                 if num_established == 0 {
                     self.peers.key_proofs.forget(&peer_id);
+                    self.peers.roster.on_disconnect(&peer_id);
+                    if self.swarm.behaviour_mut().gossip.take_flooder(&peer_id) {
+                        self.ban(peer_id, Rejection::Rate);
+                    }
                     // Also of one that never said who it is: the engine may have its status.
                     return Some(Event::PeerDisconnected(engine_id(&peer_id)));
                 }
@@ -194,7 +207,7 @@ impl Traffic {
                 let from = send_back_addr.iter().next().map(|host| host.to_string());
                 warn!(
                     from,
-                    "refused a node that is not among the peers, or has too many connections"
+                    "refused a node that is not among the peers, is banned, or has too many connections"
                 );
                 debug!(%peer, "refused");
             }
@@ -227,40 +240,31 @@ impl Traffic {
     fn on_identity(&mut self, event: identify::Event) -> Option<Event> {
         self.metrics.record(&event);
         let identify::Event::Received { peer_id: peer, info, .. } = event else { return None };
+        if !self.allows_event(peer) {
+            return None;
+        }
         if info.protocol_version != self.config.protocol_names.consensus {
             self.disconnect(peer, "it is of another chain");
             return None;
         }
-        let is_new =
-            self.swarm.is_connected(&peer) && self.census.identify(peer, &info.agent_version);
-        is_new.then(|| Event::PeerConnected(engine_id(&peer)))
+        let (name, is_legacy) = parse_agent(&info.agent_version);
+        if !(self.swarm.is_connected(&peer) && self.census.identify(peer, name)) {
+            return None;
+        }
+        self.peers.roster.legacy.extend(is_legacy.then_some(peer));
+        self.apply_roster();
+        Some(Event::PeerConnected(engine_id(&peer)))
     }
 
     fn on_gossip(&mut self, event: gossipsub::Event) -> Option<Event> {
         self.metrics.record(&event);
         match event {
-            gossipsub::Event::Message { propagation_source, message_id, mut message } => {
+            gossipsub::Event::Message { propagation_source: from, message_id, message } => {
                 let names = &self.config.channel_names;
                 let channel = Channel::from_gossipsub_topic_hash(&message.topic, names)?;
-                let received = Received { id: message_id, from: propagation_source };
-                let Behaviour { gossip, anonymous, .. } = self.swarm.behaviour_mut();
-                if message.source.is_none() {
-                    message.data = anonymous::without_nonce(message.data);
-                    if !anonymous::allows(channel, &message.data) {
-                        return None;
-                    }
-                    received.forward(anonymous);
-                } else if channel == Channel::ProposalParts && message.data.len() >= LARGE {
-                    self.held.hold(received);
-                } else {
-                    received.forward(gossip);
-                }
-                let (from, data) = (engine_id(&propagation_source), message.data.into());
-                let publisher = message.source.as_ref().map(engine_id);
-                Some(match channel {
-                    Channel::Liveness => Event::LivenessMessage(Channel::Liveness, from, data),
-                    channel => Event::ConsensusMessage(channel, from, publisher, data),
-                })
+                let envelope =
+                    Envelope { channel, author: message.source?, from, data: message.data.into() };
+                self.on_message(Received { id: message_id, from }, envelope)
             }
             // Messages that were given up on a stalled link count as waiting until the peer has no connection.
             gossipsub::Event::SlowPeer { peer_id, failed_messages } => {
@@ -277,8 +281,15 @@ impl Traffic {
         use libp2p_scatter::Event::{Received, Subscribed, Unsubscribed};
         let (Subscribed(peer, topic) | Unsubscribed(peer, topic) | Received(peer, topic, _)) =
             event;
-        let (peer, channel) = (engine_id(&peer), Channel::Sync);
-        (topic == channel.to_broadcast_topic(&self.config.channel_names)).then(|| match event {
+        let channel = Channel::Sync;
+        if topic != channel.to_broadcast_topic(&self.config.channel_names) {
+            // The protocol keeps every topic that a peer names.
+            self.ban(peer, Rejection::Malformed);
+            return None;
+        }
+        let is_allowed = self.allows_event(peer) && self.inbound.allows_status(peer);
+        let peer = engine_id(&peer);
+        is_allowed.then(|| match event {
             Subscribed(..) => {
                 self.status_pace.was_asked(Instant::now());
                 Event::PeerSubscribed(peer, channel)
@@ -290,18 +301,21 @@ impl Traffic {
 
     fn on_sync(&mut self, event: sync::Event) -> Option<Event> {
         match event {
-            sync::Event::Message { peer, message, .. } => {
-                let peer = engine_id(&peer);
-                Some(Event::Sync(match message {
-                    Message::Request { request_id, request, channel } => {
-                        self.answers.insert(request_id, channel);
-                        RawMessage::Request { request_id, peer, body: request.0 }
+            sync::Event::Message { peer, message, .. } => Some(Event::Sync(match message {
+                Message::Request { request_id, request, channel } => {
+                    let is_member = self.is_member(&peer);
+                    let of_outsiders = self.answers.values().filter(|(_, is_member)| !is_member);
+                    let has_slot = is_member || of_outsiders.count() < OUTSIDER_SYNC_REQUESTS;
+                    if !(self.allows_event(peer) && has_slot) {
+                        return None;
                     }
-                    Message::Response { request_id, response } => {
-                        RawMessage::Response { request_id, peer, body: response.0 }
-                    }
-                }))
-            }
+                    self.answers.insert(request_id, (channel, is_member));
+                    RawMessage::Request { request_id, peer: engine_id(&peer), body: request.0 }
+                }
+                Message::Response { request_id, response } => {
+                    RawMessage::Response { request_id, peer: engine_id(&peer), body: response.0 }
+                }
+            })),
             sync::Event::OutboundFailure { request_id, peer, error, .. } => {
                 let reason = match error {
                     OutboundFailure::DialFailure => OutboundFailureReason::DialFailure,
@@ -345,6 +359,6 @@ impl Traffic {
     }
 }
 
-fn engine_id(peer: &PeerId) -> sync::PeerId {
+pub(super) fn engine_id(peer: &PeerId) -> sync::PeerId {
     sync::PeerId::from_libp2p(peer)
 }

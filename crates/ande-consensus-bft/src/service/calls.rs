@@ -5,7 +5,10 @@ use std::{sync::Arc, time::Duration};
 use ande_primitives::{Height, Round};
 
 use super::{Service, Shared, delays::call_interval, state::Report};
-use crate::wire::{Pass, ProposalPart, StreamKey, Wake};
+use crate::{
+    signing::{Format, UNSIGNED},
+    wire::{Pass, ProposalPart, StreamKey, Wake},
+};
 
 /// Shortest and longest silence before a proposer is called.
 const CALL_PATIENCE: [Duration; 2] = [Duration::from_millis(10), Duration::from_millis(100)];
@@ -50,19 +53,21 @@ impl Service {
 
 /// Says that there is work for a height, and that we are at it or hand it over.
 pub(super) async fn announce(shared: &Shared, height: Height, nonce: u32, handed_over: u32) {
-    let (tag, message) = match handed_over {
-        0 => Wake::signed_bytes(height),
-        rounds => Pass::signed_bytes(height, rounds),
-    };
-    let Some(signature) = shared.signer.sign_engine(tag, &message).await else {
-        return;
-    };
     let key = StreamKey { height, round: CALL_ROUND, nonce };
-    let part = match handed_over {
-        0 => ProposalPart::Wake(Wake { height, signature }),
-        rounds => ProposalPart::Pass(Pass { height, rounds, signature }),
-    };
-    shared.publish(key, part);
+    let legacy = shared.verifier.legacy.any().then_some(Format::Legacy);
+    for format in std::iter::once(Format::Current).chain(legacy) {
+        let part = if handed_over == 0 {
+            let wake = Wake { height, signature: UNSIGNED };
+            let signature = shared.signer.sign_part(&wake, format).await;
+            signature.map(|signature| ProposalPart::Wake(Wake { signature, ..wake }))
+        } else {
+            let pass = Pass { height, rounds: handed_over, signature: UNSIGNED };
+            let signature = shared.signer.sign_part(&pass, format).await;
+            signature.map(|signature| ProposalPart::Pass(Pass { signature, ..pass }))
+        };
+        let Some(part) = part else { return };
+        shared.publish(key, part);
+    }
 }
 
 /// Says again and again that we are at work: a block that takes long must not look like a node that

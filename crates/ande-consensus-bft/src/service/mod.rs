@@ -10,10 +10,12 @@ mod delays;
 mod leaders;
 mod next_height;
 mod peer_activity;
+mod peer_heights;
 mod proposals;
 mod propose;
 mod proposer_wait;
 mod shares;
+mod stake;
 mod start;
 mod state;
 mod streamed;
@@ -49,6 +51,7 @@ use crate::{
     actors::{Actors, Inboxes, Mailboxes, Observed},
     context::Ctx,
     height_sets::HeightSets,
+    network::Progress,
     shares::ShareLinks,
     signing::{EngineSigner, EngineVerifier},
     wire::{ProposalPart, StreamKey},
@@ -118,6 +121,7 @@ pub(crate) struct Setup {
     pub inboxes: Inboxes,
     pub faults: mpsc::UnboundedReceiver<String>,
     pub peers: watch::Receiver<Vec<PeerAddress>>,
+    pub progress: watch::Sender<Option<Progress>>,
     pub view: watch::Sender<View>,
 }
 
@@ -136,6 +140,8 @@ pub(crate) struct Service {
     /// Commits, which are waited for.
     commits: JoinSet<()>,
     peers: watch::Receiver<Vec<PeerAddress>>,
+    /// Tells the network which height it can verify messages for.
+    progress: watch::Sender<Option<Progress>>,
     /// Whether this node is paused.
     paused: watch::Receiver<bool>,
     /// Whether the engine has asked for its first height.
@@ -172,6 +178,7 @@ impl Service {
             tasks: JoinSet::new(),
             commits: JoinSet::new(),
             peers: setup.peers,
+            progress: setup.progress,
             paused,
             asked: false,
         }
@@ -218,14 +225,15 @@ impl Service {
                     self.start_if_due();
                     Ok(())
                 }
-                Some(event) = self.inboxes.network.recv() => {
-                    self.on_observed(event);
-                    Ok(())
-                }
+                // Malachite's requests come before everything that peers can send.
                 message = self.inboxes.host.recv() => match message {
                     Some(message) => self.on_host(message),
                     None => Err(stopped("the engine library stopped its actors")),
                 },
+                Some(event) = self.inboxes.network.recv() => {
+                    self.on_observed(event);
+                    Ok(())
+                }
                 Some((from, share)) = self.handed.recv() => {
                     self.on_handed(from, share);
                     Ok(())
@@ -348,7 +356,9 @@ impl Service {
             Observed::Peer { peer, connected } => self.on_connection(&peer, connected),
             Observed::Vote(vote) => self.on_observed_vote(vote),
             Observed::Proposal(proposal) => self.on_observed_proposal(proposal),
-            Observed::Part(publisher, part) => self.on_observed_part(&publisher, part),
+            Observed::Part(part) => self.on_observed_part(&part),
+            Observed::Polka(height, hash) => self.on_polka(height.into(), hash.0),
+            Observed::Synced(certificates) => self.on_synced_certificates(certificates),
             Observed::Status(peer, tip) => self.on_status(&peer, tip.into()),
         }
     }

@@ -1,8 +1,8 @@
 //! Between heights: the set of the next one, and whether there is work for it.
 //!
 //! The next height starts when the application has work, or when another validator is at work at
-//! it: a vote or proposal with a good signature, the start of a block stream, or a wake call; or
-//! when enough of the connected peers say that they are past it. A validator that has
+//! it: a vote, a proposal or a wake call; or when [the others have decided it](super::peer_heights).
+//! A validator that has
 //! work of its own and hears nothing of the height sends a wake call, so a transaction that reached
 //! one node only still moves the proposer. A proposer sends the same call when it starts, which
 //! tells the others that it is there.
@@ -10,12 +10,15 @@
 //! A paused node starts only heights that the others are past.
 
 use std::{
+    collections::HashSet,
     sync::Arc,
     time::{Duration, Instant},
 };
 
-use ande_consensus::{AppError, EngineError, EnginePhase, SET_PATIENCE, StartHeight};
-use ande_primitives::{Height, QuorumFraction, Round};
+use ande_consensus::{
+    AppError, EngineError, EnginePhase, PeerAddress, SET_PATIENCE, StartHeight, View,
+};
+use ande_primitives::{EpochSet, Height, QuorumFraction, Round};
 use malachitebft_core_types::HeightParams;
 use malachitebft_engine::sync::SyncMsg;
 use ractor::RpcReplyPort;
@@ -24,9 +27,13 @@ use tracing::{info, warn};
 
 use super::{
     Service, Shared,
+    stake::is_quorum,
     state::{Report, StartPort, Upcoming},
 };
-use crate::context::{self, Ctx};
+use crate::{
+    context::{self, Ctx},
+    network::Progress,
+};
 
 /// Pause before the application is asked again after a passing fault.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
@@ -39,10 +46,7 @@ impl Service {
     ) {
         self.asked = true;
         self.state.port = Some(StartPort::First(reply));
-        let first = FirstHeight {
-            connected: self.state.connected.subscribe(),
-            delay: self.shared.config.start_delay,
-        };
+        let first = FirstHeight { peers: self.peers.clone() };
         self.spawn(prepare(self.shared.clone(), self.report.clone(), Begin::First(first)));
     }
 
@@ -77,11 +81,9 @@ impl Service {
         });
         self.state.proposers.expect(&start, self.shared.address);
         self.collect_shares(start.clone());
+        self.progress.send_replace(Some(Progress { start: start.clone(), round: None }));
         self.state.upcoming = Some(Upcoming { start, ready: None });
         self.show_idle();
-        for message in std::mem::take(&mut self.state.unchecked) {
-            self.on_activity(message);
-        }
         self.check_tips();
     }
 
@@ -131,6 +133,10 @@ impl Service {
             return;
         };
         running.round = round;
+        if !running.decided {
+            let start = running.start.clone();
+            self.progress.send_replace(Some(Progress { start, round: Some(round) }));
+        }
         running.blocks.retain(|_, block| !block.is_outdated(&running.start, round));
         let skip = running.start.skip_of(round);
         let seen = running.proposed.iter().any(|(of, _)| *of == round);
@@ -158,21 +164,23 @@ impl Service {
 
 /// What the first height of a run waits for.
 struct FirstHeight {
-    connected: watch::Receiver<usize>,
-    delay: Duration,
+    peers: watch::Receiver<Vec<PeerAddress>>,
 }
 
 impl FirstHeight {
-    /// Round 0 of a new chain or era, for which all nodes start, is lost if nobody is connected yet; give
-    /// the network a moment.
-    /// Counts the committee, not the peers that are configured so far: they may still be looked
-    /// up.
-    async fn settle(mut self, committee: usize, quorum: QuorumFraction) {
-        // With ourselves.
-        let quorum =
-            move |connected: &usize| quorum.is_reached(*connected as u64 + 1, committee as u64);
+    /// Waits briefly until a quorum of the stake is connected. All nodes start round 0 of a new chain or era at once, and
+    /// that round is lost if they cannot hear each other yet.
+    async fn settle(self, shared: &Shared, set: &EpochSet) {
+        let has_quorum = |view: &View| {
+            let peers = self.peers.borrow();
+            let connected = peers.iter().filter(|peer| view.peers.contains(&peer.node_id));
+            let signers: HashSet<_> =
+                connected.map(|peer| peer.signer).chain([shared.address]).collect();
+            is_quorum(set, &signers)
+        };
+        let mut view = shared.view.subscribe();
         // Both errors mean that waiting is over.
-        let _ = tokio::time::timeout(self.delay, self.connected.wait_for(quorum)).await;
+        let _ = tokio::time::timeout(shared.config.start_delay, view.wait_for(has_quorum)).await;
     }
 }
 
@@ -194,7 +202,7 @@ async fn prepare(shared: Arc<Shared>, report: mpsc::UnboundedSender<Report>, beg
         }
     };
     let (height, parent) = (start.height, start.parent);
-    let (committee, quorum) = (start.set.committee.size(), start.set.quorum);
+    let set = start.set.clone();
     let all_start = parent.height == Height(0) || parent.era != start.set.era;
     if report.send(Report::Prepared(start)).is_err() {
         return;
@@ -204,7 +212,7 @@ async fn prepare(shared: Arc<Shared>, report: mpsc::UnboundedSender<Report>, beg
         // shows that it is back.
         Begin::First(first) => {
             if all_start {
-                first.settle(committee, quorum).await;
+                first.settle(&shared, &set).await;
             }
             false
         }

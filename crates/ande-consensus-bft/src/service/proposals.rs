@@ -51,8 +51,7 @@ impl Service {
         if let Some(node) = node_id(&publisher) {
             self.on_progress(node);
         }
-        // The transport authenticates publishers, but lets messages of anybody be relayed: those
-        // that are not configured share one small quota.
+        // A member may relay the stream of a publisher that this node has not listed. Those publishers share one quota.
         let owner = self.peer_of(&publisher).map_or(Owner::Strangers, |_| Owner::Peer(publisher));
         let lowest = self.state.lowest();
         match self.state.streams.accept(publisher, owner, lowest, part) {
@@ -77,16 +76,13 @@ impl Service {
         if height < lowest || height.0 > lowest.0.saturating_add(HEIGHT_WINDOW) {
             return;
         }
+        let has_polka = self.state.polkas.contains(&(height, opened.init.block_hash));
         let Some(running) = self.state.open(height) else {
-            if self.may_be_member(&opened) {
-                self.state.early.keep(opened);
-            }
-            return;
+            return self.state.early.keep(opened);
         };
         let init = &opened.init;
         if init.round.0 > running.round.0.saturating_add(ROUND_WINDOW)
             || init.proposer != running.start.proposer(init.round)
-            || running.start.set.committee.get(opened.streamer).is_none()
         {
             warn!(
                 height = height.0, round = init.round.0, streamer = %opened.streamer,
@@ -98,28 +94,39 @@ impl Service {
         // The engine pairs a valid block with the proposal of any round. A proposer could have that of a later round
         // certified in this one, and nobody who catches up would take it.
         if init.round > running.round && !running.start.set.quorum.is_majority() {
-            let ahead = &mut running.ahead;
-            let is_same = |other: &StreamedBlock| other.streamer == opened.streamer;
-            if ahead.iter().filter(|other| is_same(other)).count() >= WAITING_PER_STREAMER
-                && let Some(oldest) = ahead.iter().position(is_same)
-            {
-                ahead.remove(oldest);
+            if may_wait {
+                park(&mut running.ahead, opened);
             }
-            ahead.extend(may_wait.then_some(opened));
             return;
         }
         // Others than the proposer bring up a block only together with the proposal.
         let is_claimed = opened.streamer == init.proposer
             || running.proposed.contains(&(init.round, init.block_hash));
-        if !is_claimed {
-            let waiting = &mut running.unclaimed;
-            let same = waiting.iter().filter(|other| other.streamer == opened.streamer).count();
-            if may_wait && same < WAITING_PER_STREAMER {
-                waiting.push(opened);
-            }
-            return;
+        // A block that is proposed again may have an old timestamp and an earlier proposer. Only a polka certificate proves
+        // that the block really is from an earlier round.
+        let is_justified =
+            init.pol_round.is_none() || has_polka || running.valid(&init.block_hash).is_some();
+        if is_claimed && is_justified {
+            self.validate(opened);
+        } else if may_wait {
+            park(&mut running.unclaimed, opened);
         }
-        self.validate(opened);
+    }
+
+    /// A quorum has prevoted for a block.
+    pub(super) fn on_polka(&mut self, height: Height, hash: B256) {
+        if height >= self.state.lowest() && self.state.polkas.insert((height, hash)) {
+            self.take_up_unclaimed(height, hash);
+        }
+    }
+
+    /// Retries the parked streams of a block whose proposal or polka certificate has arrived.
+    fn take_up_unclaimed(&mut self, height: Height, hash: B256) {
+        let Some(running) = self.state.open(height) else { return };
+        let parked = running.unclaimed.extract_if(.., |opened| opened.init.block_hash == hash);
+        for opened in parked.collect::<Vec<_>>() {
+            self.on_streamed_block(opened);
+        }
     }
 
     /// A round has begun, for which blocks may have come already.
@@ -128,23 +135,12 @@ impl Service {
         ahead.into_iter().flatten().for_each(|opened| self.on_streamed_block(opened));
     }
 
-    /// Whether a streamer of a later height is in its committee, as far as that is known.
-    fn may_be_member(&self, opened: &StreamedBlock) -> bool {
-        let upcoming = self.state.upcoming.as_ref().map(|next| &next.start);
-        let running = self.state.running.as_ref().map(|running| &running.start);
-        upcoming.or(running).is_none_or(|start| {
-            !start.set.contains(opened.init.height)
-                || start.set.committee.get(opened.streamer).is_some()
-        })
-    }
-
     /// Remembers proposals of the running height, so that validators that are locked on one may
     /// stream its block.
     pub(super) fn note_proposal(&mut self, proposal: SignedMessage<Ctx, Proposal>) {
         let Some(round) = proposal.message.round.as_u32().map(Round) else {
             return;
         };
-        let verifier = self.shared.verifier.clone();
         let height = proposal.message.height.into();
         let is_early = height >= self.state.lowest();
         let Some(running) = self.state.open(height) else {
@@ -158,11 +154,10 @@ impl Service {
             return;
         };
         let (signer, hash) = (proposal.message.proposer.0, proposal.message.value.0);
-        if running.start.proposer(round) != signer
-            || round.0 > running.round.0.saturating_add(ROUND_WINDOW)
+        if round.0 > running.round.0.saturating_add(ROUND_WINDOW)
+            || running.start.proposer(round) != signer
             || running.proposed.iter().filter(|(of, _)| *of == round).count() >= BLOCKS_PER_ROUND
             || running.proposed.contains(&(round, hash))
-            || !verifier.is_proposal_by(&proposal.message, &proposal.signature, signer)
         {
             return;
         }
@@ -172,13 +167,7 @@ impl Service {
             view.proposal |= is_new;
             is_new
         });
-        let (claimed, rest) = std::mem::take(&mut running.unclaimed).into_iter().partition(
-            |opened: &StreamedBlock| (opened.init.round, opened.init.block_hash) == (round, hash),
-        );
-        running.unclaimed = rest;
-        for opened in claimed {
-            self.validate(opened);
-        }
+        self.take_up_unclaimed(height, hash);
         self.start_engine_if_due();
     }
 
@@ -359,8 +348,20 @@ impl Service {
 /// Finds out who streamed a block.
 fn open(shared: &Shared, assembled: Assembled) -> Result<StreamedBlock, String> {
     let Assembled { init, block } = assembled;
-    let streamer = init.streamer(&shared.domain).map_err(|error| error.to_string())?;
-    StreamedBlock::decode(init, streamer, &block)
+    let streamer = shared.verifier.part_signer(&init).map_err(|error| error.to_string())?;
+    let set = shared.height_sets.get(init.height).ok_or("its height is long past")?;
+    StreamedBlock::decode(init, streamer, set.era, &block)
+}
+
+/// Parks a block, and evicts the oldest block of the same streamer if that streamer has too many parked.
+fn park(parked: &mut Vec<StreamedBlock>, opened: StreamedBlock) {
+    let is_same = |other: &StreamedBlock| other.streamer == opened.streamer;
+    if parked.iter().filter(|other| is_same(other)).count() >= WAITING_PER_STREAMER
+        && let Some(oldest) = parked.iter().position(is_same)
+    {
+        parked.remove(oldest);
+    }
+    parked.push(opened);
 }
 
 fn proposed_value(init: &Init, validity: Validity) -> ProposedValue<Ctx> {

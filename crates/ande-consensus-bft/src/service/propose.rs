@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use alloy_primitives::{Address, B256};
 use ande_consensus::{AppError, BuiltIn, StartHeight, Turn};
 use ande_failpoint::corrupts;
-use ande_primitives::{Block, Canonical as _, Height, Round, Signature};
+use ande_primitives::{Block, Canonical as _, Height, Round};
 use bytes::Bytes;
 use malachitebft_core_consensus::SignedConsensusMsg;
 use malachitebft_engine::{
@@ -27,6 +27,7 @@ use super::{
 use crate::{
     context::Ctx,
     shares::Coding,
+    signing::{Format, UNSIGNED},
     wire::{CHUNK_BYTES, Init, ProposalPart, StreamKey},
 };
 
@@ -61,10 +62,13 @@ impl Service {
         if round == Round(0) && corrupts("propose-later-round") {
             turn.round = Round(turn.start.set.committee.proposers().len() as u32);
         }
+        if corrupts("claim-earlier-round") {
+            turn.round = Round(0);
+        }
         // Somebody else has work; it is on its way to us as well.
         let called = round == Round(0) && !running.own_work;
         let nonce = self.next_nonce();
-        let relays = if round == Round(0) { self.relays() } else { Vec::new() };
+        let relays = if round == Round(0) { self.relays(&turn.start.set) } else { Vec::new() };
         let (shared, report) = (self.shared.clone(), self.report.clone());
         // Where a majority decides the others wait for as long as they hear from us.
         let is_heard = round == Round(0) && turn.start.set.quorum.is_majority();
@@ -114,7 +118,10 @@ impl Service {
                 return;
             }
             let proposer = shared.address;
-            let plan = StreamPlan { height, round: turn.round, pol_round: None, proposer, nonce };
+            // The two rounds differ only in tests of faulty proposers.
+            let pol_round = (turn.round < round).then_some(turn.round);
+            let plan =
+                StreamPlan { height, round: round.max(turn.round), pol_round, proposer, nonce };
             stream(&shared, plan, hash, bytes).await;
         });
     }
@@ -233,17 +240,11 @@ async fn stream(shared: &Shared, plan: StreamPlan, block_hash: B256, bytes: Byte
         return;
     };
     let StreamPlan { height, round, pol_round, proposer, nonce } = plan;
-    let mut init = Init {
-        height,
-        round,
-        pol_round,
-        proposer,
-        block_hash,
-        length,
-        signature: Signature::from_bytes([0; 65]),
-    };
-    let (tag, message) = init.signed_bytes();
-    let Some(signature) = shared.signer.sign_engine(tag, &message).await else {
+    let mut init =
+        Init { height, round, pol_round, proposer, block_hash, length, signature: UNSIGNED };
+    // A stream has room for one signature, and every version accepts the legacy one here.
+    let format = if shared.verifier.legacy.any() { Format::Legacy } else { Format::Current };
+    let Some(signature) = shared.signer.sign_part(&init, format).await else {
         return;
     };
     init.signature = signature;

@@ -23,6 +23,7 @@ use tracing::debug;
 use super::{
     Service,
     delays::{Delays, head_start},
+    stake::is_quorum,
     state::{Report, StartPort},
 };
 use crate::{BftConfig, timeouts::RoundTimeouts, wire::Pass};
@@ -257,9 +258,8 @@ impl Service {
         let passed = awaited.map_or(handed_over, |it| it.passed);
         let committee = &start.set.committee;
         // Without a quorum somebody has to come back, and must then find its round open.
-        let there = committee.members().iter().filter(|member| !self.is_gone(member.signer));
-        let weight = there.map(|member| member.weight).sum();
-        let decides = start.set.quorum.is_reached(weight, committee.total_weight());
+        let signers = committee.members().iter().map(|member| member.signer);
+        let decides = is_quorum(&start.set, &signers.filter(|it| !self.is_gone(*it)).collect());
         let unheard = awaited.filter(|it| it.heard.is_none());
         let waited = unheard.map_or(Duration::ZERO, |it| it.silence().min(head_start(config)));
         RoundTimeouts::new(config.timeouts(), waited, committee.proposers().len(), |round| {

@@ -3,15 +3,15 @@
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use alloy_primitives::Address;
-use ande_consensus::StartHeight;
-use ande_primitives::{NodeId, Round};
+use ande_consensus::{PeerAddress, StartHeight};
+use ande_primitives::{EpochSet, Era, NodeId, Round};
 use bytes::Bytes;
 use malachitebft_codec::Codec as _;
 use tokio::{sync::Semaphore, task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
-use super::{Service, Shared, state::Report, streamed::StreamedBlock};
+use super::{Service, Shared, stake::is_quorum, state::Report, streamed::StreamedBlock};
 use crate::{
     codec::Codec,
     shares::{Coding, Collector, Enough, Manifest, Share, Way},
@@ -25,60 +25,65 @@ const HAND_OVER: Duration = Duration::from_millis(500);
 const AT_ONCE: usize = 16;
 
 impl Service {
-    /// The validators that are connected, with their nodes; none if one connected node would not understand shares.
-    pub(super) fn relays(&self) -> Vec<(Address, NodeId)> {
+    /// The connected members that take shares, with their nodes. The list is empty unless those members and this node are
+    /// a quorum, because the other members cannot vote for a block that is sent in shares.
+    pub(super) fn relays(&self, set: &EpochSet) -> Vec<(Address, NodeId)> {
+        let Some(links) = &self.shared.links else { return Vec::new() };
         let connected = self.shared.view.borrow().peers.clone();
-        let links = self.shared.links.as_ref();
-        if !links.is_some_and(|links| connected.iter().all(|node| links.takes_shares(*node))) {
-            return Vec::new();
-        }
+        let takes_shares = |peer: &&PeerAddress| {
+            connected.contains(&peer.node_id)
+                && links.takes_shares(peer.node_id)
+                && !self.shared.verifier.legacy.contains(peer.signer)
+        };
         let peers = self.peers.borrow();
-        let peers = peers.iter().filter(|peer| connected.contains(&peer.node_id));
-        peers.map(|peer| (peer.signer, peer.node_id)).collect()
+        let relays: Vec<_> =
+            peers.iter().filter(takes_shares).map(|peer| (peer.signer, peer.node_id)).collect();
+        let signers = relays.iter().map(|(signer, _)| *signer).chain([self.shared.address]);
+        if is_quorum(set, &signers.collect()) { relays } else { Vec::new() }
     }
 
     pub(super) fn on_handed(&mut self, from: NodeId, message: Bytes) {
         match Codec.decode(message) {
-            Ok(ProposalPart::Share(share)) => self.on_share(from, *share, Way::Handed),
+            Ok(ProposalPart::Share(share)) => self.on_handed_share(from, *share),
             _ => debug!(%from, "what was handed over is no share"),
         }
     }
 
     /// The next height is known.
     pub(super) fn collect_shares(&mut self, start: StartHeight) {
-        let early = self.state.early_shares.take(start.height, &self.peers.borrow());
+        let early = self.state.early_shares.take(start.height);
         self.state.shares = Some(Collector::new(start, self.shared.address));
-        early.into_iter().for_each(|(from, share, way)| self.on_share(from, share, way));
+        early.into_iter().for_each(|(from, share)| self.on_handed_share(from, share));
     }
 
-    pub(super) fn on_share(&mut self, from: NodeId, share: Share, way: Way) {
+    fn on_handed_share(&mut self, from: NodeId, share: Share) {
         let height = share.manifest.height;
         let known = self.state.shares.as_ref().map(|collector| &collector.start);
         let Some(start) = known.filter(|start| start.height >= height) else {
-            return self.state.early_shares.keep(
-                &self.shared.domain,
-                &self.peers.borrow(),
-                (from, share, way),
-            );
+            self.state.early_shares.push(from, height, share.bytes.len(), (from, share));
+            return;
         };
-        let proposer = start.proposer(Round(0));
-        if start.height > height
-            || proposer == self.shared.address
-            || way == Way::Handed && self.node_of(proposer).is_some_and(|node| node != from)
-        {
+        if self.node_of(start.proposer(Round(0))).is_none_or(|node| node == from) {
+            self.on_share(&share, Way::Handed);
+        }
+    }
+
+    pub(super) fn on_share(&mut self, share: &Share, way: Way) {
+        let Some(collector) = &mut self.state.shares else { return };
+        let (proposer, era) = (collector.start.proposer(Round(0)), collector.start.set.era);
+        if collector.start.height != share.manifest.height || proposer == self.shared.address {
             return;
         }
-        let Some(collector) = &mut self.state.shares else { return };
-        let taken = match collector.take(&self.shared.domain, &share, way) {
+        let taken = match collector.take(&self.shared.verifier, share, way) {
             Ok(taken) => taken,
-            Err(error) => return debug!(%from, %error, "a share was dropped"),
+            Err(error) => return debug!(%error, "a share was dropped"),
         };
         if taken.publish {
-            publish(&self.shared, share);
+            publish(&self.shared, share.clone());
         }
         if let Some(enough) = taken.enough {
             let report = self.report.clone();
-            self.tasks.spawn_blocking(move || match join(&enough, proposer) {
+            self.tasks.spawn_blocking(move || match join(&enough, proposer, era) {
                 Ok(streamed) => _ = report.send(streamed),
                 Err(error) => warn!(%proposer, error, "a block in shares was dropped"),
             });
@@ -87,12 +92,12 @@ impl Service {
 }
 
 /// The block as if its proposer had streamed it.
-fn join(enough: &Enough, proposer: Address) -> Result<Report, String> {
+fn join(enough: &Enough, proposer: Address, era: Era) -> Result<Report, String> {
     let Manifest { height, block_hash, length, signature, .. } = enough.manifest;
     let init =
         Init { height, round: Round(0), pol_round: None, proposer, block_hash, length, signature };
     let bytes = enough.join().map_err(|error| error.to_string())?;
-    Ok(Report::Streamed(Box::new(StreamedBlock::decode(init, proposer, &bytes)?)))
+    Ok(Report::Streamed(Box::new(StreamedBlock::decode(init, proposer, era, &bytes)?)))
 }
 
 fn publish(shared: &Shared, share: Share) {

@@ -30,6 +30,7 @@ impl Service {
         let leads = start.proposer(Round(0)) == self.shared.address;
         self.state.streams.prune(height);
         self.state.late_votes.prune(height);
+        self.state.polkas.retain(|(of, _)| *of >= height);
         self.state.running = Some(Running {
             start,
             since,
@@ -59,7 +60,8 @@ impl Service {
         if is_first {
             self.load_candidates(height);
         }
-        if leads {
+        // A node that is catching up would announce hundreds of old heights a second.
+        if leads && !self.is_decided_by_others(height) {
             let (shared, nonce) = (self.shared.clone(), self.next_nonce());
             self.spawn(async move { announce(&shared, height, nonce, handed_over).await });
         }

@@ -9,8 +9,8 @@ use std::{
 use alloy_primitives::{Address, B256};
 use ande_clock::now_ms;
 use ande_consensus::{Candidate, EngineError, StartHeight, Verdict};
-use ande_primitives::{Block, Height, Round};
-use malachitebft_core_types::SignedMessage;
+use ande_primitives::{Block, Height, NodeId, Round};
+use malachitebft_core_types::{CommitCertificate, SignedMessage};
 use malachitebft_engine::host::{HeightParams, Next};
 use malachitebft_sync::PeerId;
 use ractor::RpcReplyPort;
@@ -20,12 +20,12 @@ use super::{
     leaders::Leaders, proposals::ROUND_WINDOW, proposer_wait::Proposers, streamed::StreamedBlock,
 };
 use crate::{
-    actors::Observed,
     assembly::Assembler,
+    backlog::Backlog,
     context,
     context::{Ctx, Proposal},
     evidence::LateVotes,
-    shares::{Collector, EarlyShares},
+    shares::{Collector, Share},
     timeouts::RoundTimeouts,
     wire::Init,
 };
@@ -126,7 +126,7 @@ pub(super) struct Running {
     pub brought: HashMap<(Round, alloy_primitives::Address), usize>,
     /// Proposals whose signatures were checked, so that others than the proposer may stream them.
     pub proposed: HashSet<(Round, B256)>,
-    /// Streams of others than the proposer that wait for the proposal.
+    /// Streams that wait for their proposal, or for the polka certificate of a block that is proposed again.
     pub unclaimed: Vec<StreamedBlock>,
     /// Streams for rounds that have not begun here.
     pub ahead: Vec<StreamedBlock>,
@@ -166,23 +166,26 @@ pub(super) struct State {
     pub port: Option<StartPort>,
     /// Highest height at which a member of its committee was seen at work.
     pub active_height: watch::Sender<Height>,
-    /// Signs of activity at heights that cannot be checked yet.
-    pub unchecked: VecDeque<Observed>,
     pub proposers: Proposers,
     pub leaders: Leaders,
     /// Tips of peers by their own word.
     pub tips: HashMap<PeerId, Height>,
+    /// Unverified certificates from sync responses, of heights that have not started here.
+    pub synced: BTreeMap<Height, CommitCertificate<Ctx>>,
+    /// The last height for which one of these certificates was verified.
+    pub certified: Option<Height>,
+    /// Blocks of undecided heights that a quorum has prevoted for.
+    pub polkas: HashSet<(Height, B256)>,
     /// The last height at which a block was refused.
     pub refused_at: Height,
     /// The last height for which [`Report::Unheard`] was ordered.
     pub called_for: Option<Height>,
-    /// Number of connected peers.
-    pub connected: watch::Sender<usize>,
     pub streams: Assembler,
     pub early: EarlyBlocks,
     /// Of the highest height that is known.
     pub shares: Option<Collector>,
-    pub early_shares: EarlyShares,
+    /// Shares that other nodes handed over before the validator set of their height was known.
+    pub early_shares: Backlog<NodeId, (NodeId, Share)>,
     /// Proposals of heights to come, as they came.
     pub early_proposals: VecDeque<SignedMessage<Ctx, Proposal>>,
     pub late_votes: LateVotes,
@@ -197,17 +200,18 @@ impl Default for State {
             upcoming: None,
             port: None,
             active_height: watch::Sender::new(Height(0)),
-            unchecked: VecDeque::new(),
             proposers: Proposers::default(),
             leaders: Leaders::default(),
             tips: HashMap::new(),
+            synced: BTreeMap::new(),
+            certified: None,
+            polkas: HashSet::new(),
             refused_at: Height(0),
             called_for: None,
-            connected: watch::Sender::new(0),
             streams: Assembler::default(),
             early: EarlyBlocks::default(),
             shares: None,
-            early_shares: EarlyShares::default(),
+            early_shares: Backlog::default(),
             early_proposals: VecDeque::new(),
             late_votes: LateVotes::default(),
             // Differs between runs, so that a stream after a restart is not taken for one before it.
@@ -217,6 +221,13 @@ impl Default for State {
 }
 
 impl State {
+    /// The height that is about to start, or the running height while it is undecided.
+    pub(super) fn current(&self) -> Option<&StartHeight> {
+        let running = self.running.as_ref().filter(|running| !running.decided);
+        let upcoming = self.upcoming.as_ref().map(|next| &next.start);
+        upcoming.or_else(|| running.map(|running| &running.start))
+    }
+
     /// The running height, if it is this one and not decided.
     pub(super) fn open(&mut self, height: Height) -> Option<&mut Running> {
         self.running.as_mut().filter(|running| running.start.height == height && !running.decided)

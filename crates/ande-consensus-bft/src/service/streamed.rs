@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use alloy_primitives::Address;
 use ande_consensus::{BuiltIn, StartHeight};
-use ande_primitives::{Block, Canonical as _, Round};
+use ande_primitives::{Block, Canonical as _, Era, Round};
 
 use crate::wire::Init;
 
@@ -20,7 +20,7 @@ const WAITING_BYTES: usize = 64 << 20;
 #[derive(Clone, Debug)]
 pub(super) struct StreamedBlock {
     pub init: Init,
-    /// Committee member (to be checked) that streamed it.
+    /// The member of the validator set that streamed it.
     pub streamer: Address,
     pub block: Arc<Block>,
 }
@@ -38,11 +38,19 @@ pub(super) fn built_in(init: &Init) -> BuiltIn {
 }
 
 impl StreamedBlock {
-    /// Checks that the bytes are the announced block.
-    pub(super) fn decode(init: Init, streamer: Address, bytes: &[u8]) -> Result<Self, String> {
+    /// Checks that the bytes are the announced block, and that the block is not a replay from another era.
+    pub(super) fn decode(
+        init: Init,
+        streamer: Address,
+        era: Era,
+        bytes: &[u8],
+    ) -> Result<Self, String> {
         let block = decode_whole(bytes)?;
         if block.hash() != init.block_hash {
             return Err("the block does not have the announced hash".to_owned());
+        }
+        if block.header.era != era {
+            return Err(format!("the block is from era {}", block.header.era));
         }
         Ok(Self { init, streamer, block: Arc::new(block) })
     }
@@ -98,7 +106,7 @@ mod tests {
     }
 
     fn streamed(init: &Init, block: &Block) -> Result<StreamedBlock, String> {
-        StreamedBlock::decode(init.clone(), init.proposer, &block.to_canonical())
+        StreamedBlock::decode(init.clone(), init.proposer, Era(0), &block.to_canonical())
     }
 
     #[tokio::test]
@@ -110,6 +118,14 @@ mod tests {
             assert_eq!(forged.hash(), init.block_hash);
             streamed(&init, &forged).unwrap_err();
         }
+    }
+
+    #[tokio::test]
+    async fn a_stream_of_another_era_is_dropped() {
+        let (_, init, block) = proposed().await;
+        let bytes = block.to_canonical();
+        let error = StreamedBlock::decode(init.clone(), init.proposer, Era(1), &bytes).unwrap_err();
+        assert_eq!(error, "the block is from era 0");
     }
 
     #[tokio::test]

@@ -5,15 +5,12 @@ use std::{collections::BTreeMap, ops::Range};
 use alloy_primitives::{Address, B256, Bytes};
 use ande_consensus::StartHeight;
 use ande_cores::on_all_cores;
-use ande_primitives::{Height, Signature, inclusion_proofs};
-use reed_solomon_simd::{
-    Error, ReedSolomonEncoder,
-    rate::{DefaultRateDecoder, RateDecoder as _},
-};
+use ande_primitives::{Height, inclusion_proofs};
+use reed_solomon_simd::{Error, ReedSolomonDecoder, ReedSolomonEncoder};
 use tokio::task::JoinHandle;
 
-use super::{MANIFEST_TAG, Manifest, Share, digest, erasures::FewShares, plan::Plan, share_bytes};
-use crate::signing::EngineSigner;
+use super::{Manifest, Share, digest, plan::Plan, share_bytes};
+use crate::signing::{EngineSigner, Format, UNSIGNED};
 
 /// Shares are made and joined in so many stripes. Cores take one each, and that of a full block stays in their cache.
 const STRIPES: usize = 4;
@@ -69,15 +66,15 @@ impl Unsigned {
         let (digests, shares): (Vec<_>, _) = hashed.into_iter().unzip();
         let length = block.len().try_into().ok()?;
         let (root, proofs) = inclusion_proofs(&digests);
-        let signature = Signature::from_bytes([0; 65]);
-        let manifest = Manifest { height, block_hash, length, needed, total, root, signature };
+        let manifest =
+            Manifest { height, block_hash, length, needed, total, root, signature: UNSIGNED };
         Some(Self { manifest, shares, proofs })
     }
 
     /// The shares in order; none when the signer refuses.
     pub(super) async fn sign(self, signer: &EngineSigner) -> Option<Vec<Share>> {
         let Self { mut manifest, shares, proofs } = self;
-        manifest.signature = signer.sign_engine(MANIFEST_TAG, &manifest.message()).await?;
+        manifest.signature = signer.sign_part(&manifest, Format::Current).await?;
         let share =
             |(index, (bytes, proof))| Share { manifest: manifest.clone(), index, proof, bytes };
         Some(shares.into_iter().zip(proofs).enumerate().map(share).collect())
@@ -98,8 +95,7 @@ impl Enough {
         let Manifest { length, needed, total, .. } = self.manifest;
         let (coded, size) = (total - needed, share_bytes(length as usize, needed));
         let restored = Striped::make(size, |stripe| {
-            let mut decoder =
-                DefaultRateDecoder::new(needed, coded, stripe.len(), FewShares::default(), None)?;
+            let mut decoder = ReedSolomonDecoder::new(needed, coded, stripe.len())?;
             for (&index, share) in &self.shares {
                 let bytes = &share[stripe.clone()];
                 if index < needed {

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use alloy_primitives::{Address, Bytes};
 use ande_consensus::StartHeight;
-use ande_primitives::{Domain, Round};
+use ande_primitives::Round;
 
 use super::{Enough, Manifest, Share, plan::quota};
+use crate::signing::EngineVerifier;
 
 /// How a share came.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +59,7 @@ impl Collector {
     /// Takes a share that [is in bounds](Share::is_in_bounds).
     pub(crate) fn take(
         &mut self,
-        domain: &Domain,
+        verifier: &EngineVerifier,
         share: &Share,
         way: Way,
     ) -> Result<Taken, ShareError> {
@@ -66,7 +67,7 @@ impl Collector {
         if way == Way::Published && self.shares.as_ref().is_none_or(|it| it.contains_key(index)) {
             return Ok(Taken::default());
         }
-        self.check_manifest(domain, manifest)?;
+        self.check_manifest(verifier, manifest)?;
         if !share.is_in_manifest() {
             return Err(ShareError::Proof);
         }
@@ -81,10 +82,14 @@ impl Collector {
         Ok(Taken { publish, enough })
     }
 
-    fn check_manifest(&mut self, domain: &Domain, manifest: &Manifest) -> Result<(), ShareError> {
+    fn check_manifest(
+        &mut self,
+        verifier: &EngineVerifier,
+        manifest: &Manifest,
+    ) -> Result<(), ShareError> {
         if self.manifest.is_none()
             && manifest.height == self.start.height
-            && manifest.signer(domain) == Some(self.start.proposer(Round(0)))
+            && verifier.part_signer(manifest) == Ok(self.start.proposer(Round(0)))
         {
             self.manifest = Some(manifest.clone());
         }

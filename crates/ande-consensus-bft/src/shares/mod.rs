@@ -6,25 +6,21 @@
 
 mod coding;
 mod collector;
-mod early;
-mod erasures;
 mod plan;
 #[cfg(test)]
 mod tests;
 
-use alloy_primitives::{Address, B256, Bytes};
+use alloy_primitives::{B256, Bytes};
 use alloy_rlp::{Encodable as _, RlpDecodable, RlpEncodable};
-use ande_primitives::{Domain, Height, MAX_BLOCK_BYTES, NodeId, Signature, verify_inclusion};
+use ande_primitives::{Height, MAX_BLOCK_BYTES, NodeId, Signature, verify_inclusion};
 use async_trait::async_trait;
 
 pub(crate) use self::{
     coding::{Coding, Enough},
     collector::{Collector, Way},
-    early::EarlyShares,
 };
+use crate::signing::SignedPart;
 
-/// Tag of [`Manifest`] signatures under [`Domain::engine_digest`](ande_primitives::Domain::engine_digest).
-const MANIFEST_TAG: &str = "proposal-shares";
 /// Most bytes of a share: with manifest and proof it is no longer than another part.
 const MAX_SHARE_BYTES: usize = 120 << 10;
 /// Most shares of a block.
@@ -55,8 +51,13 @@ pub(crate) struct Manifest {
     pub signature: Signature,
 }
 
-impl Manifest {
-    /// The bytes that are signed under [`MANIFEST_TAG`].
+impl SignedPart for Manifest {
+    const TAG: &str = "proposal-shares";
+
+    fn height(&self) -> Height {
+        self.height
+    }
+
     fn message(&self) -> Vec<u8> {
         let mut message = Vec::with_capacity(128);
         self.height.encode(&mut message);
@@ -68,8 +69,8 @@ impl Manifest {
         message
     }
 
-    fn signer(&self, domain: &Domain) -> Option<Address> {
-        self.signature.recover(domain.engine_digest(MANIFEST_TAG, &self.message())).ok()
+    fn signature(&self) -> &Signature {
+        &self.signature
     }
 }
 
@@ -94,7 +95,8 @@ impl Share {
             && self.bytes.len() <= MAX_SHARE_BYTES
     }
 
-    fn is_in_manifest(&self) -> bool {
+    /// Whether its Merkle proof leads to the root in the manifest.
+    pub(crate) fn is_in_manifest(&self) -> bool {
         let Manifest { root, total, .. } = self.manifest;
         verify_inclusion(root, total as u32, digest(&self.bytes), self.index as u32, &self.proof)
     }

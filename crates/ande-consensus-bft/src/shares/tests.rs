@@ -1,14 +1,14 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address, B256};
-use ande_consensus::{Parent, PeerAddress, StartHeight, conformance::MemorySigner};
-use ande_primitives::{Committee, EpochSet, Height, Member, NodeKey, QuorumFraction, Round};
+use ande_consensus::{Parent, StartHeight, conformance::MemorySigner};
+use ande_primitives::{Committee, EpochSet, Era, Height, Member, QuorumFraction, Round};
 use proptest::{collection::vec, prelude::*};
 
-use super::{coding::Unsigned, collector::ShareError, early::EARLY_BYTES, plan::Plan, *};
+use super::{coding::Unsigned, collector::ShareError, plan::Plan, *};
 use crate::{
     height_sets::HeightSets,
-    signing::EngineSigner,
+    signing::{EngineSigner, EngineVerifier},
     test_support::{domain, key, set},
 };
 
@@ -119,11 +119,21 @@ impl Scene {
         Self { start, block: (0..251).cycle().take(FULL).collect(), plan }
     }
 
+    fn height_sets(&self) -> HeightSets {
+        let height_sets = HeightSets::default();
+        (1..=2).for_each(|height| height_sets.insert(Height(height), self.start.set.clone()));
+        height_sets
+    }
+
+    fn verifier(&self) -> EngineVerifier {
+        EngineVerifier::new(domain(), self.height_sets())
+    }
+
     async fn shares(&self, signer: Address, height: u64, hash: B256) -> Vec<Share> {
         let key = (0..10).map(key).find(|key| key.address() == signer).unwrap();
         let (signer, faults) =
             (MemorySigner::new(key, domain()), tokio::sync::mpsc::unbounded_channel());
-        let signer = EngineSigner::new(Arc::new(signer), HeightSets::default(), faults.0);
+        let signer = EngineSigner::new(Arc::new(signer), self.height_sets(), faults.0);
         let unsigned = Unsigned::of(Height(height), hash, &self.block, &self.plan).unwrap();
         unsigned.sign(&signer).await.unwrap()
     }
@@ -145,7 +155,8 @@ async fn any_needed_shares_give_the_block_once() {
     for _ in 0..shares.len() {
         let mut collector = scene.collector();
         let twice = shares.iter().flat_map(|share| [share, share]);
-        let taken = twice.map(|share| collector.take(&domain(), share, Way::Published).unwrap());
+        let taken =
+            twice.map(|share| collector.take(&scene.verifier(), share, Way::Published).unwrap());
         let blocks = taken.enumerate().filter_map(|(at, taken)| Some((at, taken.enough?.join())));
         let expected = [(2 * (scene.plan.needed - 1), Ok(scene.block.to_vec()))];
         assert!(blocks.eq(expected), "from share {} on", shares[0].index);
@@ -158,7 +169,7 @@ async fn forged_shares_are_refused_and_spoil_nothing() {
     let scene = Scene::new();
     let (honest, proposer) = (scene.honest().await, scene.start.proposer(Round(0)));
     let mut collector = scene.collector();
-    let mut refusal = |share: &Share| collector.take(&domain(), share, Way::Handed).err();
+    let mut refusal = |share: &Share| collector.take(&scene.verifier(), share, Way::Handed).err();
     let hash = B256::repeat_byte(1);
     let stranger = scene.shares(scene.plan.relays[1], 1, hash).await;
     assert_eq!(refusal(&stranger[0]), Some(ShareError::Manifest));
@@ -171,7 +182,8 @@ async fn forged_shares_are_refused_and_spoil_nothing() {
     assert_eq!(refusal(&Share { index: 1, ..honest[0].clone() }), Some(ShareError::Proof));
     let second = scene.shares(proposer, 1, B256::repeat_byte(2)).await;
     assert_eq!(refusal(&second[0]), Some(ShareError::Manifest));
-    let mut taken = honest.iter().map(|share| collector.take(&domain(), share, Way::Published));
+    let mut taken =
+        honest.iter().map(|share| collector.take(&scene.verifier(), share, Way::Published));
     let enough = taken.find_map(|taken| taken.unwrap().enough).unwrap();
     assert!(enough.join().unwrap() == scene.block);
 }
@@ -180,7 +192,7 @@ async fn forged_shares_are_refused_and_spoil_nothing() {
 async fn a_validator_publishes_what_it_is_handed_once_and_no_more_than_its_quota() {
     let scene = Scene::new();
     let (shares, mut collector) = (scene.honest().await, scene.collector());
-    let mut publishes = |share, way| collector.take(&domain(), share, way).unwrap().publish;
+    let mut publishes = |share, way| collector.take(&scene.verifier(), share, way).unwrap().publish;
     assert!(shares.iter().all(|share| !publishes(share, Way::Published)));
     assert!(publishes(&shares[0], Way::Handed), "also when it has the block");
     assert!(!publishes(&shares[0], Way::Handed));
@@ -189,34 +201,12 @@ async fn a_validator_publishes_what_it_is_handed_once_and_no_more_than_its_quota
 }
 
 #[tokio::test]
-async fn early_shares_give_way_only_to_later_ones_of_their_signer() {
-    let scene = Scene::new();
-    let peers = [0, 1].map(|seed| PeerAddress {
-        node_id: NodeKey::from_seed(&[seed; 32]).id(),
-        signer: key(seed).address(),
-        address: String::new(),
-    });
-    let ([honest, hostile], mut early) = (&peers, EarlyShares::default());
-    let mut keep = |from: &PeerAddress, shares: &[Share], way| {
-        for share in shares {
-            early.keep(&domain(), &peers, (from.node_id, share.clone(), way));
-        }
-    };
-    let hash = B256::repeat_byte(1);
-    let shares = scene.shares(honest.signer, 1, hash).await;
-    keep(hostile, &[Share { index: 1, ..shares[0].clone() }], Way::Published);
-    keep(hostile, &shares, Way::Handed);
-    keep(hostile, &scene.shares(key(2).address(), 1, hash).await, Way::Published);
-    for height in 2..12 {
-        keep(hostile, &shares, Way::Published);
-        keep(hostile, &scene.shares(hostile.signer, height, hash).await, Way::Published);
-    }
-    keep(honest, &shares[..1], Way::Handed);
-    keep(honest, &scene.shares(honest.signer, 12, hash).await, Way::Published);
-
-    let published = shares.iter().map(|share| (hostile.node_id, share.clone(), Way::Published));
-    let handed = (honest.node_id, shares[0].clone(), Way::Handed);
-    assert!(early.take(Height(1), &peers).into_iter().eq(published.chain([handed])));
-    assert_eq!(early.take(Height(11), &[]).len(), EARLY_BYTES / shares[0].bytes.len());
-    assert!(early.take(Height(12), &peers).is_empty(), "their signer has left");
+async fn the_manifest_of_an_earlier_era_does_not_displace_the_current_one() {
+    let old = Scene::new();
+    let mut new = Scene::new();
+    new.start.set = Arc::new(EpochSet { era: Era(1), ..EpochSet::clone(&old.start.set) });
+    let (mut collector, verifier) = (new.collector(), new.verifier());
+    let replayed = collector.take(&verifier, &old.honest().await[0], Way::Published);
+    assert_eq!(replayed.err(), Some(ShareError::Manifest));
+    collector.take(&verifier, &new.honest().await[0], Way::Published).unwrap();
 }

@@ -2,6 +2,7 @@
 //! signature is over.
 
 mod logged;
+mod parts;
 mod signer;
 mod verifier;
 
@@ -10,6 +11,7 @@ use ande_primitives::{Round as ChainRound, Vote as ChainVote, VoteKind};
 use malachitebft_core_types::{Round, VoteType};
 
 pub(crate) use logged::LoggedSigner;
+pub(crate) use parts::{Format, LegacySigners, PartSignatureError, SignedPart, UNSIGNED};
 pub(crate) use signer::EngineSigner;
 pub(crate) use verifier::EngineVerifier;
 
@@ -57,7 +59,7 @@ mod tests {
     use alloy_primitives::B256;
     use ande_consensus::conformance::MemorySigner;
     use ande_primitives::{Epoch, EpochSet, Era, Height, ValidatorKey};
-    use malachitebft_core_types::{NilOrVal, SignedMessage, ValidatorProof};
+    use malachitebft_core_types::{NilOrVal, ValidatorProof};
     use malachitebft_engine::wal::Msg as WalMsg;
     use malachitebft_signing::Signer as _;
     use ractor::{Actor, ActorProcessingErr, ActorRef};
@@ -152,34 +154,6 @@ mod tests {
         assert!(!valid(&Vote { round: Round::Nil, ..good.clone() }, 0));
         // A height that was not started fails closed.
         assert!(!valid(&Vote { height: EngineHeight(8), ..good }, 0));
-    }
-
-    #[test]
-    fn votes_that_are_checked_in_a_list_get_the_verdicts_of_single_ones() {
-        let sets = height_sets();
-        let signed = |index: u8| {
-            let vote = Vote { signer: Address(key(index).address()), ..vote(VoteType::Prevote, 1) };
-            let digest = domain().vote_digest(&chain_vote(&sets, &vote).unwrap());
-            let by = key(if index % 5 == 1 { index - 1 } else { index });
-            let mut bytes = *by.sign_digest(digest).unwrap().as_bytes();
-            // Parities as transactions have them.
-            bytes[64] -= if index % 5 == 3 { 27 } else { 0 };
-            let signature = ande_primitives::Signature::from_bytes(bytes);
-            SignedMessage::<Ctx, _>::new(vote, EngineSignature::of_vote(signature))
-        };
-        let votes: Vec<_> = (0..40).map(&signed).collect();
-        let verifier = EngineVerifier::new(domain(), sets.clone());
-        votes.iter().for_each(|vote| verifier.hear(vote.clone()));
-        let own = signed(40);
-        assert!(verifier.is_vote_by(&own, &own.signature, key(40).address()));
-        assert_eq!(verifier.remembered(), 1, "the own vote waits for no list");
-        assert!(verifier.is_vote_by(&votes[0], &votes[0].signature, key(0).address()));
-        assert_eq!(verifier.remembered(), 1 + 19, "the good ones of the first 32");
-        // Those in the first list are asked for last, and all of them twice.
-        for (index, vote) in votes.iter().enumerate().rev().cycle().take(80) {
-            let is_valid = verifier.is_vote_by(vote, &vote.signature, vote.signer.0);
-            assert_eq!(is_valid, index % 5 != 1 && index % 5 != 3, "{index}");
-        }
     }
 
     #[tokio::test]

@@ -14,7 +14,9 @@ use malachitebft_signing::{Error, Signer};
 use tokio::sync::mpsc;
 use tracing::{error, warn};
 
-use super::{PEER_TAG, PROPOSAL_TAG, binding_message, chain_proposal, chain_vote};
+use super::{
+    Format, PEER_TAG, PROPOSAL_TAG, SignedPart, binding_message, chain_proposal, chain_vote,
+};
 use crate::{
     context::{Address, BlockHash, Ctx, Proposal, Vote},
     height_sets::HeightSets,
@@ -63,8 +65,20 @@ impl EngineSigner {
     }
 
     /// Signature over bytes of the engine's own protocol, none on failure.
-    pub(crate) async fn sign_engine(&self, tag: &str, message: &[u8]) -> Option<Signature> {
+    async fn sign_engine(&self, tag: &str, message: &[u8]) -> Option<Signature> {
         self.signer.sign_engine(tag, message).await.inspect_err(|error| self.on_error(error)).ok()
+    }
+
+    /// Signs a part, ignoring the signature that the part carries. Returns none if signing fails or the validator set
+    /// of the part's height is unknown.
+    pub(crate) async fn sign_part(
+        &self,
+        part: &impl SignedPart,
+        format: Format,
+    ) -> Option<Signature> {
+        let era = self.height_sets.get(part.height())?.era;
+        let (tag, message) = format.preimage(part, era);
+        self.sign_engine(&tag, &message).await
     }
 
     /// The proposal of a new block. It reserves the slot of its round before the block is shown to anybody. None if the

@@ -1,15 +1,17 @@
 //! The engine against the seam's conformance suite.
 #![allow(clippy::unwrap_used)]
 
+mod hostile;
 mod leaders;
 mod links;
 mod shares;
 mod slow_disk;
+mod twins;
 
 use std::{sync::Arc, time::Duration};
 
 use ande_consensus::{
-    Application as _, OrderingEngine,
+    OrderingEngine,
     conformance::{self, Cluster, EngineFactory, Member, Options},
 };
 use ande_consensus_bft::{BftConfig, BftEngine, recover_log};
@@ -25,7 +27,15 @@ impl EngineFactory for Bft {
 
 impl Bft {
     fn of(member: &Member) -> BftEngine {
-        let config = BftConfig {
+        Self::with(member, Self::config(member))
+    }
+
+    fn with(member: &Member, config: BftConfig) -> BftEngine {
+        BftEngine::new(config, member.signer.clone(), member.peers.clone()).unwrap()
+    }
+
+    fn config(member: &Member) -> BftConfig {
+        BftConfig {
             propose_timeout: member.propose_timeout,
             propose_delta: Duration::from_millis(500),
             vote_timeout: Duration::from_millis(500),
@@ -38,8 +48,7 @@ impl Bft {
                 member.l2_chain_id,
                 member.block_time,
             )
-        };
-        BftEngine::new(config, member.signer.clone(), member.peers.clone()).unwrap()
+        }
     }
 }
 
@@ -141,35 +150,6 @@ async fn a_node_that_has_just_caught_up_waits_for_nobody_who_leaves() {
         .expect("nobody waits for who has left");
     cluster.stop_all().await;
     cluster.check();
-}
-
-/// Two nodes without a vote tell all but the proposer that they have decided the next heights.
-#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_resting_proposer_keeps_its_turn_when_peers_lie_about_their_heights() {
-    const LIARS: [usize; 2] = [4, 5];
-    const MEMBERS: [usize; 4] = [0, 1, 2, 3];
-    let options = Options { nodes: 6, rotation_interval: 1_000, ..Options::four() };
-    let mut other =
-        Cluster::new(factory(), Options { committees: vec![vec![4]], ..options.clone() });
-    other.start(4);
-    other.wait_height(&[4], 8).await;
-    other.stop_all().await;
-    let propose_timeout = Duration::from_secs(8);
-    let mut cluster = Cluster::new(factory(), Options { busy: false, propose_timeout, ..options });
-    let proposer = cluster.scheduled(1);
-    cluster.set_peers(proposer, &MEMBERS);
-    let deceived: Vec<usize> = MEMBERS.into_iter().filter(|index| *index != proposer).collect();
-    for liar in LIARS {
-        cluster.set_peers(liar, &deceived);
-        for commit in other.chain(4).all() {
-            cluster.chain(liar).commit(commit).await.unwrap();
-        }
-    }
-    (0..6).for_each(|index| cluster.start(index));
-    cluster.wait_height(&MEMBERS, 3).await;
-    cluster.stop_all().await;
-    let rounds: Vec<u32> = cluster.chain(0).all().iter().map(|it| it.certificate.round.0).collect();
-    assert_eq!(rounds[1..3], [0, 0]);
 }
 
 /// Nobody could catch up with a block that was certified before the round in which it says that it was built.

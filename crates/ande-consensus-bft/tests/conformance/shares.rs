@@ -23,7 +23,7 @@ use tokio::sync::mpsc;
 use super::Bft;
 
 const ALL: [usize; 7] = [0, 1, 2, 3, 4, 5, 6];
-const BLOCK_BYTES: usize = 700 << 10;
+const BLOCK_BYTES: usize = 840 << 10;
 const TRANSACTIONS: usize = 7;
 
 /// What becomes of the shares for a node.
@@ -128,13 +128,15 @@ async fn large_blocks_reach_all_in_the_first_round_whatever_a_third_does_with_it
     let (mut cluster, network) = cluster(1_000).await;
     let last = || cluster.chain(0).all().pop().unwrap();
     let cases = [
-        (vec![Honest], true),
-        (vec![Withholds, Withholds], true),
-        (vec![Withholds, Withholds, Unreachable], true),
-        (vec![Slow; 6], true),
-        (vec![Old], false),
+        (vec![Honest], 1.5),
+        (vec![Withholds, Withholds], 1.5),
+        (vec![Withholds, Withholds, Unreachable], 1.5),
+        (vec![Slow; 6], 1.5),
+        // The other six are a quorum. Five of them get the shares, of which three give the block.
+        (vec![Old], 1.65),
+        (vec![Old; 3], 0.0),
     ];
-    for (case, (faults, in_shares)) in cases.into_iter().enumerate() {
+    for (case, (faults, handed_over)) in cases.into_iter().enumerate() {
         let proposer = cluster.index_of(last().block.header.proposer);
         let others = ALL.iter().filter(|index| **index != proposer);
         for (index, relay) in others.zip(faults.into_iter().chain([Honest; 6])) {
@@ -147,7 +149,7 @@ async fn large_blocks_reach_all_in_the_first_round_whatever_a_third_does_with_it
         cluster.chain(proposer).set_paused(false);
         is_certified_at_once(&cluster, tip + 1).await;
         let blocks = network.handed_bytes.swap(0, Ordering::Relaxed) as f64 / BLOCK_BYTES as f64;
-        let expected = if in_shares { 1.5..1.6 } else { 0.0..0.1 };
+        let expected = handed_over..handed_over + 0.1;
         assert!(expected.contains(&blocks), "case {case}: {blocks} blocks handed over");
     }
     cluster.stop_all().await;

@@ -101,21 +101,23 @@ impl Cluster {
         let domain = Domain::new(31337, Address::repeat_byte(0xc0), l2_chain_id);
         let dir = tempfile::tempdir().unwrap();
         let listeners: Vec<SocketAddr> = (0..options.nodes).map(|_| free_address()).collect();
+        let key_of = |index: usize| {
+            let is_twin = index + options.twins >= options.nodes;
+            validator_key(if is_twin { index - options.twins } else { index })
+        };
         let peers: Vec<PeerAddress> = listeners
             .iter()
             .enumerate()
             .map(|(index, address)| PeerAddress {
                 node_id: node_key(index).id(),
-                signer: validator_key(index).address(),
+                signer: key_of(index).address(),
                 address: address.to_string(),
             })
             .collect();
         let nodes = (0..options.nodes)
             .map(|index| {
                 let all = watch::Sender::new(peers.clone());
-                let is_twin = index + options.twins >= options.nodes;
-                let key = if is_twin { index - options.twins } else { index };
-                let signer = Arc::new(MemorySigner::new(validator_key(key), domain.clone()));
+                let signer = Arc::new(MemorySigner::new(key_of(index), domain.clone()));
                 let member = Member {
                     index,
                     signer: signer.clone(),
@@ -251,6 +253,12 @@ impl Cluster {
     #[must_use]
     pub fn node_id(&self, index: usize) -> NodeId {
         self.nodes[index].member.node_key.id()
+    }
+
+    /// What the engine of a node is made from.
+    #[must_use]
+    pub fn member(&self, index: usize) -> &Member {
+        &self.nodes[index].member
     }
 
     /// Position of a signer.

@@ -1,6 +1,6 @@
 //! Our connections beside those of the library's own loop, which the first release has.
 
-mod envelopes;
+mod admission;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -9,6 +9,7 @@ use std::{
 };
 
 use ande_primitives::NodeKey;
+use ande_telemetry::RejectionLabels;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use libp2p::{gossipsub, swarm::SwarmEvent};
@@ -19,7 +20,12 @@ use malachitebft_network::{
 };
 use malachitebft_sync::RawMessage;
 
-use super::{forwarding::LARGE, *};
+use super::{
+    admission::{Admit, Decision, Envelope, Rejection},
+    forwarding::LARGE,
+    roster::Roster,
+    *,
+};
 use crate::{
     address::{keypair, peer_id},
     test_support::key,
@@ -29,8 +35,28 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// These have a mesh.
 const FAST_BLOCKS: Duration = Duration::from_millis(200);
 const DATA: Bytes = Bytes::from_static(b"data");
+const FORGED: Bytes = Bytes::from_static(b"forged");
 
 type Running = (RecvHandle, CtrlHandle);
+
+/// Rejects the message `FORGED` as badly signed, and accepts all other bytes.
+struct Lenient;
+
+impl Admit for Lenient {
+    fn admit(
+        &mut self,
+        message: &Envelope,
+        _: &Roster,
+        _: Option<&Progress>,
+        _: Instant,
+    ) -> Decision {
+        if message.data == FORGED {
+            Decision::Reject(Rejection::Signature)
+        } else {
+            Decision::Accept
+        }
+    }
+}
 
 /// A node that is not started yet.
 struct Node(BftConfig);
@@ -49,6 +75,10 @@ impl Node {
     fn identity(&self) -> NetworkIdentity {
         let keys = keypair(&self.0.node_key).unwrap();
         NetworkIdentity::new_validator("node".into(), keys, String::new(), DATA)
+    }
+
+    fn rates(&self) -> Rates {
+        Rates { block_time: self.0.block_time }
     }
 
     /// Its metrics have its port for a name.
@@ -83,7 +113,14 @@ impl Node {
 
     fn start_with(&self, delay: Duration, peers: &watch::Sender<Vec<PeerAddress>>) -> Handle {
         let config = config::config(&self.0);
-        traffic::start(config, delay, &self.identity(), peers.subscribe(), &self.registry())
+        let policy = Policy {
+            admission: Box::new(Lenient),
+            progress: watch::channel(None).1,
+            legacy: Default::default(),
+            rates: self.rates(),
+            metrics: self.0.metrics.clone(),
+        };
+        traffic::start(config, delay, &self.identity(), peers.subscribe(), policy, &self.registry())
             .unwrap()
     }
 
@@ -106,10 +143,8 @@ impl Node {
     }
 }
 
-/// Two nodes that know only a third, at which large parts wait so long.
-fn ends_of_a_line(block_time: Duration, delay: Duration) -> (Running, Running) {
-    let [first, middle, last] =
-        [1, 2, 3].map(|it| Node(BftConfig { block_time, ..Node::new(it).0 }));
+/// Starts three nodes of which the ends know only the middle one, where large parts wait for `delay`. Returns the ends.
+fn line([first, middle, last]: &[Node; 3], delay: Duration) -> (Running, Running) {
     let of_ends = watch::Sender::new(vec![middle.at(middle.0.listen)]);
     let of_middle = watch::Sender::new(vec![first.at(unused()), last.at(unused())]);
     let mut middle = middle.start_with(delay, &of_middle);
@@ -174,7 +209,7 @@ async fn repeat(from: &CtrlHandle, channel: Channel, data: Bytes) {
 async fn publish(from: &CtrlHandle, to: &mut RecvHandle, channel: Channel) {
     let heard = next(to, |event| match event {
         Event::ConsensusMessage(on, by, publisher, data) if on == channel => {
-            assert!(publisher == Some(by) || publisher.is_none() && on == Channel::Consensus);
+            assert_eq!(publisher, Some(by));
             Some((by, data))
         }
         Event::LivenessMessage(on, by, data) if on == channel => Some((by, data)),
@@ -253,11 +288,13 @@ async fn a_message_has_the_id_that_the_first_release_gives_it() {
     let nodes = [Node::new(1), Node::new(2)];
     let (configs, mut registry) =
         (nodes.each_ref().map(|it| config::config(&it.0)), Default::default());
-    let [mut new, mut old] =
-        [0, 1].map(|at| swarm::listen(&configs[at], &nodes[at].identity(), &mut registry).unwrap());
+    let [mut new, mut old] = [0, 1].map(|at| {
+        swarm::listen(&configs[at], nodes[at].rates(), &nodes[at].identity(), &mut registry)
+            .unwrap()
+    });
     let mut library =
         Behaviour::new_with_metrics(&configs[1], &nodes[1].identity(), &mut registry).unwrap();
-    std::mem::swap(&mut old.behaviour_mut().gossip, library.gossipsub.as_mut().unwrap());
+    std::mem::swap(&mut *old.behaviour_mut().gossip, library.gossipsub.as_mut().unwrap());
     new.behaviour_mut().listed.allow_peer(*old.local_peer_id());
     old.behaviour_mut().listed.allow_peer(*new.local_peer_id());
     old.dial(configs[0].listen_addr.clone()).unwrap();
@@ -272,7 +309,6 @@ async fn a_message_has_the_id_that_the_first_release_gives_it() {
                 SwarmEvent::Behaviour(GossipSub(gossipsub::Event::Subscribed {
                     topic, ..
                 })) => {
-                    // Fails when the event is of anonymous gossip, and comes first.
                     sent.extend(old.behaviour_mut().gossip.publish(topic, DATA));
                 }
                 SwarmEvent::Behaviour(GossipSub(gossipsub::Event::Message {
@@ -292,7 +328,7 @@ async fn a_message_has_the_id_that_the_first_release_gives_it() {
 async fn messages_get_around_a_missing_link_and_only_large_parts_wait() {
     use Channel::{Liveness, ProposalParts};
     for delay in [Duration::from_secs(1), 2 * PATIENCE] {
-        let ((_first, from), (mut to, _last)) = ends_of_a_line(FAST_BLOCKS, delay);
+        let ((_first, from), (mut to, _last)) = line(&[1, 2, 3].map(Node::new), delay);
         let mut time_of = async |channel, bytes| {
             let (start, sent) = (Instant::now(), Bytes::from(vec![0; bytes]));
             let heard = next(&mut to, |event| match event {
@@ -313,6 +349,51 @@ async fn messages_get_around_a_missing_link_and_only_large_parts_wait() {
             assert!(time_of(ProposalParts, LARGE).await >= delay);
         }
     }
+}
+
+#[tokio::test]
+async fn a_rejected_message_is_not_relayed() {
+    let nodes = [1, 2, 3].map(Node::new);
+    let ((_first, from), (mut to, _last)) = line(&nodes, Duration::ZERO);
+    let send_both = async {
+        loop {
+            for message in [FORGED, DATA] {
+                from.publish(Channel::Liveness, message).await.unwrap();
+            }
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    let hear_three = async {
+        for _ in 0..3 {
+            next(&mut to, |it| matches!(it, Event::LivenessMessage(..)).then_some(())).await;
+        }
+    };
+    tokio::select! {
+        () = send_both => {}
+        () = hear_three => {}
+    }
+    let [_, middle, last] =
+        nodes.map(|it| it.0.metrics.p2p_rejected.get(&RejectionLabels::new("signature")));
+    assert!(middle > 0 && last == 0, "rejected in the middle: {middle}, at the end: {last}");
+}
+
+#[tokio::test]
+async fn a_peer_that_keeps_sending_invalid_messages_is_banned() {
+    let (node, rude) = (Node::new(1), Node::new(2));
+    let (mut events, _orders) = node.start(&watch::Sender::new(vec![rude.at(unused())])).split();
+    let (mut seen, orders) = rude.start(&watch::Sender::new(vec![node.at(node.0.listen)])).split();
+    tokio::spawn(async move { while seen.recv().await.is_some() {} });
+    assert!(comes(&mut events).await);
+    let flood = async {
+        loop {
+            orders.publish(Channel::Consensus, FORGED).await.unwrap();
+        }
+    };
+    tokio::select! {
+        () = flood => {}
+        has_come = comes(&mut events) => assert!(!has_come),
+    }
+    assert_eq!(node.0.metrics.p2p_bans.get(), 1);
 }
 
 #[tokio::test]
