@@ -16,7 +16,7 @@ use axum::{
     routing::get,
 };
 use serde::Deserialize;
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 use tracing::warn;
 
 /// Height of the latest block of the node that answers.
@@ -25,12 +25,15 @@ pub(crate) const HEADER_HEIGHT: &str = "x-ande-height";
 pub(crate) const MAX_WAIT: u64 = 10;
 /// How long caches may keep a final block, which never changes, and one that a new era could void.
 const CACHED: [&str; 2] = ["public, max-age=31536000, immutable", "public, max-age=10"];
+/// Reads at the same time. Consensus uses the same database connections to help validators catch up.
+const READS: usize = 2;
 
 #[derive(Clone)]
 struct Blocks {
     chain: Arc<dyn Application>,
     heads: watch::Receiver<Heads>,
     genesis: Option<PathBuf>,
+    reads: Arc<Semaphore>,
 }
 
 #[derive(Deserialize)]
@@ -47,11 +50,12 @@ pub fn router(
     Router::new()
         .route("/blocks/{height}", get(block))
         .route("/genesis.json", get(genesis_file))
-        .with_state(Blocks { chain, heads, genesis })
+        .with_state(Blocks { chain, heads, genesis, reads: Arc::new(Semaphore::new(READS)) })
 }
 
 async fn genesis_file(State(blocks): State<Blocks>) -> Response {
     let Some(file) = blocks.genesis else { return StatusCode::NOT_FOUND.into_response() };
+    let _read = blocks.reads.acquire().await;
     match tokio::fs::read(&file).await {
         Ok(text) => ([(header::CONTENT_TYPE, "application/json")], text).into_response(),
         Err(error) => {
@@ -73,7 +77,10 @@ async fn block(
     let heads = *blocks.heads.borrow();
     let found = match height == Height(0) || height > heads.latest {
         true => Ok(Vec::new()),
-        false => blocks.chain.commits(height..=height, 1).await,
+        false => {
+            let _read = blocks.reads.acquire().await;
+            blocks.chain.commits(height..=height, 1).await
+        }
     };
     let latest = [(HeaderName::from_static(HEADER_HEIGHT), heads.latest.to_string())];
     match found {

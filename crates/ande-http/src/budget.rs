@@ -7,12 +7,14 @@ use std::sync::{
 
 use axum::body::Bytes;
 
+use crate::address::Usage;
+
 /// Answers up to this size always have room, so that clients who take nothing cannot stop the others altogether.
 const SMALL: usize = 64 << 10;
 /// A piece of an answer up to this size always has room: a refusal in its place would be no shorter.
 const TINY: usize = 256;
 /// So many clients it takes to fill the budget.
-const SHARES: usize = 4;
+pub(crate) const SHARES: usize = 4;
 
 /// The answers that wait for all clients of a server.
 #[derive(Clone, Debug)]
@@ -31,11 +33,26 @@ impl AnswerBudget {
     /// Room for an answer that is made piece by piece.
     #[must_use]
     pub fn room(&self) -> Room {
-        Room { bytes: AtomicUsize::new(0), all: self.clone(), client: None }
+        self.room_of(None)
     }
 
-    pub(crate) fn client(&self) -> Unsent {
-        Unsent(Arc::new(Client { queued: self.room(), unfinished: AtomicUsize::new(0) }))
+    /// As [`room`](Self::room), within the share of an address.
+    pub(crate) fn room_of(&self, address: Option<Arc<Usage>>) -> Room {
+        Room { bytes: AtomicUsize::new(0), all: self.clone(), client: None, address }
+    }
+
+    pub(crate) fn client(&self, address: Option<Arc<Usage>>) -> Unsent {
+        Unsent(Arc::new(Client { queued: self.room_of(address), unfinished: AtomicUsize::new(0) }))
+    }
+
+    /// Whether more than half of the budget is in use.
+    pub(crate) fn is_tight(&self) -> bool {
+        self.bytes.load(SeqCst) > self.most / 2
+    }
+
+    /// Bytes in use beyond the budget.
+    pub(crate) fn excess(&self) -> usize {
+        self.bytes.load(SeqCst).saturating_sub(self.most)
     }
 }
 
@@ -46,6 +63,8 @@ pub struct Room {
     all: AnswerBudget,
     /// To whose share it counts.
     client: Option<Arc<Client>>,
+    /// The address to whose share it also counts.
+    address: Option<Arc<Usage>>,
 }
 
 impl Room {
@@ -57,10 +76,8 @@ impl Room {
     /// Takes so many bytes more, unless it would be large while the others fill the budget, or its client its share.
     pub fn grow(&self, more: usize) -> bool {
         let own = self.bytes();
-        let is_free = || {
-            let others = self.all.bytes.load(SeqCst).saturating_sub(own);
-            others <= self.all.most && self.client.as_ref().is_none_or(|it| it.has_share(own))
-        };
+        let is_free =
+            || self.has_capacity(own) && self.client.as_ref().is_none_or(|it| it.has_share(own));
         self.add_if(more <= TINY || own + more <= SMALL || is_free(), more)
     }
 
@@ -68,18 +85,22 @@ impl Room {
     /// its pieces were, and there is no room for that.
     #[must_use]
     pub fn hold(self: Arc<Self>, body: Bytes) -> Option<Bytes> {
-        if body.len() <= SMALL {
-            return Some(body);
-        }
         let more = body.len().saturating_sub(self.bytes());
-        let has_room = more <= SMALL || self.grow(more);
-        has_room.then(|| Bytes::from_owner(Held { body, _room: self }))
+        let has_room = self.add_if(more <= SMALL, more) || self.grow(more);
+        has_room.then(|| Bytes::from_owner(Held(body, self)))
     }
 
     /// Gives so many bytes back, or all that it has.
     pub fn free(&self, bytes: usize) {
         let freed = self.bytes.update(SeqCst, SeqCst, |own| own.saturating_sub(bytes)).min(bytes);
         self.sums().for_each(|sum| _ = sum.fetch_sub(freed, SeqCst));
+    }
+
+    /// Whether the budget and the share of the address have capacity left, not counting `own` bytes.
+    fn has_capacity(&self, own: usize) -> bool {
+        let others = |sum: &AtomicUsize| sum.load(SeqCst).saturating_sub(own);
+        let has_share = |address: &Usage| others(&address.response_bytes) <= self.all.most / SHARES;
+        others(&self.all.bytes) <= self.all.most && self.address.as_deref().is_none_or(has_share)
     }
 
     fn add_if(&self, may: bool, more: usize) -> bool {
@@ -92,7 +113,9 @@ impl Room {
 
     /// Of which it is a part.
     fn sums(&self) -> impl Iterator<Item = &AtomicUsize> {
-        self.client.iter().map(|client| &client.unfinished).chain([&*self.all.bytes])
+        let client = self.client.iter().map(|client| &client.unfinished);
+        let address = self.address.iter().map(|address| &address.response_bytes);
+        client.chain(address).chain([&*self.all.bytes])
     }
 }
 
@@ -102,14 +125,12 @@ impl Drop for Room {
     }
 }
 
-struct Held {
-    body: Bytes,
-    _room: Arc<Room>,
-}
+/// Bytes that keep a guard alive until the last slice of them is dropped.
+pub(crate) struct Held<G>(pub(crate) Bytes, pub(crate) G);
 
-impl AsRef<[u8]> for Held {
+impl<G> AsRef<[u8]> for Held<G> {
     fn as_ref(&self) -> &[u8] {
-        &self.body
+        &self.0
     }
 }
 
@@ -136,8 +157,7 @@ impl Unsent {
     /// Counts an answer of so many bytes, if there is room for it.
     #[must_use]
     pub fn admit(&self, answer: usize) -> Option<Admitted<'_>> {
-        let all = &self.0.queued.all;
-        let is_free = self.0.has_share(0) && all.bytes.load(SeqCst) <= all.most;
+        let is_free = self.0.has_share(0) && self.0.queued.has_capacity(0);
         let is_in = self.0.queued.add_if(answer <= SMALL || is_free, answer);
         is_in.then(|| Admitted { unsent: self, bytes: answer })
     }
@@ -145,7 +165,7 @@ impl Unsent {
     /// Room for an answer to this client.
     #[must_use]
     pub fn room(&self) -> Room {
-        let mut room = self.0.queued.all.room();
+        let mut room = self.0.queued.all.room_of(self.0.queued.address.clone());
         room.client = Some(self.0.clone());
         room
     }
@@ -188,6 +208,7 @@ impl Drop for Admitted<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::address::Addresses;
 
     const LARGE: usize = SMALL + 1;
 
@@ -197,7 +218,7 @@ mod tests {
 
     #[test]
     fn what_is_never_queued_counts_no_longer() {
-        let client = AnswerBudget::new(0).client();
+        let client = AnswerBudget::new(0).client(None);
         let given_up = client.admit(LARGE).unwrap();
         assert!(!queue(&client, LARGE));
         drop(given_up);
@@ -207,7 +228,7 @@ mod tests {
     #[test]
     fn one_client_gets_a_share_and_more_as_it_takes_its_answers() {
         let budget = AnswerBudget::new(SHARES * LARGE);
-        let (greedy, other) = (budget.client(), budget.client());
+        let (greedy, other) = (budget.client(None), budget.client(None));
         assert_eq!([LARGE; 3].map(|bytes| queue(&greedy, bytes)), [true, true, false]);
         assert!(queue(&greedy, SMALL) && queue(&other, LARGE));
         assert_eq!([&greedy, &other].map(|it| it.room().grow(LARGE)), [false, true]);
@@ -224,12 +245,27 @@ mod tests {
     #[test]
     fn unfinished_answers_count_to_the_share_of_their_client() {
         let budget = AnswerBudget::new(SHARES * LARGE);
-        let (greedy, other) = (budget.client(), budget.client());
+        let (greedy, other) = (budget.client(None), budget.client(None));
         let first = greedy.room();
         assert!(first.grow(2 * LARGE) && first.grow(LARGE), "it is not in its own way");
         assert_eq!([&greedy, &other].map(|it| it.room().grow(LARGE)), [false, true]);
         first.free(2 * LARGE);
         assert!(greedy.room().grow(LARGE));
+    }
+
+    #[test]
+    fn all_connections_of_an_address_have_one_share() {
+        let (budget, addresses) = (AnswerBudget::new(SHARES * LARGE), Addresses::new(Vec::new()));
+        let usage = |address: &str| addresses.usage(address.parse().unwrap());
+        let first = budget.room_of(usage("192.0.2.1"));
+        assert!(first.grow(2 * LARGE));
+        for (address, has_share) in [("192.0.2.1", false), ("192.0.2.2", true)] {
+            assert_eq!(budget.room_of(usage(address)).grow(LARGE), has_share);
+            assert_eq!(budget.client(usage(address)).room().grow(LARGE), has_share);
+            assert_eq!(queue(&budget.client(usage(address)), LARGE), has_share);
+        }
+        drop(first);
+        assert!(budget.room_of(usage("192.0.2.1")).grow(LARGE));
     }
 
     #[test]
@@ -247,7 +283,7 @@ mod tests {
         let budget = AnswerBudget::new(0);
         let hold = |bytes| Arc::new(budget.room()).hold(vec![1; bytes].into());
         let rest = hold(LARGE).unwrap().split_off(SMALL);
-        assert!(hold(LARGE).is_none() && !queue(&budget.client(), LARGE));
+        assert!(hold(LARGE).is_none() && !queue(&budget.client(None), LARGE));
         assert!(hold(SMALL).is_some());
         drop(rest);
         assert_eq!(hold(LARGE).unwrap(), vec![1; LARGE]);

@@ -3,22 +3,24 @@
 use std::{
     io,
     pin::Pin,
+    sync::{Arc, atomic::Ordering::SeqCst},
     task::{Context, Poll, Waker, ready},
-    time::Duration,
 };
 
-use ande_telemetry::Gauge;
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
-    sync::OwnedSemaphorePermit,
-    time::Sleep,
+    time::{Instant, Sleep, sleep},
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::{Hangup, Unsent, header_timeout::Arrivals};
-
-/// How long a client may take no byte of its answers, which wait in memory.
-const STALL_TIMEOUT: Duration = Duration::from_secs(60);
+use crate::{
+    Shed,
+    capacity::{CHECK_INTERVAL, STALL_TIMEOUT},
+    client::Link,
+    head_end::HeadEnd,
+    header_timeout::Arrivals,
+    message_gate::MessageGate,
+};
 
 /// Bytes of answers above which a client must take some before it is heard again.
 const BACKLOG: usize = 1 << 20;
@@ -34,15 +36,16 @@ const SERVICE_RESTART: [u8; 4] = [0x88, 2, 0x03, 0xf4];
 /// calls for ever, and every answer would wait in memory.
 pub(crate) struct Connection<S> {
     stream: S,
-    open: Gauge,
-    _slot: OwnedSemaphorePermit,
+    link: Arc<Link>,
     pub(crate) arrivals: Arrivals,
-    pub(crate) unsent: Unsent,
-    pub(crate) hangup: Hangup,
+    head_end: HeadEnd,
+    gate: MessageGate,
     /// That of the server.
     shutdown: CancellationToken,
-    /// While an answer waits for the client to take it: until when.
-    blocked: Option<Pin<Box<Sleep>>>,
+    /// While a write waits for the client: since when, and the timer for the next check.
+    blocked: Option<(Instant, Pin<Box<Sleep>>)>,
+    /// When a write first had to wait, until everything is written.
+    behind_since: Option<Instant>,
     /// Who wanted to read meanwhile.
     reader: Option<Waker>,
     /// Why a write failed. Nothing more is read then, so that the session ends and its answers go.
@@ -50,27 +53,40 @@ pub(crate) struct Connection<S> {
 }
 
 impl<S> Connection<S> {
-    pub(crate) fn new(
-        stream: S,
-        slot: OwnedSemaphorePermit,
-        open: Gauge,
-        unsent: Unsent,
-        shutdown: CancellationToken,
-    ) -> Self {
-        open.inc();
-        let (arrivals, hangup, blocked, reader, failure) = Default::default();
+    pub(crate) fn new(stream: S, link: Arc<Link>, shutdown: CancellationToken) -> Self {
+        let (arrivals, head_end, gate, blocked, behind_since, reader, failure) = Default::default();
         Self {
             stream,
-            open,
-            _slot: slot,
+            link,
             arrivals,
-            unsent,
-            hangup,
+            head_end,
+            gate,
             shutdown,
             blocked,
+            behind_since,
             reader,
             failure,
         }
+    }
+
+    /// Bytes of WebSocket messages that wait to be written.
+    fn backlog(&self) -> usize {
+        self.link.websocket.get().map_or(0, |socket| socket.unsent.bytes())
+    }
+
+    /// Ready when the client has kept a write waiting for too long.
+    fn poll_overdue(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        let timer = || Box::pin(sleep(CHECK_INTERVAL));
+        let behind_since = *self.behind_since.get_or_insert_with(Instant::now);
+        let (since, check) = self.blocked.get_or_insert_with(|| (Instant::now(), timer()));
+        let capacity = &self.link.capacity;
+        while since.elapsed() < STALL_TIMEOUT && !capacity.must_evict_reader(behind_since.elapsed())
+        {
+            ready!(check.as_mut().poll(cx));
+            *check = timer();
+        }
+        capacity.count(Shed::SlowResponse);
+        Poll::Ready(())
     }
 
     /// Notes whether a write had to wait, and fails it when that takes too long.
@@ -84,26 +100,20 @@ impl<S> Connection<S> {
             // The goodbye of a WebSocket would wait as long again.
             Poll::Pending if self.failure.is_some() => Err(io::ErrorKind::TimedOut.into()),
             Poll::Pending => {
-                let sleep = || Box::pin(tokio::time::sleep(STALL_TIMEOUT));
-                ready!(self.blocked.get_or_insert_with(sleep).as_mut().poll(cx));
+                ready!(self.poll_overdue(cx));
                 Err(io::ErrorKind::TimedOut.into())
             }
         };
         self.blocked = None;
-        match &written {
-            Ok(bytes) => self.unsent.written(*bytes),
-            Err(error) => self.failure = Some(error.kind()),
+        match (&written, self.link.websocket.get()) {
+            (Ok(bytes), Some(socket)) => socket.unsent.written(*bytes),
+            (Ok(_), None) => {}
+            (Err(error), _) => self.failure = Some(error.kind()),
         }
         if let Some(reader) = self.reader.take() {
             reader.wake();
         }
         Poll::Ready(written)
-    }
-}
-
-impl<S> Drop for Connection<S> {
-    fn drop(&mut self) {
-        self.open.dec();
     }
 }
 
@@ -116,17 +126,23 @@ impl<S: AsyncRead + Unpin> AsyncRead for Connection<S> {
         if let Some(failure) = self.failure {
             return Poll::Ready(Err(failure.into()));
         }
-        if self.hangup.is_wanted(cx.waker()) {
+        if self.link.hangup.is_wanted(cx.waker()) {
             return Poll::Ready(Err(io::ErrorKind::ConnectionAborted.into()));
         }
-        if self.blocked.is_some() || self.unsent.bytes() > BACKLOG {
+        if self.blocked.is_some() || self.backlog() > BACKLOG {
             self.reader = Some(cx.waker().clone());
             return Poll::Pending;
         }
+        let Self { stream, link, arrivals, head_end, gate, .. } = &mut *self;
+        if let Some(socket) = link.websocket.get() {
+            let read = ready!(gate.poll_read(cx, Pin::new(stream), socket, buf));
+            return Poll::Ready(read.inspect_err(|_| link.hangup.now()));
+        }
         let before = buf.filled().len();
-        let read = Pin::new(&mut self.stream).poll_read(cx, buf);
+        let read = Pin::new(stream).poll_read(cx, buf);
         if buf.filled().len() > before {
-            self.arrivals.note();
+            arrivals.note();
+            link.ends_with_head.store(head_end.note(&buf.filled()[before..]), SeqCst);
         }
         read
     }
@@ -139,13 +155,20 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Connection<S> {
         buf: &[u8],
     ) -> Poll<io::Result<usize>> {
         let is_sent_away = buf == NORMAL_CLOSURE
-            && (self.shutdown.is_cancelled() || self.hangup.is_wanted(cx.waker()));
+            && (self.shutdown.is_cancelled() || self.link.hangup.is_wanted(cx.waker()));
         let buf = if is_sent_away { &SERVICE_RESTART } else { buf };
         let written = Pin::new(&mut self.stream).poll_write(cx, buf);
+        if let (Poll::Pending, Some(socket)) = (&written, self.link.websocket.get()) {
+            // The library writes some messages by itself, such as an error that repeats a large id.
+            socket.unsent.queue(buf.len().saturating_sub(socket.unsent.bytes()));
+        }
         self.wrote(cx, written)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        if self.blocked.is_none() && self.backlog() == 0 {
+            self.behind_since = None;
+        }
         Pin::new(&mut self.stream).poll_flush(cx)
     }
 
@@ -169,38 +192,33 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Connection<S> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
+    use std::time::Duration;
 
     use futures::poll;
-    use tokio::{
-        io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream},
-        sync::Semaphore,
-    };
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream};
 
     use super::*;
-    use crate::AnswerBudget;
+    use crate::{Client, Limits, capacity::Capacity};
 
     /// A client and its connection, between which so many bytes fit.
     fn connect(buffer: usize) -> (DuplexStream, Connection<DuplexStream>) {
         let (client, server) = tokio::io::duplex(buffer);
-        let slot = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
-        (
-            client,
-            Connection::new(
-                server,
-                slot,
-                Gauge::default(),
-                AnswerBudget::new(0).client(),
-                CancellationToken::new(),
-            ),
-        )
+        let link = Link::new(Capacity::of(Limits::default()), None);
+        (client, Connection::new(server, link, CancellationToken::new()))
+    }
+
+    /// Makes the connection a WebSocket for which so many bytes wait.
+    fn queue(connection: &Connection<DuplexStream>, bytes: usize) {
+        connection.link.ends_with_head.store(true, SeqCst);
+        let client = Client::new(connection.link.clone(), &Default::default());
+        client.begin_websocket().unwrap().unsent.queue(bytes);
     }
 
     #[tokio::test]
     async fn a_client_is_heard_again_when_its_backlog_is_short() {
         let (mut client, mut connection) = connect(8);
-        connection.unsent.admit(BACKLOG + 2).unwrap().queued();
-        client.write_all(b"?").await.unwrap();
+        queue(&connection, BACKLOG + 2);
+        client.write_all(&NORMAL_CLOSURE).await.unwrap();
         for is_heard in [false, true] {
             connection.write_all(b"!").await.unwrap();
             assert_eq!(poll!(Box::pin(connection.read_u8())).is_ready(), is_heard);
@@ -210,7 +228,7 @@ mod tests {
     #[tokio::test]
     async fn a_backlog_does_not_keep_the_session_of_a_client_that_is_gone() {
         let (client, mut connection) = connect(8);
-        connection.unsent.admit(2 * BACKLOG).unwrap().queued();
+        queue(&connection, 2 * BACKLOG);
         drop(client);
         connection.write_all(b"!").await.unwrap_err();
         assert!(matches!(poll!(Box::pin(connection.read_u8())), Poll::Ready(Err(_))));
@@ -219,7 +237,7 @@ mod tests {
     #[tokio::test]
     async fn a_client_that_takes_no_answers_is_not_read_from() {
         let (mut client, connection) = connect(8);
-        let (open, slots) = (connection.open.clone(), connection._slot.semaphore().clone());
+        let open = connection.link.capacity.open.clone();
         let (mut reading, mut writing) = tokio::io::split(connection);
 
         client.write_all(b"call").await.unwrap();
@@ -241,7 +259,7 @@ mod tests {
         assert_eq!(&call, b"call");
 
         drop((reading, writing));
-        assert_eq!((open.get(), slots.available_permits()), (0, 1));
+        assert_eq!(open.get(), 0);
     }
 
     #[tokio::test(start_paused = true)]
@@ -253,5 +271,42 @@ mod tests {
         assert_eq!(wrote.unwrap_err().kind(), io::ErrorKind::TimedOut);
         assert_eq!(read.unwrap_err().kind(), io::ErrorKind::TimedOut);
         assert!(matches!(poll!(Box::pin(writing.write_all(b"bye"))), Poll::Ready(Err(_))));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_trickling_reader_is_cut_off_only_when_its_memory_is_needed() {
+        // The budget is 1 MiB.
+        for (held, is_cut_off) in [(0, false), (1 << 20, true)] {
+            let (mut client, mut connection) = connect(1);
+            let room = connection.link.capacity.responses.room();
+            assert!(room.grow(held));
+            tokio::spawn(async move {
+                while client.read_u8().await.is_ok() {
+                    sleep(Duration::from_secs(1)).await;
+                }
+            });
+            assert_eq!(connection.write_all(&[0; 100]).await.is_err(), is_cut_off);
+        }
+    }
+
+    #[tokio::test]
+    async fn small_responses_far_beyond_the_budget_cut_off_every_client_that_does_not_read() {
+        let (_client, mut connection) = connect(1);
+        queue(&connection, 1 << 30);
+        assert!(matches!(poll!(Box::pin(connection.write_all(b"ab"))), Poll::Ready(Err(_))));
+    }
+
+    #[tokio::test]
+    async fn a_waiting_message_counts_even_if_nobody_has_queued_it() {
+        let (mut client, mut connection) = connect(1);
+        queue(&connection, 0);
+        let (link, message) = (connection.link.clone(), [0; 100]);
+        let unsent = || link.websocket.get().unwrap().unsent.bytes();
+        let mut write = Box::pin(connection.write_all(&message));
+        assert!(poll!(write.as_mut()).is_pending());
+        assert_eq!(unsent(), 99);
+        let mut received = [0; 100];
+        tokio::try_join!(write, client.read_exact(&mut received)).unwrap();
+        assert_eq!(unsent(), 0);
     }
 }

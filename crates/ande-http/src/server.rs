@@ -9,38 +9,48 @@ use std::{
     time::Duration,
 };
 
-use ande_telemetry::Gauge;
-use axum::{Router, body::Body, extract::Request, http::header, response::Response};
-use hyper::body::Incoming;
+use ande_telemetry::{CounterFamily, Gauge, RejectionLabels};
+use axum::{
+    Router,
+    body::{Body, HttpBody as _},
+    extract::Request,
+    http::{HeaderValue, StatusCode, Version, header},
+    response::{IntoResponse as _, Response},
+};
+use hyper::{body::Incoming, upgrade::OnUpgrade};
 use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
     server::conn::auto,
 };
-use tokio::{
-    net::{TcpListener, TcpStream},
-    sync::Semaphore,
-};
+use tokio::net::{TcpListener, TcpStream};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tower::ServiceExt as _;
 
 use crate::{
-    AnswerBudget,
+    AnswerBudget, Client, Limits, Shed,
+    capacity::Capacity,
+    client::Link,
     connection::Connection,
     header_timeout::{HeaderTimer, IDLE_TIMEOUT},
+    streams::Stream,
 };
 
 /// Pause after a failed accept, usually for want of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+/// Read buffer of an HTTP/1 connection, and so the maximum size of its headers. hyper's default is 408 KiB.
+const BUFFER_BYTES: usize = 32 << 10;
+/// Unread request bytes of an HTTP/2 connection: the protocol's initial window. hyper's default is 1 MiB.
+const WINDOW_BYTES: u32 = 65_535;
 
 /// Who answers the requests of a server.
 pub trait Answer: Send + Sync + 'static {
-    /// A request for an upgrade has the [`Unsent`](crate::Unsent) and the [`Hangup`](crate::Hangup) of its connection
-    /// among its extensions.
-    fn answer(&self, request: Request) -> impl Future<Output = Response> + Send;
+    /// The request also has `client` among its extensions. A WebSocket handshake has the [`Unsent`](crate::Unsent)
+    /// and the [`Hangup`](crate::Hangup) of its connection there too.
+    fn answer(&self, request: Request, client: &Client) -> impl Future<Output = Response> + Send;
 }
 
 impl Answer for Router {
-    async fn answer(&self, request: Request) -> Response {
+    async fn answer(&self, request: Request, _: &Client) -> Response {
         let Ok(response) = self.clone().oneshot(request).await;
         response
     }
@@ -51,16 +61,14 @@ impl Answer for Router {
 pub struct Server<A> {
     /// Who answers.
     pub front: A,
-    /// Open connections of all listeners; more are closed at once.
-    pub connections: usize,
-    /// Counts them.
-    pub open: Gauge,
-    /// Where the answers of upgraded connections count.
+    /// What clients may hold.
+    pub limits: Limits,
+    /// Where unread responses count.
     pub budget: AnswerBudget,
-    /// Time for the head of a request to arrive.
-    pub head_timeout: Duration,
-    /// Time for open requests to finish at the end.
-    pub grace: Duration,
+    /// Counts open connections.
+    pub open: Gauge,
+    /// Counts what the server itself sheds. `front` counts the requests that it rejects.
+    pub shed: CounterFamily<RejectionLabels>,
     /// Ends it.
     pub shutdown: CancellationToken,
 }
@@ -68,25 +76,28 @@ pub struct Server<A> {
 impl<A: Answer> Server<A> {
     /// Serves until the shutdown, then lets open requests finish.
     pub async fn run(self, listeners: Vec<TcpListener>) {
-        let (slots, tasks) = (Arc::new(Semaphore::new(self.connections)), TaskTracker::new());
-        let server = Arc::new(self);
-        let accepting = listeners.into_iter().map(|it| server.accept(it, &slots, &tasks));
-        futures::future::join_all(accepting).await;
+        let Self { front, limits, budget, open, shed, shutdown } = self;
+        let capacity = Capacity::new(limits, budget, open, shed);
+        let (server, tasks) = (Arc::new(Running { front, capacity, shutdown }), TaskTracker::new());
+        futures::future::join_all(listeners.into_iter().map(|it| server.accept(it, &tasks))).await;
         tasks.close();
         tasks.wait().await;
     }
+}
 
-    async fn accept(
-        self: &Arc<Self>,
-        listener: TcpListener,
-        slots: &Arc<Semaphore>,
-        tasks: &TaskTracker,
-    ) {
+struct Running<A> {
+    front: A,
+    capacity: Arc<Capacity>,
+    shutdown: CancellationToken,
+}
+
+impl<A: Answer> Running<A> {
+    async fn accept(self: &Arc<Self>, listener: TcpListener, tasks: &TaskTracker) {
         loop {
-            let stream = tokio::select! {
+            let (stream, address) = tokio::select! {
                 () = self.shutdown.cancelled() => return,
                 accepted = listener.accept() => match accepted {
-                    Ok((stream, _)) => stream,
+                    Ok(accepted) => accepted,
                     Err(error) => {
                         tracing::warn!(%error, "a connection cannot be accepted");
                         tokio::time::sleep(ACCEPT_PAUSE).await;
@@ -94,59 +105,61 @@ impl<A: Answer> Server<A> {
                     }
                 },
             };
-            let Ok(slot) = slots.clone().try_acquire_owned() else {
-                tracing::debug!("connection refused: too many are open");
-                continue;
-            };
             // Answers are small and complete; waiting for more to send costs 40 ms.
             let _ = stream.set_nodelay(true);
-            let connection = Connection::new(
-                stream,
-                slot,
-                self.open.clone(),
-                self.budget.client(),
-                self.shutdown.clone(),
-            );
-            tasks.spawn(self.clone().serve(connection));
+            let usage = self.capacity.addresses.usage(address.ip());
+            tasks.spawn(self.clone().serve(stream, Link::new(self.capacity.clone(), usage)));
         }
     }
 
-    async fn serve(self: Arc<Self>, connection: Connection<TcpStream>) {
+    async fn serve(self: Arc<Self>, stream: TcpStream, link: Arc<Link>) {
+        let connection = Connection::new(stream, link.clone(), self.shutdown.clone());
+        let (abort, closing) = (link.abort.clone(), self.shutdown.child_token());
         let was_used = Arc::new(AtomicBool::new(false));
-        let (server, used) = (self.clone(), was_used.clone());
-        let (unsent, hangup) = (connection.unsent.clone(), connection.hangup.clone());
-        let answer = hyper::service::service_fn(move |mut request: hyper::Request<Incoming>| {
+        let (server, used, close) = (self.clone(), was_used.clone(), closing.clone());
+        let answer = hyper::service::service_fn(move |request: hyper::Request<Incoming>| {
             used.store(true, Ordering::Relaxed);
-            if request.headers().contains_key(header::UPGRADE) {
-                request.extensions_mut().insert(unsent.clone());
-                request.extensions_mut().insert(hangup.clone());
-            }
-            let server = server.clone();
-            async move { Ok::<_, Infallible>(server.front.answer(request.map(Body::new)).await) }
+            let client = Client::new(link.clone(), request.headers());
+            // Not in the future: hyper may read again before it polls that.
+            let request = prepare(request.map(Body::new), &client);
+            let (server, close) = (server.clone(), close.clone());
+            async move { Ok::<_, Infallible>(server.respond(request, &client, &close).await) }
         });
+        let limits = &self.capacity.limits;
         // The library waits without a limit for the bytes that tell HTTP/1 from HTTP/2.
         let never_used = async {
-            tokio::time::sleep(IDLE_TIMEOUT.max(self.head_timeout)).await;
+            tokio::time::sleep(IDLE_TIMEOUT.max(limits.head_timeout)).await;
             !was_used.load(Ordering::Relaxed)
         };
         let mut builder = auto::Builder::new(TokioExecutor::new());
         let timer = HeaderTimer::new(connection.arrivals.clone(), IDLE_TIMEOUT);
-        builder.http1().timer(timer).header_read_timeout(self.head_timeout);
-        builder.http2().timer(TokioTimer::new()).keep_alive_interval(IDLE_TIMEOUT);
+        builder
+            .http1()
+            .timer(timer)
+            .header_read_timeout(limits.head_timeout)
+            .max_buf_size(BUFFER_BYTES);
+        builder
+            .http2()
+            .timer(TokioTimer::new())
+            .keep_alive_interval(IDLE_TIMEOUT)
+            .initial_connection_window_size(WINDOW_BYTES)
+            .initial_stream_window_size(WINDOW_BYTES);
         let serving = builder.serve_connection_with_upgrades(TokioIo::new(connection), answer);
         let mut serving = std::pin::pin!(serving);
         let finished = tokio::select! {
             result = serving.as_mut() => Some(result),
             true = never_used => return,
-            () = self.shutdown.cancelled() => None,
+            () = abort.cancelled() => return,
+            () = closing.cancelled() => None,
         };
         let result = match finished {
             Some(result) => result,
             None => {
                 serving.as_mut().graceful_shutdown();
-                match tokio::time::timeout(self.grace, serving).await {
-                    Ok(result) => result,
-                    Err(_) => Err("not finished in time".into()),
+                let finishing = tokio::time::timeout(limits.grace, serving);
+                match abort.run_until_cancelled(finishing).await {
+                    Some(Ok(result)) => result,
+                    _ => Err("not finished in time".into()),
                 }
             }
         };
@@ -154,60 +167,63 @@ impl<A: Answer> Server<A> {
             tracing::trace!(%error, "a connection ended with an error");
         }
     }
+
+    /// Cancels `close` if the connection must end with this response.
+    async fn respond(
+        &self,
+        request: Option<Request>,
+        client: &Client,
+        close: &CancellationToken,
+    ) -> Response {
+        let link = &client.link;
+        let Some(request) = request else {
+            let text = "send nothing after a WebSocket handshake before its response\n";
+            return last((StatusCode::BAD_REQUEST, text).into_response());
+        };
+        if request.version() != Version::HTTP_2 {
+            let response = self.front.answer(request, client).await;
+            let is_upgraded = response.status() == StatusCode::SWITCHING_PROTOCOLS;
+            return match (is_upgraded, link.websocket.get().is_some()) {
+                (true, true) => response,
+                (true, false) => last(StatusCode::BAD_REQUEST.into_response()),
+                (false, false) if client.exceeded_limit().is_none() => response,
+                (false, _) => last(response),
+            };
+        }
+        let Some(stream) = Stream::open(link) else {
+            self.capacity.count(Shed::Streams);
+            return (StatusCode::TOO_MANY_REQUESTS, [(header::RETRY_AFTER, "1")]).into_response();
+        };
+        let response = self.front.answer(request, client).await;
+        if client.exceeded_limit().is_some() {
+            close.cancel();
+        }
+        stream.respond(link, response)
+    }
+}
+
+/// Adds the extensions of a request. None for a WebSocket handshake that is followed by other bytes.
+fn prepare(mut request: Request, client: &Client) -> Option<Request> {
+    let mut protocols = request.headers().get_all(header::UPGRADE).iter();
+    if protocols.any(|it| it.as_bytes().eq_ignore_ascii_case(b"websocket")) {
+        if !request.body().is_end_stream() {
+            return None;
+        }
+        request.extensions_mut().insert(client.begin_websocket()?.unsent.clone());
+        request.extensions_mut().insert(client.link.hangup.clone());
+    } else {
+        // hyper would hand over the connection whatever the status is, and its bytes would bypass the request budget.
+        request.extensions_mut().remove::<OnUpgrade>();
+    }
+    request.extensions_mut().insert(client.clone());
+    Some(request)
+}
+
+/// Makes `response` the last one of its HTTP/1 connection.
+fn last(mut response: Response) -> Response {
+    response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+    response
 }
 
 #[cfg(test)]
-mod tests {
-    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-
-    use super::*;
-
-    /// Payload of the next frame of HTTP/2 that is of this kind; none when the connection has ended.
-    async fn frame(client: &mut TcpStream, kind: u8) -> Option<Vec<u8>> {
-        loop {
-            let mut head = [0; 9];
-            client.read_exact(&mut head).await.ok()?;
-            let mut payload = vec![0; u16::from_be_bytes([head[1], head[2]]).into()];
-            client.read_exact(&mut payload).await.ok()?;
-            if head[3] == kind {
-                return Some(payload);
-            }
-        }
-    }
-
-    async fn later(time: Duration) {
-        tokio::time::pause();
-        tokio::time::advance(time).await;
-        tokio::time::resume();
-    }
-
-    #[tokio::test]
-    async fn a_client_of_http_2_that_answers_no_ping_loses_its_connection() {
-        const HEADERS: u8 = 1;
-        const SETTINGS: u8 = 4;
-        const PING: u8 = 6;
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
-        let server = Server {
-            front: Router::new(),
-            connections: 1,
-            open: Gauge::default(),
-            budget: AnswerBudget::new(0),
-            head_timeout: IDLE_TIMEOUT,
-            grace: IDLE_TIMEOUT,
-            shutdown: CancellationToken::new(),
-        };
-        tokio::spawn(server.run(vec![listener]));
-        client.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").await.unwrap();
-        client.write_all(&[0, 0, 0, SETTINGS, 0, 0, 0, 0, 0]).await.unwrap();
-        // GET http / as the whole of stream 1.
-        client.write_all(&[0, 0, 3, HEADERS, 5, 0, 0, 0, 1, 0x82, 0x86, 0x84]).await.unwrap();
-        frame(&mut client, HEADERS).await.expect("an answer");
-
-        for is_pinged in [true, false] {
-            later(IDLE_TIMEOUT + Duration::from_secs(1)).await;
-            let ping = tokio::time::timeout(Duration::from_secs(30), frame(&mut client, PING));
-            assert_eq!(ping.await.expect("neither a ping nor an end").is_some(), is_pinged);
-        }
-    }
-}
+mod tests;

@@ -3,11 +3,14 @@
 use std::{sync::Arc, time::Duration};
 
 use alloy::contract::Error as CallError;
-use ande_http::{AnswerBudget, Server};
+use ande_http::{AnswerBudget, Client, Limits, Server, Unread};
+use ande_telemetry::Metrics;
 use axum::{
-    Json, Router,
-    extract::{FromRequestParts, Path, State},
-    http::{StatusCode, header, request::Parts},
+    Extension, Json, Router,
+    body::Body,
+    extract::{FromRequest as _, FromRequestParts, Path, Request, State},
+    http::{HeaderMap, StatusCode, header, request::Parts},
+    middleware::{Next, from_fn_with_state},
     response::{IntoResponse, Response},
     routing::{get, post},
 };
@@ -22,8 +25,10 @@ use crate::{Log, Payload, Refusal};
 
 /// Longest wait for the node, and for the head of a request.
 const LIMIT: Duration = Duration::from_secs(10);
-/// Open connections; more are closed at once.
+/// Connections that are kept open. A further one is closed after its response, unless it brings the token.
 const CONNECTIONS: usize = 256;
+/// Maximum size of a request body.
+const BODY_BYTES: usize = 2 << 20;
 
 /// What `POST /commit` must bring. Only its hash is kept, whose comparison tells nothing by its time.
 #[derive(Clone, Debug)]
@@ -34,6 +39,12 @@ impl Token {
     #[must_use]
     pub fn new(text: &str) -> Self {
         Self(Sha256::digest(text).into())
+    }
+
+    fn is_in(&self, headers: &HeaderMap) -> bool {
+        let value = headers.get(header::AUTHORIZATION).and_then(|it| it.to_str().ok());
+        let token = value.and_then(|value| value.strip_prefix("Bearer ")).map(Self::new);
+        token.is_some_and(|token| token.0 == self.0)
     }
 }
 
@@ -59,15 +70,22 @@ pub async fn serve(
         .route("/commit", post(commit))
         .route("/acknowledge", post(acknowledge))
         .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, LIMIT))
+        .layer(from_fn_with_state(token.clone(), reserve_for_sequencer))
         .with_state(Adapter { log: Arc::new(log), token });
+    let metrics = Metrics::new();
     let server = Server {
         front,
-        connections: CONNECTIONS,
-        open: Default::default(),
-        // Nothing here is upgraded.
+        limits: Limits {
+            connections: CONNECTIONS,
+            body_bytes: BODY_BYTES,
+            head_timeout: LIMIT,
+            grace: LIMIT,
+            ..Limits::default()
+        },
+        // A response is at most one payload, so the number of connections bounds them.
         budget: AnswerBudget::new(0),
-        head_timeout: LIMIT,
-        grace: LIMIT,
+        open: metrics.rpc_connections.clone(),
+        shed: metrics.rpc_shed.clone(),
         shutdown: CancellationToken::new(),
     };
     let stop = server.shutdown.clone();
@@ -76,6 +94,19 @@ pub async fn serve(
         stop.cancel();
     };
     tokio::join!(server.run(vec![listener]), stop);
+}
+
+/// Gives the connections of the token's holder slots that other clients cannot take.
+async fn reserve_for_sequencer(
+    State(token): State<Option<Token>>,
+    Extension(client): Extension<Client>,
+    request: Request,
+    next: Next,
+) -> Response {
+    if let Some(token) = token.filter(|token| token.is_in(request.headers())) {
+        client.reserve(token.0);
+    }
+    next.run(request).await
 }
 
 /// The node gives no answer.
@@ -150,7 +181,28 @@ struct Commit {
     payload: Payload,
 }
 
-async fn commit(_: Allowed, State(it): State<Adapter>, Json(commit): Json<Commit>) -> Response {
+async fn commit(
+    _: Allowed,
+    State(it): State<Adapter>,
+    Extension(client): Extension<Client>,
+    request: Request,
+) -> Response {
+    let (parts, body) = request.into_parts();
+    let (body, _until_answered) = match client.read_body(&parts.headers, body).await {
+        Ok(read) => read,
+        Err(Unread::TooLarge) => {
+            return refuse(StatusCode::PAYLOAD_TOO_LARGE, &"the body is larger than 2 MiB");
+        }
+        Err(Unread::Shed(_)) => {
+            return refuse(StatusCode::TOO_MANY_REQUESTS, &"too many large requests, try again");
+        }
+        Err(Unread::Broken) => return refuse(StatusCode::BAD_REQUEST, &"the body cannot be read"),
+    };
+    let request = Request::from_parts(parts, Body::from(body));
+    let commit: Commit = match Json::from_request(request, &()).await {
+        Ok(Json(commit)) => commit,
+        Err(rejection) => return rejection.into_response(),
+    };
     match it.log.commit(&commit.payload).await {
         Ok(()) => Json(json!({ "success": true })).into_response(),
         Err(error @ Refusal::Node(_)) => refuse(StatusCode::SERVICE_UNAVAILABLE, &error),
@@ -169,12 +221,9 @@ impl FromRequestParts<Adapter> for Allowed {
     type Rejection = Response;
 
     async fn from_request_parts(parts: &mut Parts, it: &Adapter) -> Result<Self, Response> {
-        let Some(Token(expected)) = &it.token else { return Ok(Self) };
-        let value = parts.headers.get(header::AUTHORIZATION).and_then(|it| it.to_str().ok());
-        let token = value.and_then(|value| value.strip_prefix("Bearer ")).map(Token::new);
-        match token {
-            Some(Token(token)) if token == *expected => Ok(Self),
-            _ => Err(refuse(StatusCode::UNAUTHORIZED, &"the token is missing or wrong")),
+        match it.token.as_ref().is_none_or(|token| token.is_in(&parts.headers)) {
+            true => Ok(Self),
+            false => Err(refuse(StatusCode::UNAUTHORIZED, &"the token is missing or wrong")),
         }
     }
 }

@@ -27,11 +27,14 @@ mod server;
 mod services;
 mod views;
 
+pub use ande_http::{IpNet, private_networks};
 pub use draining::Draining;
 pub use error_codes::{ERROR_CODES, ErrorCode};
 pub use methods::openrpc;
 pub use namespaces::{Namespace, RpcApis, UnknownNamespace};
-pub use server::{HEADER_NODE, HEADER_PROPOSER, serve_ops, serve_public};
+#[cfg(feature = "fuzzing")]
+pub use server::fuzzing;
+pub use server::{HEADER_NODE, HEADER_PROPOSER, Threads, serve_ops, serve_public};
 pub use services::{NodeInfo, PeerBook, RpcLimits, RpcServices};
 
 use error::RpcError;

@@ -6,6 +6,7 @@ use alloy_primitives::{Address, Bytes};
 use ande_consensus::{TransactionIngress, Transfer, View};
 use ande_execution::{ClientStatus, EvmReader};
 use ande_forks::ForkOutlook;
+use ande_http::IpNet;
 use ande_l1::L1View;
 use ande_peer::Hello;
 use ande_primitives::{EpochSet, NodeId};
@@ -76,10 +77,14 @@ impl NodeInfo {
 /// Limits of the surface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RpcLimits {
-    /// Open connections of all public listeners; more are closed at once.
+    /// Client connections of all public listeners; a further one gets status 429. Validators do not count.
     pub connections: usize,
+    /// Client connections of one IPv4 address or IPv6 /64.
+    pub connections_per_address: usize,
     /// Largest request body in bytes.
     pub body_bytes: u32,
+    /// Total size of the request bodies and WebSocket messages that are not answered yet.
+    pub request_bytes: usize,
     /// Largest answer of a call or batch in bytes.
     pub answer_bytes: u32,
     /// Bytes of answers that wait for their clients; with more, large answers are refused.
@@ -126,9 +131,12 @@ pub struct RpcLimits {
     pub filter_lifetime: Duration,
     /// Subscriptions of one connection.
     pub subscriptions: u32,
+    /// Subscriptions of all clients; a large log filter counts more than once.
+    pub total_subscriptions: usize,
     /// Messages that wait for one WebSocket client.
     pub socket_queue: u32,
-    /// A subscription ends when its client takes no message for this long.
+    /// A subscription ends when its client takes no message for this long. So does a connection whose responses have
+    /// waited this long, while more than half of `unsent_bytes` is in use.
     pub slow_client: Duration,
     /// Time that `eth_sendRawTransactionSync` waits when the client does not say.
     pub sync_wait: Duration,
@@ -146,9 +154,11 @@ impl Default for RpcLimits {
     fn default() -> Self {
         Self {
             connections: 4000,
+            connections_per_address: 1000,
             body_bytes: 5 << 20,
+            request_bytes: 64 << 20,
             answer_bytes: 32 << 20,
-            unsent_bytes: 1 << 30,
+            unsent_bytes: 256 << 20,
             batch_calls: 1000,
             batch_concurrency: 32,
             calls_at_once: 1024,
@@ -168,6 +178,7 @@ impl Default for RpcLimits {
             filters: 4096,
             filter_lifetime: Duration::from_secs(300),
             subscriptions: 64,
+            total_subscriptions: 16_384,
             socket_queue: 256,
             slow_client: Duration::from_secs(10),
             sync_wait: Duration::from_secs(10),
@@ -213,6 +224,8 @@ pub struct RpcServices {
     pub transfer: Transfer,
     /// Limits.
     pub limits: RpcLimits,
+    /// Networks without limits per address, whose `X-Forwarded-For` header names the client.
+    pub trusted_proxies: Vec<IpNet>,
 }
 
 impl std::fmt::Debug for RpcServices {

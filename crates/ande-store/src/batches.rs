@@ -149,7 +149,7 @@ impl Store {
         )))
         .bind(from)
         .bind(limit)
-        .fetch_all(&self.inner.readers)
+        .fetch_all(self.readers())
         .await
         .map_err(StoreError::sql("read batches"))?;
         rows.iter().map(decode_summary).collect()
@@ -165,7 +165,7 @@ impl Store {
             "SELECT state, COUNT(*) AS count FROM batches WHERE batch_index >= ? GROUP BY +state",
         )
         .bind(to_sql("batch index", from)?)
-        .fetch_all(&self.inner.readers)
+        .fetch_all(self.readers())
         .await
         .map_err(StoreError::sql("count batches"))?;
         let mut counts = [0; 5];
@@ -236,7 +236,7 @@ impl Store {
         bind: impl FnOnce(Query) -> Query + Send,
     ) -> Result<Option<SqliteRow>, StoreError> {
         let query = bind(sqlx::query(sqlx::AssertSqlSafe(format!("{columns} {clause}"))));
-        query.fetch_optional(&self.inner.readers).await.map_err(StoreError::sql("read a batch"))
+        query.fetch_optional(self.readers()).await.map_err(StoreError::sql("read a batch"))
     }
 }
 

@@ -26,7 +26,7 @@ impl Store {
         if let Some(commit) = self.inner.recent.read().get(height) {
             return Ok(Some(commit.clone()));
         }
-        read_one(&self.inner.readers, height).await
+        read_one(self.readers(), height).await
     }
 
     /// Commits of a range, in order, from its start, up to `max_bytes` of stored blocks but at least
@@ -42,7 +42,7 @@ impl Store {
         if let Some(commits) = self.inner.recent.read().range(&range, max_bytes) {
             return Ok(commits);
         }
-        read_range(&self.inner.range_readers, range, max_bytes).await
+        read_range(self.range_readers(), range, max_bytes).await
     }
 
     /// The first block that is here; 1 unless older ones were removed or never came.
@@ -63,7 +63,7 @@ impl Store {
     ) -> Result<Option<Height>, StoreError> {
         let query = sqlx::query("SELECT height FROM blocks WHERE execution_hash = ?")
             .bind(execution_hash.to_vec());
-        height_by(&self.inner.readers, query).await
+        height_by(self.readers(), query).await
     }
 
     /// Height of the block with this consensus hash.
@@ -72,7 +72,7 @@ impl Store {
     /// The database cannot be read.
     pub async fn height_of_header(&self, hash: B256) -> Result<Option<Height>, StoreError> {
         let query = sqlx::query("SELECT height FROM blocks WHERE hash = ?").bind(hash.to_vec());
-        height_by(&self.inner.readers, query).await
+        height_by(self.readers(), query).await
     }
 }
 

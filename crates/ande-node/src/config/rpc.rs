@@ -1,8 +1,11 @@
 //! `[rpc]`: listeners of clients, what they serve, and its limits.
 
-use std::{collections::BTreeSet, net::SocketAddr};
+use std::{
+    collections::BTreeSet,
+    net::{IpAddr, SocketAddr},
+};
 
-use ande_rpc::{Namespace, RpcApis, RpcLimits};
+use ande_rpc::{IpNet, Namespace, RpcApis, RpcLimits, private_networks};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -27,14 +30,24 @@ pub struct RawRpc {
     /// Whether this node refuses transactions of clients, with code -32601 and HTTP status 403. Other
     /// nodes take them and bring them to those that make blocks.
     pub read_only: bool,
-    /// Open connections of both listeners together; more are closed at once.
+    /// Client connections of both listeners together; a further one gets HTTP status 429. Connections of validators
+    /// do not count.
     pub connections: usize,
+    /// Client connections of one IPv4 address or IPv6 /64. The last quarter of `connections` is only for addresses with
+    /// fewer than 16.
+    pub connections_per_address: usize,
+    /// Addresses or CIDR networks of load balancers. They have no limits per address, and their `X-Forwarded-For` header
+    /// names the client whose share of `request_bytes` and `unsent_bytes` a request uses.
+    pub trusted_proxies: Vec<String>,
     /// Largest request body, bytes.
     pub body_bytes: u32,
+    /// Total size of the request bodies and WebSocket messages that are not answered yet, bytes; at least four times
+    /// `body_bytes` is used. One address gets a quarter. Beyond that a request above 16 KiB gets HTTP status 429.
+    pub request_bytes: usize,
     /// Largest answer of a call or a batch, bytes.
     pub answer_bytes: u32,
     /// Bytes of answers and notifications that wait in memory until their clients take them. With more, or a
-    /// quarter of that for one WebSocket, one above 64 KiB, alone or with its batch, is refused with code -32005
+    /// quarter of that for one address or WebSocket, one above 64 KiB, alone or with its batch, is refused with code -32005
     /// or, if it is a notification, closes its WebSocket.
     pub unsent_bytes: usize,
     /// Most calls in one batch.
@@ -78,9 +91,12 @@ pub struct RawRpc {
     pub filter_lifetime_ms: u64,
     /// Subscriptions of one connection.
     pub subscriptions: u32,
+    /// Subscriptions of all clients; a log filter counts once more for every 32 addresses and topics.
+    pub total_subscriptions: usize,
     /// Messages that wait for one WebSocket client.
     pub socket_queue: u32,
-    /// A WebSocket is closed when its client takes no notification for this long, milliseconds.
+    /// A WebSocket is closed when its client takes no notification for this long, milliseconds. While more than half
+    /// of `unsent_bytes` is in use, so is every connection whose responses have waited this long.
     pub slow_client_ms: u64,
     /// Time that `eth_sendRawTransactionSync` waits when the client does not say, milliseconds.
     pub sync_wait_ms: u64,
@@ -102,7 +118,10 @@ impl Default for RawRpc {
             pending_transactions: false,
             read_only: false,
             connections: limits.connections,
+            connections_per_address: limits.connections_per_address,
+            trusted_proxies: private_networks().iter().map(ToString::to_string).collect(),
             body_bytes: limits.body_bytes,
+            request_bytes: limits.request_bytes,
             answer_bytes: limits.answer_bytes,
             unsent_bytes: limits.unsent_bytes,
             batch_calls: limits.batch_calls,
@@ -124,6 +143,7 @@ impl Default for RawRpc {
             filters: limits.filters,
             filter_lifetime_ms: whole_millis(limits.filter_lifetime),
             subscriptions: limits.subscriptions,
+            total_subscriptions: limits.total_subscriptions,
             socket_queue: limits.socket_queue,
             slow_client_ms: whole_millis(limits.slow_client),
             sync_wait_ms: whole_millis(limits.sync_wait),
@@ -145,6 +165,8 @@ pub struct RpcConfig {
     pub apis: RpcApis,
     /// Their limits.
     pub limits: RpcLimits,
+    /// Networks of load balancers.
+    pub trusted_proxies: Vec<IpNet>,
 }
 
 impl Checker {
@@ -159,7 +181,18 @@ impl Checker {
                 ..RpcApis::default()
             },
             limits: self.rpc_limits(raw, min_tip),
+            trusted_proxies: raw.trusted_proxies.iter().filter_map(|it| self.proxy(it)).collect(),
         }
+    }
+
+    fn proxy(&mut self, text: &str) -> Option<IpNet> {
+        let network = text.parse().or_else(|_| text.parse::<IpAddr>().map(IpNet::from)).ok();
+        if network.is_none() {
+            self.problem(format!(
+                "rpc.trusted_proxies: {text:?} is not an IP address or a network such as 10.0.0.0/8"
+            ));
+        }
+        network
     }
 
     fn namespaces(&mut self, names: &[String]) -> BTreeSet<Namespace> {
@@ -206,7 +239,14 @@ impl Checker {
         let max_sync_wait = millis(wait("rpc.max_sync_wait_ms", raw.max_sync_wait_ms));
         RpcLimits {
             connections: self.count("rpc.connections", raw.connections, 1, 1_000_000),
+            connections_per_address: self.count(
+                "rpc.connections_per_address",
+                raw.connections_per_address,
+                1,
+                1_000_000,
+            ),
             body_bytes: raw.body_bytes,
+            request_bytes: self.count("rpc.request_bytes", raw.request_bytes, 1 << 20, 1 << 40),
             answer_bytes: raw.answer_bytes,
             unsent_bytes: self.count("rpc.unsent_bytes", raw.unsent_bytes, 1 << 20, 1 << 40),
             batch_calls: raw.batch_calls,
@@ -238,6 +278,12 @@ impl Checker {
             filters: self.count("rpc.filters", raw.filters, 0, 10_000_000),
             filter_lifetime,
             subscriptions: raw.subscriptions,
+            total_subscriptions: self.count(
+                "rpc.total_subscriptions",
+                raw.total_subscriptions,
+                0,
+                10_000_000,
+            ),
             socket_queue: raw.socket_queue,
             slow_client,
             sync_wait,
@@ -293,91 +339,4 @@ impl Checker {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::time::Duration;
-
-    use super::*;
-    use crate::config::checker::{ConfigProblems, checked};
-
-    fn check(text: &str, memory: Option<u64>) -> Result<RpcLimits, ConfigProblems> {
-        checked(memory, |checker| checker.rpc(&toml::from_str(text).unwrap(), 0).limits)
-    }
-
-    #[test]
-    fn nothing_said_means_the_surfaces_own_limits() {
-        assert_eq!(check("", Some(8 << 30)), Ok(RpcLimits::default()));
-    }
-
-    #[test]
-    fn every_limit_has_its_key() {
-        let text = "connections = 10\nbody_bytes = 2000\nanswer_bytes = 3000\nbatch_calls = 4\n\
-                    batch_concurrency = 5\ncalls_at_once = 6\ncalls_waiting = 8\ncalls_per_socket = 7\n\
-                    call_timeout_ms = 800\nrequest_timeout_ms = 900\nhead_timeout_ms = 1000\n\
-                    grace_ms = 11\nready_lag = 12\nl1_stale_after_ms = 13\nstate_reads = 14\n\
-                    heavy_reads = 15\ncall_gas = 160000\nlog_blocks = 17\nlogs = 18\n\
-                    filters = 19\nfilter_lifetime_ms = 20000\nsubscriptions = 21\n\
-                    socket_queue = 22\nslow_client_ms = 230\nsync_wait_ms = 24\n\
-                    max_sync_wait_ms = 25\nsync_waits = 26\ndefault_tip = 27\n\
-                    unsent_bytes = 2800000";
-        let millis = Duration::from_millis;
-        let expected = RpcLimits {
-            connections: 10,
-            body_bytes: 2000,
-            answer_bytes: 3000,
-            unsent_bytes: 2_800_000,
-            batch_calls: 4,
-            batch_concurrency: 5,
-            calls_at_once: 6,
-            calls_waiting: 8,
-            calls_per_socket: 7,
-            call_timeout: millis(800),
-            request_timeout: millis(900),
-            head_timeout: millis(1000),
-            grace: millis(11),
-            ready_lag: 12,
-            l1_stale_after: millis(13),
-            state_reads: 14,
-            heavy_reads: 15,
-            call_gas: 160_000,
-            log_blocks: 17,
-            logs: 18,
-            filters: 19,
-            filter_lifetime: millis(20_000),
-            subscriptions: 21,
-            socket_queue: 22,
-            slow_client: millis(230),
-            sync_wait: millis(24),
-            max_sync_wait: millis(25),
-            sync_waits: 26,
-            default_tip: 27,
-            min_tip: 0,
-        };
-        assert_eq!(check(text, None), Ok(expected));
-    }
-
-    #[test]
-    fn senseless_limits_are_refused_with_advice() {
-        for (text, words) in [
-            ("connections = 0", "rpc.connections = 0 is outside 1 to"),
-            ("body_bytes = 0", "rpc.body_bytes = 0 is outside 1024 to"),
-            ("answer_bytes = 0", "rpc.answer_bytes = 0 is outside 1024 to"),
-            ("batch_calls = 0", "rpc.batch_calls = 0 is outside 1 to"),
-            ("batch_concurrency = 2000", "lower rpc.batch_concurrency or raise rpc.calls_at_once"),
-            ("calls_waiting = 10", "lower rpc.calls_at_once or raise rpc.calls_waiting"),
-            ("call_timeout_ms = 0", "rpc.call_timeout_ms = 0 is outside 100 to"),
-            ("request_timeout_ms = 1000", "the request would end before its call"),
-            ("grace_ms = 20000", "rpc.grace_ms = 20000 is outside 0 to 10000"),
-            ("sync_wait_ms = 14500", "longer than the longest"),
-            ("max_sync_wait_ms = 15000", "lose the answer with the hash"),
-            ("heavy_reads = 0", "rpc.heavy_reads = 0 is outside 1 to"),
-            ("call_gas = 0", "rpc.call_gas = 0 is outside 21000 to"),
-            ("socket_queue = 0", "rpc.socket_queue = 0 is outside 1 to"),
-            ("logs = 0", "rpc.logs = 0 is outside 1 to"),
-        ] {
-            let problems = check(text, None).unwrap_err().to_string();
-            assert!(problems.contains(words), "{text}: {problems}");
-        }
-        let problems = check("", Some(256 << 20)).unwrap_err().to_string();
-        assert!(problems.contains("rpc.answer_bytes"), "{problems}");
-    }
-}
+mod tests;

@@ -7,7 +7,7 @@ use ande_consensus::View;
 use ande_forks::ForkSchedule;
 use ande_peer::{Hello, PeerAuth};
 use ande_primitives::Height;
-use ande_rpc::{Draining, NodeInfo, RpcServices};
+use ande_rpc::{Draining, NodeInfo, RpcServices, Threads};
 use tokio::sync::watch;
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
@@ -51,6 +51,7 @@ pub(super) fn start(
         draining,
         transfer: node.transfer.clone(),
         limits: config.rpc.limits,
+        trusted_proxies: config.rpc.trusted_proxies.clone(),
     };
     let peers = ande_peer::router(
         PeerAuth::new(keys.node.clone(), config.chain.l2_chain_id, node.directory.allowed()),
@@ -69,10 +70,17 @@ pub(super) fn start(
     let last = CancellationToken::new();
     let ops = ande_rpc::serve_ops(listeners.ops, rpc.clone(), last.clone());
     let ops = AbortOnDropHandle::new(tokio::spawn(ops.map_err(NodeError::Runtime)?));
-    let public =
-        ande_rpc::serve_public(vec![listeners.rpc, listeners.ws], rpc, peers, stop.clone());
-    services.spawn_steady("public listener", public.map_err(NodeError::Runtime)?);
+    let rpc = RpcServices { store: store.clone().for_clients(), ..rpc };
+    let threads = Threads::start().map_err(NodeError::Runtime)?;
+    let (sockets, clients) = (vec![listeners.rpc, listeners.ws], threads.clients.clone());
+    let public = ande_rpc::serve_public(sockets, rpc, peers, clients, stop.clone());
+    let public = threads.listeners.spawn(public.map_err(NodeError::Runtime)?);
+    let public = AbortOnDropHandle::new(public);
+    services.spawn("public listener", async {
+        public.await.map_err(|_| NodeError::Service("public listener"))
+    });
     Ok(async move {
+        drop(threads);
         last.cancel();
         drop(ops.await);
     })
@@ -124,7 +132,7 @@ fn hello(node: &Node) -> Hello {
         forks: ForkSchedule::default(),
         forced: 0,
         votes_from: Height(0),
-        takes_hints: ande_ecdsa::Hint::is_supported(),
+        takes_hints: config.sender_hints && ande_ecdsa::Hint::is_supported(),
         takes_shares: node.signer.is_some(),
         time_ms: 0,
         clock_differs: false,

@@ -201,6 +201,7 @@ impl Context {
         height: Height,
         full: bool,
     ) -> Result<Option<Block>, RpcError> {
+        let _block = if full { self.block_reads.acquire().await.ok() } else { None };
         let Some(body) = self.body(height).await? else { return Ok(None) };
         if !full || body.transactions.len() <= INLINE_TRANSACTIONS {
             return eth_block(&body, full, |_| None).map(Some);

@@ -8,6 +8,9 @@ use ande_execution::BlockReceipts;
 
 use super::Sealed;
 
+/// Addresses and topics of a filter that count as one more filter.
+const ALTERNATIVES_PER_WEIGHT: usize = 32;
+
 /// What a client looks for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LogFilter {
@@ -25,6 +28,12 @@ impl Deref for LogFilter {
 }
 
 impl LogFilter {
+    /// How many filters or subscriptions it counts as, by its memory.
+    pub(crate) fn weight(&self) -> usize {
+        let topics: usize = self.topics.iter().map(|topic| topic.len()).sum();
+        1 + (self.address.len() + topics) / ALTERNATIVES_PER_WEIGHT
+    }
+
     fn matches(&self, log: &alloy_primitives::Log) -> bool {
         log.topics().len() >= self.positions
             && self.matches_address(log.address)

@@ -13,5 +13,5 @@ pub(crate) use self::{
     logs::{LogFilter, matching_logs},
     reference::Reference,
     state::{StateAt, blocking, receipts_of},
-    transactions::{Found, find, locate},
+    transactions::{Found, Located, find, locate},
 };

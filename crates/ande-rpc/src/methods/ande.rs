@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::args::{Args, missing};
 use crate::{
     RpcError,
-    chain::{Reference, locate},
+    chain::{Reference, blocking, locate},
     context::Context,
     views::{BatchView, CertificateView, CommitteeView, ScheduleEntry, TransactionProof, status},
 };
@@ -131,35 +131,37 @@ pub(crate) async fn get_transaction_proof(
     args: Args,
 ) -> Result<Option<TransactionProof>, RpcError> {
     let tx_hash: B256 = args.required(0)?;
-    let Some(located) = locate(&context, tx_hash).await? else { return Ok(None) };
+    let located = locate(&context, tx_hash).await?.map(|it| (it.height, it.index));
+    let Some((height, index)) = located else { return Ok(None) };
     let store = &context.services.store;
-    let Some(row) = store.batch_of_height(located.height).await? else { return Ok(None) };
+    let Some(row) = store.batch_of_height(height).await? else { return Ok(None) };
     let header = row.header;
     if header.tx_count > MAX_PROOF_TRANSACTIONS {
         return Err(RpcError::TooLarge("the batch has too many transactions".into()));
     }
     // All blocks of the batch are needed.
     context.commit_at(header.start_height).await?;
-    let _place = context.heavy_reads.acquire().await;
-    let (mut blocks, mut count, mut position) = (Vec::new(), 0, None);
+    let _block = context.block_reads.acquire().await;
+    let (mut hashes, mut position) = (Vec::new(), None);
     let mut next = header.start_height;
     while next <= header.end_height {
         let commits = store.commits(next..=header.end_height, PROOF_CHUNK_BYTES).await?;
         let Some(last) = commits.last() else { return Ok(None) };
         next = last.block.height().next();
-        for commit in commits {
-            if commit.block.height() == located.height {
-                position = Some(count + located.index as usize);
+        let hash_blocks = move || {
+            for commit in commits {
+                if commit.block.height() == height {
+                    position = Some(hashes.len() + index as usize);
+                }
+                hashes.extend_from_slice(commit.block.transactions.hashes());
             }
-            count += commit.block.transactions.len();
-            blocks.push(commit.block.transactions);
-        }
+            Ok((hashes, position))
+        };
+        (hashes, position) = blocking(&context.heavy_reads, hash_blocks).await?;
     }
-    let proof = tokio::task::spawn_blocking(move || {
-        let hashes: Vec<B256> = blocks.iter().flat_map(|block| block.hashes()).copied().collect();
-        position.and_then(|index| Some((index, inclusion_proof(&hashes, index)?)))
-    });
-    let proof = proof.await.map_err(|_| RpcError::Internal("the proof did not end"))?;
+    let prove =
+        move || Ok(position.and_then(|index| Some((index, inclusion_proof(&hashes, index)?))));
+    let proof = blocking(&context.heavy_reads, prove).await?;
     Ok(proof.map(|(index, proof)| TransactionProof {
         batch_index: header.batch_index,
         batch_hash: header.content_hash(),

@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::{RpcError, chain::Reference};
 
 /// Most values in the parameters of one call. A parsed value takes up to a hundred times its text.
-const MAX_VALUES: usize = 1 << 17;
+pub(crate) const MAX_VALUES: usize = 1 << 17;
 
 /// The parameters of one call: absent, `null` and `[]` are the same.
 #[derive(Clone, Debug, Default)]

@@ -24,6 +24,7 @@ pub(crate) async fn trace_transaction(
 ) -> Result<GethTrace, RpcError> {
     let hash: B256 = args.required(0)?;
     let options: GethDebugTracingOptions = args.object(1)?.unwrap_or_default();
+    let _block = context.block_reads.acquire().await;
     let located = locate(&context, hash).await?;
     let located = located.ok_or_else(|| RpcError::Failed("transaction not found".into()))?;
     let (header, transactions) = (located.sealed, located.transactions);
@@ -77,6 +78,7 @@ async fn trace_block(
     reference: Reference,
     options: Option<GethDebugTracingOptions>,
 ) -> Result<Vec<TraceResult>, RpcError> {
+    let _block = context.block_reads.acquire().await;
     let body = body(context, reference).await?;
     if body.sealed.header.number == 0 {
         return Err(RpcError::Failed("genesis is not traceable".into()));
@@ -122,6 +124,7 @@ pub(crate) async fn get_raw_receipts(
     context: Arc<Context>,
     args: Args,
 ) -> Result<Vec<Bytes>, RpcError> {
+    let _block = context.block_reads.acquire().await;
     let body = body(&context, args.block(0)?).await?;
     let receipts = context.receipts(body.sealed.header.number).await?;
     blocking(&context.heavy_reads, move || {

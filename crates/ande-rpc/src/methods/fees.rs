@@ -62,6 +62,7 @@ async fn paid(context: &Context, number: u64) -> Result<Arc<[Paid]>, RpcError> {
     if let Some(paid) = context.fees.paid.lock().get(&number) {
         return Ok(paid.clone());
     }
+    let _block = context.block_reads.acquire().await;
     let body = context.body(Height(number)).await?.ok_or_else(RpcError::header_not_found)?;
     let receipts = context.receipts(number).await?;
     let paid = blocking(&context.heavy_reads, move || tips(&body, &receipts)).await?;

@@ -19,12 +19,10 @@ use tokio::sync::broadcast::{Receiver, error::TryRecvError};
 use super::{FILTER_CHANGES, args::Args, logs};
 use crate::{
     RpcError,
-    chain::{LogFilter, eth_transaction},
+    chain::{LogFilter, blocking, eth_transaction},
     context::Context,
 };
 
-/// Alternatives of a log filter that count as one more filter.
-const ALTERNATIVES_PER_PLACE: usize = 32;
 /// Most hashes of one answer.
 const MAX_HASHES: u64 = 10_000;
 
@@ -92,10 +90,7 @@ impl Filters {
 
     fn insert(&self, kind: Kind, next: u64) -> Result<String, RpcError> {
         let places = match &kind {
-            Kind::Logs(filter) => {
-                let topics: usize = filter.topics.iter().map(|topic| topic.len()).sum();
-                1 + (filter.address.len() + topics) / ALTERNATIVES_PER_PLACE
-            }
+            Kind::Logs(filter) => filter.weight(),
             _ => 1,
         };
         let now = Instant::now();
@@ -226,7 +221,9 @@ pub(crate) async fn get_filter_changes(
     let (from, next, answer) = match changes {
         Changes::Transactions(hashes, false) => return Ok(FilterChanges::Hashes(hashes)),
         Changes::Transactions(hashes, true) => {
-            return Ok(FilterChanges::Transactions(pooled(&context, &hashes)?));
+            let shared = context.clone();
+            let pooled = blocking(&context.heavy_reads, move || pooled(&shared, &hashes));
+            return Ok(FilterChanges::Transactions(pooled.await?));
         }
         Changes::Blocks(from) => {
             let last = latest.min(from.saturating_add(MAX_HASHES - 1));

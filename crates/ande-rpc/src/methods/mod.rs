@@ -28,7 +28,9 @@ use serde::Serialize;
 
 use self::args::Args;
 pub use self::openrpc::openrpc;
-pub(crate) use self::{fees::FeeCache, filters::Filters, submit::counted, subscriptions::HexIds};
+pub(crate) use self::{
+    args::MAX_VALUES, fees::FeeCache, filters::Filters, submit::counted, subscriptions::HexIds,
+};
 use crate::{Namespace, RpcError, context::Context};
 
 /// Opens a subscription.

@@ -157,6 +157,7 @@ async fn executed(
     full: bool,
 ) -> Result<Option<(Block, Vec<TransactionReceipt>)>, RpcError> {
     let Some(height) = height else { return Ok(None) };
+    let _block = context.block_reads.acquire().await;
     let Some(body) = context.body(height).await? else { return Ok(None) };
     // The genesis has none.
     let stored = match body.transactions.is_empty() {

@@ -12,7 +12,7 @@ use ande_execution::BlockReceipts;
 use super::args::Args;
 use crate::{
     RpcError,
-    chain::{Body, Sealed, blocking, envelope, locate},
+    chain::{Body, Located, Sealed, blocking, envelope, locate},
     context::Context,
 };
 
@@ -31,12 +31,26 @@ pub(crate) async fn receipt(
     context: &Context,
     hash: B256,
 ) -> Result<Option<TransactionReceipt>, RpcError> {
+    {
+        let Some((located, receipts)) = load(context, hash).await? else { return Ok(None) };
+        let executed = receipts.receipts.get(located.index as usize);
+        if executed.is_none_or(|it| it.receipt.logs.len() <= FEW_LOGS) {
+            return convert(&located, &receipts).map(Some);
+        }
+    }
+    // Loaded again, so that the block does not stay in memory while the call waits.
+    let _block = context.block_reads.acquire().await;
+    let Some((located, receipts)) = load(context, hash).await? else { return Ok(None) };
+    blocking(&context.heavy_reads, move || convert(&located, &receipts).map(Some)).await
+}
+
+async fn load(
+    context: &Context,
+    hash: B256,
+) -> Result<Option<(Located, Arc<BlockReceipts>)>, RpcError> {
     let Some(located) = locate(context, hash).await? else { return Ok(None) };
     let receipts = context.receipts(located.height.0).await?;
-    let index = located.index as usize;
-    let is_heavy = receipts.receipts.get(index).is_some_and(|it| it.receipt.logs.len() > FEW_LOGS);
-    let work = move || convert(&located.sealed, &receipts, index, &located.raw).map(Some);
-    if is_heavy { blocking(&context.heavy_reads, work).await } else { work() }
+    Ok(Some((located, receipts)))
 }
 
 pub(crate) async fn get_block_receipts(
@@ -44,6 +58,7 @@ pub(crate) async fn get_block_receipts(
     args: Args,
 ) -> Result<Option<Vec<TransactionReceipt>>, RpcError> {
     let Some(height) = context.eth_height(args.block(0)?).await? else { return Ok(None) };
+    let _block = context.block_reads.acquire().await;
     let Some(body) = context.body(height).await? else { return Ok(None) };
     let receipts = context.receipts(height.0).await?;
     blocking(&context.heavy_reads, move || all(&body, &receipts)).await.map(Some)
@@ -65,15 +80,11 @@ pub(crate) fn all(
         .collect()
 }
 
-fn convert(
-    sealed: &Sealed,
-    receipts: &BlockReceipts,
-    index: usize,
-    raw: &[u8],
-) -> Result<TransactionReceipt, RpcError> {
+fn convert(located: &Located, receipts: &BlockReceipts) -> Result<TransactionReceipt, RpcError> {
+    let index = located.index as usize;
     let before = receipts.receipts.iter().take(index);
     let first_log = before.map(|entry| entry.receipt.logs.len() as u64).sum();
-    convert_at(sealed, receipts, index, raw, first_log)
+    convert_at(&located.sealed, receipts, index, &located.raw, first_log)
 }
 
 fn convert_at(

@@ -16,7 +16,10 @@ use jsonrpsee::{
     types::{Params, SubscriptionId},
 };
 use serde::Serialize;
-use tokio::sync::broadcast::{self, error::RecvError};
+use tokio::sync::{
+    SemaphorePermit,
+    broadcast::{self, error::RecvError},
+};
 
 use super::{
     args::{Args, invalid},
@@ -109,6 +112,15 @@ fn topic(context: &Context, params: &Params<'_>) -> Result<Topic, RpcError> {
     }
 }
 
+/// Counts a subscription towards the limit of all clients.
+fn admit(context: &Context, topic: Topic) -> Result<(Topic, SemaphorePermit<'_>), RpcError> {
+    let weight = if let Topic::Logs(filter) = &topic { filter.weight() } else { 1 };
+    match context.subscriptions.try_acquire_many(u32::try_from(weight).unwrap_or(u32::MAX)) {
+        Ok(permit) => Ok((topic, permit)),
+        Err(_) => Err(RpcError::TooLarge("too many subscriptions".into())),
+    }
+}
+
 /// Why a subscription ended without the client's wish.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Ended {
@@ -145,8 +157,11 @@ pub(crate) async fn subscribe(
         .remove::<Unsent>()
         .zip(socket.remove::<Hangup>())
         .ok_or("a subscription needs a WebSocket")?;
-    let topic = match topic(&context, &params) {
-        Ok(topic) => topic,
+    let admitted = topic(&context, &params).and_then(|topic| admit(&context, topic));
+    // The request must not stay in memory, or in the request budget, while the subscription lasts.
+    drop((params, socket));
+    let (topic, _permit) = match admitted {
+        Ok(admitted) => admitted,
         Err(error) => {
             pending.reject(error).await;
             return Ok(());

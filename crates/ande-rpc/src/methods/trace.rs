@@ -54,6 +54,7 @@ pub(crate) async fn of_block(
     context: &Context,
     height: Height,
 ) -> Result<Option<Vec<Trace>>, RpcError> {
+    let _block = context.block_reads.acquire().await;
     match context.body(height).await? {
         Some(body) => traces(context, body.sealed, body.transactions, None).await.map(Some),
         None => Ok(None),
@@ -75,6 +76,7 @@ pub(crate) async fn of_transaction(
     context: &Context,
     hash: B256,
 ) -> Result<Option<Vec<Trace>>, RpcError> {
+    let _block = context.block_reads.acquire().await;
     let Some(located) = locate(context, hash).await? else { return Ok(None) };
     let only = Some(located.index as usize);
     traces(context, located.sealed, located.transactions, only).await.map(Some)

@@ -42,6 +42,11 @@ fn sorted<T>(
 
 pub(crate) async fn content(context: Arc<Context>, _: Args) -> Result<TxpoolContent, RpcError> {
     let ingress = context.services.ingress.clone();
+    // Hex doubles the size. Otherwise the node would convert the whole mempool before it finds that out.
+    if 2 * ingress.status().bytes > context.services.limits.answer_bytes as usize {
+        let text = "the mempool is larger than a response may be: use txpool_contentFrom or txpool_inspect";
+        return Err(RpcError::TooLarge(text.into()));
+    }
     blocking(&context.heavy_reads, move || {
         let (pending, queued) = sorted(&ingress.content(None), transaction)?;
         Ok(TxpoolContent { pending, queued })

@@ -2,11 +2,11 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use ande_http::{Room, Unsent};
+use ande_http::{Client, Room, Shed, Unread, Unsent};
 use axum::{
     body::Body,
     extract::Request,
-    http::{Method, StatusCode, header},
+    http::{Method, StatusCode},
     response::{IntoResponse, Response},
 };
 use jsonrpsee::server::{
@@ -18,12 +18,13 @@ use tokio::sync::Semaphore;
 
 use super::{
     call_ids,
-    middleware::{CallMiddleware, Calls, Forbidden, NO_ROOM, TOO_MANY},
-    request_body::{self, Unread},
+    message_lease::MessageLease,
+    middleware::{CallMiddleware, Calls, Forbidden},
+    parameter_budget::ParameterBudget,
+    rejection::reject,
 };
 use crate::{
     context::Context,
-    error_codes::LIMIT_EXCEEDED,
     methods::{HexIds, Table},
 };
 
@@ -61,10 +62,12 @@ pub(super) fn json_rpc(
         methods: table.names,
         admitted: Semaphore::new(limits.calls_waiting),
         working: Semaphore::new(limits.calls_at_once),
+        parameters: ParameterBudget::new(limits.request_bytes),
         context: context.clone(),
     });
     let config = ServerConfig::builder()
-        .max_connections(u32::try_from(limits.connections).unwrap_or(u32::MAX))
+        // The server limits connections; the library would count HTTP/2 streams too.
+        .max_connections(u32::MAX)
         .max_request_body_size(limits.body_bytes)
         .max_response_body_size(limits.answer_bytes)
         .set_batch_request_config(BatchRequestConfig::Limit(limits.batch_calls))
@@ -75,23 +78,29 @@ pub(super) fn json_rpc(
         .build();
     let (stop, handle) = stop_channel();
     let builder = Server::builder().set_config(config).to_service_builder();
-    let rpc = tower::service_fn(move |request: Request| {
+    let rpc = tower::service_fn(move |mut request: Request| {
         let is_post = request.method() == Method::POST;
         let socket = request.extensions().get::<Unsent>().filter(|_| !is_post).cloned();
-        let (shared, own) = (all.clone(), Arc::new(Semaphore::new(limits.calls_per_socket)));
-        let around = RpcServiceBuilder::new().layer_fn(move |inner| CallMiddleware {
-            inner,
-            all: shared.clone(),
-            own: own.clone(),
-            socket: socket.clone(),
-        });
-        let service = builder.clone().set_rpc_middleware(around);
-        let service = service.build(methods.clone(), stop.clone());
-        let all = all.clone();
+        let (builder, methods, stop, all) =
+            (builder.clone(), methods.clone(), stop.clone(), all.clone());
         async move {
+            let Some(client) = request.extensions_mut().remove::<Client>() else {
+                return Ok(StatusCode::INTERNAL_SERVER_ERROR.into_response());
+            };
+            let (shared, own) = (all.clone(), Arc::new(Semaphore::new(limits.calls_per_socket)));
+            let caller = client.clone();
+            let around = RpcServiceBuilder::new().layer_fn(move |inner| CallMiddleware {
+                inner,
+                all: shared.clone(),
+                own: own.clone(),
+                client: caller.clone(),
+                socket: socket.clone(),
+            });
+            let service = builder.set_rpc_middleware(around).build(methods, stop);
             Ok(if is_post {
-                answer_post(service, request, &all).await
+                answer_post(service, request, &client, &all).await
             } else {
+                request.extensions_mut().insert(MessageLease::Handshake(client));
                 answer(service, request).await
             })
         }
@@ -113,18 +122,19 @@ where
 }
 
 /// Answers a call or a batch.
-async fn answer_post<S>(service: S, request: Request, all: &Calls) -> Response
+async fn answer_post<S>(service: S, request: Request, client: &Client, all: &Calls) -> Response
 where
     S: tower::Service<Request, Response = HttpResponse, Error: std::fmt::Display>,
 {
     // Before the body is read: what is refused must cost little.
     if all.admitted.available_permits() == 0 {
-        return refuse(all, TOO_MANY);
+        return reject(&all.context, Shed::Calls);
     }
     let most = all.limits().body_bytes;
     let (mut parts, body) = request.into_parts();
-    let body = match request_body::read(&parts.headers, body, most as usize).await {
-        Ok(body) => body,
+    let (body, _until_answered) = match client.read_body(&parts.headers, body).await {
+        Ok(read) => read,
+        Err(Unread::Shed(reason)) => return reject(&all.context, reason),
         Err(Unread::TooLarge) => return too_large(most).map(Body::new),
         Err(Unread::Broken) => return StatusCode::BAD_REQUEST.into_response(),
     };
@@ -143,20 +153,8 @@ where
         body = ids.restore(&String::from_utf8_lossy(&body)).into();
     }
     let room = parts.extensions.remove::<Arc<Room>>();
-    match room.unwrap_or_else(|| Arc::new(all.context.budget.room())).hold(body) {
+    match room.unwrap_or_else(|| Arc::new(client.room())).hold(body) {
         Some(body) => Response::from_parts(parts, body.into()),
-        None => refuse(all, NO_ROOM),
+        None => reject(&all.context, Shed::ResponseBytes),
     }
-}
-
-/// The answer to an HTTP request for which there is no place.
-fn refuse(all: &Calls, reason: &str) -> Response {
-    all.count_refusal();
-    let body = serde_json::json!({
-        "jsonrpc": "2.0",
-        "id": null,
-        "error": { "code": LIMIT_EXCEEDED, "message": reason },
-    });
-    let retry = [(header::RETRY_AFTER, "1")];
-    (StatusCode::TOO_MANY_REQUESTS, retry, axum::Json(body)).into_response()
 }

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, collections::HashSet, future::Future, sync::Arc, time::Duration};
 
-use ande_http::{Room, Unsent};
+use ande_http::{Client, Room, Shed, Unsent};
 use ande_telemetry::{MethodLabels, Metrics};
 use futures::stream::{FuturesOrdered, StreamExt as _};
 use jsonrpsee::{
@@ -12,7 +12,7 @@ use jsonrpsee::{
 };
 use tokio::sync::Semaphore;
 
-use super::transaction_batch::TransactionBatch;
+use super::{parameter_budget::ParameterBudget, transaction_batch::TransactionBatch};
 use crate::{
     RpcLimits,
     context::Context,
@@ -42,6 +42,7 @@ pub(crate) struct Calls {
     /// A WebSocket client may send calls without waiting for answers: these bound all clients.
     pub(crate) admitted: Semaphore,
     pub(crate) working: Semaphore,
+    pub(crate) parameters: ParameterBudget,
     pub(crate) context: Arc<Context>,
 }
 
@@ -67,11 +68,8 @@ impl Calls {
         self.metrics().rpc_duration.observe(took);
     }
 
-    /// Counts a refusal that is not that of one method.
-    pub(crate) fn count_refusal(&self) {
-        let labels = MethodLabels { method: "other" };
-        self.metrics().rpc_requests.inc(&labels);
-        self.metrics().rpc_errors.inc(&labels);
+    fn shed(&self, reason: Shed) {
+        self.metrics().rpc_shed.inc(&reason.labels());
     }
 }
 
@@ -83,6 +81,7 @@ pub(crate) struct CallMiddleware<S> {
     pub(crate) all: Arc<Calls>,
     /// This bounds the one client, so that none takes the place of all others.
     pub(crate) own: Arc<Semaphore>,
+    pub(crate) client: Client,
     /// The answers that wait for the WebSocket; none over HTTP.
     pub(crate) socket: Option<Unsent>,
 }
@@ -143,7 +142,7 @@ where
     S: RpcServiceT<MethodResponse = MethodResponse>,
 {
     fn room(&self) -> Room {
-        self.socket.as_ref().map_or_else(|| self.all.context.budget.room(), Unsent::room)
+        self.socket.as_ref().map_or_else(|| self.client.room(), Unsent::room)
     }
 
     /// Has a whole answer count until its client takes it.
@@ -168,6 +167,7 @@ where
         if answer.is_subscription() || has_room(&answer) {
             return Ok(answer);
         }
+        self.all.shed(Shed::ResponseBytes);
         // The id may be what is large.
         Err(Some(no_room(id)).filter(has_room).unwrap_or_else(|| no_room(Id::Null)))
     }
@@ -266,7 +266,10 @@ where
         } else if known.is_some() {
             match (self.own.try_acquire(), self.all.admitted.try_acquire()) {
                 (Ok(_own), Ok(_admitted)) => self.limited(id.clone(), request).await,
-                _ => failure(id.clone(), error_codes::LIMIT_EXCEEDED, TOO_MANY.into()),
+                _ => {
+                    self.all.shed(Shed::Calls);
+                    failure(id.clone(), error_codes::LIMIT_EXCEEDED, TOO_MANY.into())
+                }
             }
         } else {
             let name: String = request.method.chars().take(100).collect();
@@ -280,6 +283,7 @@ where
 
     async fn limited(&self, id: Id<'_>, request: Request<'_>) -> MethodResponse {
         let work = async {
+            let _parameters = self.all.parameters.reserve(request.params().as_str()).await;
             // Those that wait for a block are bounded on their own and keep nobody from working.
             let _working = match request.method.as_ref() {
                 WAITING => None,

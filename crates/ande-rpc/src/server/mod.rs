@@ -3,20 +3,25 @@
 
 mod call_ids;
 mod front;
+#[cfg(feature = "fuzzing")]
+pub mod fuzzing;
 mod health;
 mod json_rpc;
+mod message_lease;
 mod middleware;
 mod ops;
 mod page;
+mod parameter_budget;
 mod public;
-mod request_body;
+mod rejection;
 mod response_headers;
 mod rest;
+mod threads;
 mod transaction_batch;
 
 use std::convert::Infallible;
 
-use ande_http::Server;
+use ande_http::{Limits, Server};
 use ande_telemetry::Gauge;
 use axum::{extract::Request, http::StatusCode, response::Response};
 use jsonrpsee::server::ServerHandle;
@@ -30,6 +35,7 @@ pub use self::{
     ops::serve_ops,
     public::serve_public,
     response_headers::{HEADER_NODE, HEADER_PROPOSER},
+    threads::Threads,
 };
 use crate::{RpcLimits, chain::feed};
 
@@ -45,16 +51,26 @@ async fn serve<R>(
     R: Service<Request, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
     R::Future: Send,
 {
-    let limits = front.context.services.limits;
-    let feeding = tokio::spawn(feed(front.context.clone(), shutdown.clone()));
+    let services = &front.context.services;
+    let limits = services.limits;
+    let feeding = front.clients.spawn(feed(front.context.clone(), shutdown.clone()));
     let server = Server {
+        limits: Limits {
+            connections,
+            connections_per_address: limits.connections_per_address,
+            trusted_proxies: services.trusted_proxies.clone(),
+            body_bytes: limits.body_bytes as usize,
+            request_bytes: limits.request_bytes,
+            response_bytes: limits.answer_bytes as usize,
+            head_timeout: limits.head_timeout,
+            slow_client: limits.slow_client,
+            grace: limits.grace,
+        },
         budget: front.context.budget.clone(),
-        front,
-        connections,
         open,
-        head_timeout: limits.head_timeout,
-        grace: limits.grace,
+        shed: services.metrics.rpc_shed.clone(),
         shutdown: shutdown.clone(),
+        front,
     };
     let end_sessions = async {
         shutdown.cancelled().await;

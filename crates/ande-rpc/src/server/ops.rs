@@ -12,7 +12,7 @@ use axum::{
     routing::get,
 };
 use serde_json::Value;
-use tokio::net::TcpListener;
+use tokio::{net::TcpListener, runtime::Handle};
 use tokio_util::sync::CancellationToken;
 use tower::ServiceBuilder;
 
@@ -46,7 +46,7 @@ pub fn serve_ops(
         .with_state(context.clone())
         .layer(timeout(&limits));
     let rpc = page::before(ServiceBuilder::new().layer(timeout(&limits)).service(rpc));
-    let front = Front { rpc, routes, context };
+    let front = Front { rpc, routes, clients: Handle::current(), context };
     Ok(serve(vec![listener], front, sessions, OPS_CONNECTIONS, Gauge::default(), shutdown))
 }
 

@@ -2,6 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
+use alloy_primitives::B256;
+use ande_http::Client;
 use ande_telemetry::PeerLabels;
 use axum::{
     Router,
@@ -11,7 +13,7 @@ use axum::{
     response::Response,
     routing::get,
 };
-use tokio::net::TcpListener;
+use tokio::{net::TcpListener, runtime::Handle};
 use tokio_util::sync::CancellationToken;
 use tower::ServiceBuilder;
 use tower_http::cors::{Any, CorsLayer};
@@ -25,7 +27,8 @@ use crate::{RpcServices, context::Context};
 const PREFLIGHT_AGE: Duration = Duration::from_secs(600);
 
 /// Serves clients and peers on all `listeners` until `shutdown`, then lets open requests finish,
-/// closes WebSocket sessions and returns. `peer` are the routes for other nodes.
+/// closes WebSocket sessions and returns. `peer` are the routes for other nodes. Only the signed
+/// ones run where the returned future runs; all requests of clients run on `clients`.
 ///
 /// # Errors
 /// Only when two methods have one name.
@@ -33,6 +36,7 @@ pub fn serve_public(
     listeners: Vec<TcpListener>,
     services: RpcServices,
     peer: Router,
+    clients: Handle,
     shutdown: CancellationToken,
 ) -> std::io::Result<impl Future<Output = ()>> {
     let limits = services.limits;
@@ -52,13 +56,14 @@ pub fn serve_public(
         .with_state(context.clone())
         .layer(timeout(&limits))
         .layer(cors.clone())
-        .merge(peer.layer(from_fn_with_state(context.clone(), count_peer_request)));
+        .merge(peer.layer(from_fn_with_state(context.clone(), around_peer_request)));
     let rpc = ServiceBuilder::new().layer(cors).layer(timeout(&limits)).service(rpc);
-    let front = Front { rpc, routes, context };
+    let front = Front { rpc, routes, clients, context };
     Ok(serve(listeners, front, sessions, limits.connections, open, shutdown))
 }
 
-async fn count_peer_request(
+/// Reserves a connection slot for an authenticated peer, and counts the request.
+async fn around_peer_request(
     State(context): State<Arc<Context>>,
     request: Request,
     next: Next,
@@ -72,7 +77,7 @@ async fn count_peer_request(
         // Blocks are for everybody.
         _ => return next.run(request).await,
     };
-    let response = next.run(request).await;
+    let response = next.run(reserving(request)).await;
     let outcome = match response.status().as_u16() {
         200..=299 => "ok",
         500..=599 => "failed",
@@ -80,4 +85,14 @@ async fn count_peer_request(
     };
     context.services.metrics.peer_requests.inc(&PeerLabels { route, outcome });
     response
+}
+
+/// The peer routes read a body only after they have verified that the named sender signed the request.
+fn reserving(request: Request) -> Request {
+    let sender = request.headers().get(ande_peer::HEADER_PEER);
+    let sender = sender.and_then(|id| id.to_str().ok()?.parse::<B256>().ok());
+    match sender.zip(request.extensions().get::<Client>().cloned()) {
+        Some((sender, client)) => request.map(|body| client.reserve_on_read(sender.0, body)),
+        None => request,
+    }
 }

@@ -76,7 +76,7 @@ impl<'a> TransactionBatch<'a> {
 }
 
 /// What a call sends, if it is written in the usual way.
-fn transaction(call: &Request<'_>) -> Option<Bytes> {
+pub(super) fn transaction(call: &Request<'_>) -> Option<Bytes> {
     let params = call.params.as_ref().filter(|_| call.method == SEND)?;
     let [text]: [&str; 1] = serde_json::from_str(params.get()).ok()?;
     hex::decode(text).ok().filter(|raw| raw.len() <= MAX_TRANSACTION_BYTES).map(Into::into)

@@ -31,13 +31,17 @@ use ande_primitives::{
     Height, Member, NodeId, NodeKey, QuorumFraction, Round, ScheduleMode, ScheduleRules, Signature,
     Skip, ValidatorKey,
 };
-use ande_rpc::{Draining, NodeInfo, RpcApis, RpcLimits, RpcServices, serve_ops, serve_public};
+use ande_rpc::{
+    Draining, IpNet, NodeInfo, RpcApis, RpcLimits, RpcServices, private_networks, serve_ops,
+    serve_public,
+};
 use ande_store::{ChainIdentity, Store};
 use ande_telemetry::Metrics;
 use async_trait::async_trait;
 use serde_json::{Value, json};
 use tokio::{
     net::TcpListener,
+    runtime::Handle,
     sync::{broadcast, watch},
     task::JoinHandle,
 };
@@ -294,6 +298,9 @@ impl TransactionIngress for Pool {
     }
 }
 
+/// Few, so that a test can use them up.
+pub(crate) const HELLOS_PER_SECOND: u32 = 3;
+
 pub(crate) struct Peer;
 
 #[async_trait]
@@ -373,6 +380,16 @@ impl Node {
     }
 
     async fn assemble(limits: RpcLimits, apis: RpcApis, executes: Option<StateOptions>) -> Self {
+        Self::assemble_on(limits, apis, executes, private_networks(), Handle::current()).await
+    }
+
+    pub(crate) async fn assemble_on(
+        limits: RpcLimits,
+        apis: RpcApis,
+        executes: Option<StateOptions>,
+        trusted_proxies: Vec<IpNet>,
+        clients: Handle,
+    ) -> Self {
         ande_http_client::install_tls();
         let dir = tempfile::tempdir().unwrap();
         let (evm, genesis) = if let Some(state) = executes {
@@ -453,9 +470,11 @@ impl Node {
             draining: draining.clone(),
             transfer: transfer.clone(),
             limits,
+            trusted_proxies,
         };
         let allowed = watch::Sender::new(Arc::new(HashSet::from([node_key(2).id()])));
-        let auth = PeerAuth::new(node_key(1), CHAIN, allowed.subscribe());
+        let mut auth = PeerAuth::new(node_key(1), CHAIN, allowed.subscribe());
+        auth.limits.hellos_per_second = HELLOS_PER_SECOND;
         let peer = ande_peer::router(auth, Arc::new(Peer));
         let bind = || async {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -466,7 +485,9 @@ impl Node {
             (bind().await, bind().await, bind().await);
         tokio::spawn(serve_ops(ops_listener, services.clone(), stop.clone()).unwrap());
         let listeners = vec![rpc_listener, ws_listener];
-        let public = tokio::spawn(serve_public(listeners, services, peer, stop.clone()).unwrap());
+        let peer = peer.route("/large", axum::routing::get(async || vec![0u8; 32 << 20]));
+        let public = serve_public(listeners, services, peer, clients, stop.clone());
+        let public = tokio::spawn(public.unwrap());
         Self {
             store,
             pool,

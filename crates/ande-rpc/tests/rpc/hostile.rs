@@ -21,7 +21,7 @@ use crate::{
 /// Longer than any test: calls that take it stay where they are.
 pub(crate) const FOR_EVER: Duration = Duration::from_secs(3600);
 
-fn call(id: u64, method: &str, params: Value) -> Value {
+pub(crate) fn call(id: u64, method: &str, params: Value) -> Value {
     json!({"jsonrpc": "2.0", "id": id, "method": method, "params": params})
 }
 
@@ -89,7 +89,12 @@ async fn one_socket_cannot_take_the_places_of_all() {
 /// A node with room for one large answer, a call whose answer is one, and a batch whose answer is more than a
 /// connection holds.
 async fn with_large_answers() -> (Node, Value, Value) {
-    let limits = RpcLimits { unsent_bytes: 1, call_timeout: FOR_EVER, ..RpcLimits::default() };
+    let limits = RpcLimits {
+        unsent_bytes: 1,
+        call_timeout: FOR_EVER,
+        slow_client: FOR_EVER,
+        ..RpcLimits::default()
+    };
     let mut node = Node::start_with(limits).await;
     node.block(vec![invoke(11, 0, TxKind::Create, vec![7; 120_000].into(), 1)]).await;
     let large = call(1, "eth_getBlockByNumber", json!(["0x1", true]));
@@ -151,7 +156,7 @@ async fn with_250_untold_logs(limits: RpcLimits) -> (Node, Value) {
 
 #[tokio::test]
 async fn a_filter_tells_later_what_had_no_room() {
-    let limits = RpcLimits { unsent_bytes: 1, ..RpcLimits::default() };
+    let limits = RpcLimits { unsent_bytes: 1, slow_client: FOR_EVER, ..RpcLimits::default() };
     let (node, filter) = with_250_untold_logs(limits).await;
     let logs = call(1, "eth_getLogs", json!([{"fromBlock": "0x1"}]));
     let slow = slow_client(&node, &json!(vec![&logs; 200])).await;

@@ -144,13 +144,13 @@ async fn connections_are_counted_and_bounded() {
     let two = tokio::net::TcpStream::connect(node.ws).await.unwrap();
     until(|| node.metrics.rpc_connections.get() == 2).await;
     let mut third = tokio::net::TcpStream::connect(node.rpc).await.unwrap();
-    let _ = third.write_all(b"GET /healthz HTTP/1.1\r\nhost: x\r\n\r\n").await;
-    let mut answer = Vec::new();
-    // Closed without an answer, by an end or by a reset.
-    assert!(third.read_to_end(&mut answer).await.is_err() || answer.is_empty());
+    third.write_all(b"GET /readyz HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
+    let mut answer = String::new();
+    third.read_to_string(&mut answer).await.unwrap();
+    assert!(answer.starts_with("HTTP/1.1 429"), "{answer}");
     drop((one, two));
     until(|| node.metrics.rpc_connections.get() == 0).await;
-    assert_eq!(node.get("/healthz").await.status(), 200);
+    node.call("eth_chainId", json!([])).await.unwrap();
     assert_eq!(node.ops("/healthz").await.status(), 200);
 }
 

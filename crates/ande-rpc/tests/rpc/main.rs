@@ -12,6 +12,7 @@ mod health;
 mod hostile;
 mod http;
 mod ids;
+mod limits;
 mod namespaces;
 mod openrpc;
 mod ots;

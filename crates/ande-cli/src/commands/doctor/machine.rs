@@ -6,8 +6,9 @@ use ande_node::config::NodeConfig;
 
 use super::finding::{Findings, whole};
 
-/// Files that a node has open beside its clients' connections: up to 900 each of state and index, database, peers.
-const OWN_FILES: u64 = 2_300;
+/// Files that a node has open beside its clients' connections: up to 900 each of state and index, about 1,000
+/// connections beyond `rpc.connections`, database, peers.
+const OWN_FILES: u64 = 3_300;
 
 /// The data directory and the space it has.
 pub(super) fn disk(config: &NodeConfig, min_free_mib: u64, findings: &mut Findings) {

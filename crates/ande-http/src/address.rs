@@ -1,0 +1,127 @@
+//! What each client address holds. An IPv6 /64 counts as one address, because a single host usually has all of it.
+
+use std::{
+    collections::HashMap,
+    net::{IpAddr, Ipv6Addr},
+    sync::{Arc, Weak, atomic::AtomicUsize},
+};
+
+use axum::http::HeaderMap;
+use ipnet::IpNet;
+use parking_lot::Mutex;
+
+/// The header to which a proxy appends the address of its client.
+const FORWARDED_FOR: &str = "x-forwarded-for";
+
+type Table = Mutex<HashMap<IpAddr, Weak<Usage>>>;
+
+/// The addresses that hold something. An address is forgotten when its last [`Usage`] is dropped.
+#[derive(Debug)]
+pub(crate) struct Addresses {
+    trusted_proxies: Vec<IpNet>,
+    table: Arc<Table>,
+}
+
+/// The resources that one address holds.
+#[derive(Debug)]
+pub(crate) struct Usage {
+    pub(crate) connections: AtomicUsize,
+    pub(crate) request_bytes: AtomicUsize,
+    pub(crate) response_bytes: AtomicUsize,
+    address: IpAddr,
+    table: Arc<Table>,
+}
+
+impl Addresses {
+    pub(crate) fn new(trusted_proxies: Vec<IpNet>) -> Self {
+        Self { trusted_proxies, table: Arc::default() }
+    }
+
+    /// The usage of an address; none for a trusted proxy, which has no limits.
+    pub(crate) fn usage(&self, address: IpAddr) -> Option<Arc<Usage>> {
+        // A dual-stack listener reports IPv4 clients as mapped IPv6 addresses.
+        let address = match address.to_canonical() {
+            address if self.is_trusted(address) => return None,
+            IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+            address => address,
+        };
+        let mut table = self.table.lock();
+        let entry = table.entry(address).or_default();
+        entry.upgrade().or_else(|| {
+            let (connections, request_bytes, response_bytes) = Default::default();
+            let table = self.table.clone();
+            let usage =
+                Arc::new(Usage { connections, request_bytes, response_bytes, address, table });
+            *entry = Arc::downgrade(&usage);
+            Some(usage)
+        })
+    }
+
+    /// The usage of the client that a trusted proxy names: the last address that is not a trusted proxy. The client
+    /// itself may have written the addresses before it.
+    pub(crate) fn forwarded_usage(&self, headers: &HeaderMap) -> Option<Arc<Usage>> {
+        let values = headers.get_all(FORWARDED_FOR).iter().rev();
+        let entries = values.flat_map(|value| value.as_bytes().rsplit(|byte| *byte == b','));
+        entries
+            .map_while(|entry| str::from_utf8(entry).ok()?.trim().parse().ok())
+            .find_map(|address| self.usage(address))
+    }
+
+    fn is_trusted(&self, address: IpAddr) -> bool {
+        self.trusted_proxies.iter().any(|network| network.contains(&address))
+    }
+}
+
+impl Drop for Usage {
+    fn drop(&mut self) {
+        let mut table = self.table.lock();
+        // The address may have come back since the last reference was dropped.
+        if table.get(&self.address).is_some_and(|entry| entry.strong_count() == 0) {
+            table.remove(&self.address);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::private_networks;
+
+    #[test]
+    fn an_ipv6_network_is_one_address_and_trusted_proxies_are_none() {
+        let addresses = Addresses::new(private_networks());
+        let usage = |address: &str| addresses.usage(address.parse().unwrap());
+        let is_same = |one, other| Arc::ptr_eq(&usage(one).unwrap(), &usage(other).unwrap());
+        assert!(is_same("2001:db8:0:1::1", "2001:db8:0:1:ffff::2"));
+        assert!(!is_same("2001:db8:0:1::1", "2001:db8:0:2::1"));
+        assert!(is_same("192.0.2.1", "::ffff:192.0.2.1"));
+        assert!(!is_same("::ffff:192.0.2.1", "::ffff:192.0.2.2"));
+        for proxy in ["127.0.0.1", "10.1.1.1", "::ffff:172.18.0.5", "192.168.1.1", "::1", "fd00::1"]
+        {
+            assert!(usage(proxy).is_none(), "{proxy}");
+        }
+        assert!(addresses.table.lock().is_empty(), "unused addresses are forgotten");
+    }
+
+    #[test]
+    fn a_client_cannot_choose_its_forwarded_address() {
+        let addresses = Addresses::new(private_networks());
+        let client_of = |values: &[&'static str]| {
+            let mut headers = HeaderMap::new();
+            for value in values {
+                headers.append(FORWARDED_FOR, value.parse().unwrap());
+            }
+            addresses.forwarded_usage(&headers).map(|usage| usage.address.to_string())
+        };
+        for values in [
+            &["192.0.2.7"][..],
+            &["198.51.100.1, 192.0.2.7"],
+            &["junk", "198.51.100.1", "192.0.2.7"],
+            &["192.0.2.7, 10.0.0.2"],
+        ] {
+            assert_eq!(client_of(values).as_deref(), Some("192.0.2.7"), "{values:?}");
+        }
+        assert_eq!(client_of(&[]), None);
+        assert_eq!(client_of(&["198.51.100.1, unknown"]), None);
+    }
+}
