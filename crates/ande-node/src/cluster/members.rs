@@ -5,10 +5,12 @@ use std::{collections::BTreeSet, path::PathBuf, sync::Arc, time::Duration};
 use alloy_primitives::{Address, U256};
 use ande_consensus::AppError;
 use ande_l1::{L1View, ValidatorInfo, ValidatorStatus};
-use ande_primitives::{Block, Height, NodeId, with_causes};
+use ande_primitives::{Block, Era, Height, NodeId, with_causes};
 use ande_sequencer::Membership;
 use ande_store::Store;
 use async_trait::async_trait;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
@@ -22,6 +24,18 @@ use crate::{
 
 /// How long a node that loses its place is there for others that lack its last block.
 const HAND_OVER: Duration = Duration::from_secs(10);
+
+/// Database key of the last [`Reading`].
+const LAST_READING: &str = "cluster_changes_read";
+
+/// Written before the changes of a block are applied. A later reading of that block finds the same number of clusters only
+/// if the first reading stored nothing, so it repeats the work exactly after a crash.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Reading {
+    /// Era and height of the block.
+    block: (u32, u64),
+    clusters_before: usize,
+}
 
 /// Who makes the chain now and who will, as far as the chain says it.
 pub(crate) struct Members {
@@ -135,49 +149,73 @@ impl Members {
         }
     }
 
-    /// Takes the changes in a certified block.
+    /// Applies the changes in a certified block, at most once: a change that was ignored must not count on a second reading.
     pub(crate) async fn read(&self, block: &Block) -> Result<(), NodeError> {
         let genesis = self.store.identity().genesis_hash;
-        for transaction in block.transactions.iter() {
-            if let Some((signer, change)) = ClusterChange::read(transaction, genesis) {
-                self.take(signer, change, block.height().next()).await?;
-            }
+        let changes = block.transactions.iter().filter_map(|raw| ClusterChange::read(raw, genesis));
+        self.apply(changes.collect(), block.header.era, block.height()).await
+    }
+
+    /// Applies the changes of one block with their signers, all in one write.
+    async fn apply(
+        &self,
+        changes: Vec<(Address, ClusterChange)>,
+        era: Era,
+        height: Height,
+    ) -> Result<(), NodeError> {
+        if changes.is_empty() {
+            return Ok(());
         }
+        let mut clusters = self.clusters.borrow().clone();
+        let reading = Reading { block: (era.0, height.0), clusters_before: clusters.len() };
+        let last = self.store.meta(LAST_READING).await?;
+        let last = last.and_then(|text| serde_json::from_slice::<Reading>(&text).ok());
+        if last.is_some_and(|last| reading.block <= last.block && reading != last) {
+            return Ok(());
+        }
+        self.store.put_meta(LAST_READING, json!(reading).to_string().as_bytes()).await?;
+        for (signer, change) in changes {
+            clusters.extend(self.accepted(signer, change, &clusters, height.next()));
+        }
+        if clusters.len() == reading.clusters_before {
+            return Ok(());
+        }
+        keep(&clusters, &self.store).await?;
+        store_sets(&clusters, &self.store).await?;
+        self.write(&clusters);
+        for new in &clusters[reading.clusters_before..] {
+            info!(first_height = new.first.0, members = new.members.len(), "the cluster changes");
+        }
+        self.clusters.send_replace(clusters);
+        self.show(height.next());
         Ok(())
     }
 
-    /// Makes a change count, if it does, from `next` on.
-    async fn take(
+    /// The cluster that a change adds to `clusters` from `next` on, if the change counts.
+    fn accepted(
         &self,
         signer: Address,
         change: ClusterChange,
+        clusters: &[ClusterConfig],
         next: Height,
-    ) -> Result<(), NodeError> {
-        let mut clusters = self.clusters.borrow().clone();
-        let Some(new) = change.apply(signer, &clusters, next) else {
+    ) -> Option<ClusterConfig> {
+        let Some(new) = change.apply(signer, clusters, next) else {
             info!(%signer, "a change of the cluster does not count: another came first, or no member signed it");
-            return Ok(());
+            return None;
         };
         let new = match new {
-            Ok(new) if set(self.store.era().next(), &new).is_ok() => new,
+            Ok(new) if set(new.era, &new).is_ok() => new,
             wrong => {
                 let problems = wrong.err().map(|problems| problems.to_string());
                 warn!(%signer, problems, "a change of the cluster does not count: it makes none");
-                return Ok(());
+                return None;
             }
         };
         if self.until.is_some_and(|until| new.first >= until) {
             warn!(%signer, "a change of the cluster does not count: the contract names the validators by then");
-            return Ok(());
+            return None;
         }
-        clusters.push(new.clone());
-        keep(&clusters, &self.store).await?;
-        store_sets(&clusters, &self.store).await?;
-        self.write(&clusters);
-        info!(first_height = new.first.0, members = new.members.len(), "the cluster changes");
-        self.clusters.send_replace(clusters);
-        self.show(next);
-        Ok(())
+        Some(new)
     }
 }
 
@@ -220,13 +258,10 @@ fn view(clusters: &[ClusterConfig], height: Height) -> L1View {
 
 #[cfg(test)]
 mod tests {
-    use ande_primitives::Era;
-    use serde_json::json;
-
     use super::*;
     use crate::{
         cluster::tests::cluster,
-        config::{Mode, RawCluster},
+        config::{Mode, RawCluster, usable},
         snapshot::sample::identity,
     };
 
@@ -273,7 +308,7 @@ mod tests {
             // Of the same cluster as the one before.
             (member, &[1, 2, 3], 1),
         ] {
-            members.take(signer, change(keys), Height(8)).await.unwrap();
+            members.apply(vec![(signer, change(keys))], Era(0), Height(7)).await.unwrap();
             assert_eq!(members.store.era(), Era(begun), "{signer} {keys:?}");
         }
         let set = members.store.set_at(Height(8)).await.unwrap().unwrap();
@@ -284,5 +319,33 @@ mod tests {
         // A node that cannot write its configuration has it all the same.
         let known = known(&[first], &members.store).await.unwrap();
         assert_eq!(known, *members.clusters.borrow());
+    }
+
+    #[tokio::test]
+    async fn a_change_that_was_ignored_does_not_count_after_a_restart() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path(), identity()).await.unwrap();
+        let mut raw = usable();
+        (raw.mode, raw.l1) = (Some(Mode::Raft), Default::default());
+        raw.cluster = vec![RawCluster::from(&cluster(1, Mode::Raft, &[1]))];
+        let config = NodeConfig::check(raw, dir.path(), None).unwrap();
+        store_sets(&config.clusters, &store).await.unwrap();
+        let change = |after: u32, first: u64| {
+            let cluster = RawCluster::from(&cluster(first, Mode::Raft, &[1, 2]));
+            let change = serde_json::from_value(json!({ "after": after, "cluster": cluster }));
+            (Address::repeat_byte(1), change.unwrap())
+        };
+        // The first process crashed before it stored the changes.
+        let interrupted = json!(Reading { block: (0, 7), clusters_before: 1 }).to_string();
+        store.put_meta(LAST_READING, interrupted.as_bytes()).await.unwrap();
+        for start in 1..=2 {
+            let members = Members::known(&config, store.clone()).await.unwrap();
+            let in_wrong_order = vec![change(2, 20), change(1, 10)];
+            members.apply(in_wrong_order, Era(0), Height(7)).await.unwrap();
+            assert_eq!(store.era(), Era(1), "start {start}");
+        }
+        let members = Members::known(&config, store.clone()).await.unwrap();
+        members.apply(vec![change(2, 20)], Era(0), Height(8)).await.unwrap();
+        assert_eq!(store.era(), Era(2), "a later block counts");
     }
 }
