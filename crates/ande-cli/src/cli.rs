@@ -197,7 +197,7 @@ fn run(cli: Cli) -> Result<()> {
             Command::Evidence { chain, args } => args.run(&chain, output).await,
             Command::Bridge(args) => args.run(output).await,
             Command::Tx(args) => args.run(output).await,
-            Command::Config(command) => command.run(output),
+            Command::Config(command) => command.run(output).await,
             Command::Haproxy { chain, command } => command.run(&chain, output).await,
             Command::Payloads(args) => args.run(output).await,
             Command::Devnet(args) => args.run(output).await,

@@ -1,6 +1,6 @@
 //! The validators that the contract knows.
 
-use alloy::primitives::Address;
+use alloy::primitives::{Address, U256};
 use ande_contracts::AndeConsensus::ValidatorView;
 use ande_forks::date;
 use ande_primitives::NodeId;
@@ -23,6 +23,8 @@ pub(crate) struct RegisteredValidator {
     pub(crate) endpoint: String,
     /// Whole tokens.
     stake: String,
+    #[serde(skip)]
+    pub(crate) stake_wei: U256,
     weight: String,
     join_epoch: u64,
     last_duty_epoch: u64,
@@ -87,6 +89,7 @@ impl RegisteredValidator {
             // Chosen by strangers.
             endpoint: view.rpcEndpoint.escape_debug().to_string(),
             stake: format_tokens(view.stake),
+            stake_wei: view.stake,
             weight: view.weight.to_string(),
             join_epoch: view.joinEpoch,
             last_duty_epoch: view.lastDutyEpoch,

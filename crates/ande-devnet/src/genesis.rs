@@ -21,7 +21,7 @@ use serde_json::{Map, Value, json};
 pub const L2_CHAIN_ID: u64 = 6174;
 /// Name of the file below the directory of the network.
 pub(crate) const GENESIS_FILE: &str = "genesis.json";
-/// Room for some 47,000 transfers a block.
+/// Gas limit of devnets and benchmarks: some 47,000 transfers a block.
 const GAS_LIMIT: u64 = 1_000_000_000;
 const BASE_FEE_WEI: u64 = 1_000_000_000;
 /// Ether of every account that the genesis funds.
@@ -117,16 +117,23 @@ pub(crate) fn write_genesis_of(
 ) -> Result<B256> {
     match executor {
         Executor::None => Ok(NoneGenesis::new(l2_chain_id).hash()),
-        Executor::Evm => {
-            let text = serde_json::to_string_pretty(&genesis(fork, l2_chain_id)?)?;
-            let genesis = EvmGenesis::from_json(&text).wrap_err("genesis of the local chain")?;
-            fs::write(genesis_file(dir), text)?;
-            Ok(genesis.hash())
-        }
+        Executor::Evm => write(dir, &genesis(fork, l2_chain_id, GAS_LIMIT)?),
     }
 }
 
-fn genesis(fork: Fork, l2_chain_id: u64) -> Result<Value> {
+/// As [`write_genesis`], for a chain that others may reach: its base fee rises under load.
+pub(crate) fn write_public_genesis(dir: &Path) -> Result<B256> {
+    write(dir, &genesis(Fork::LATEST, L2_CHAIN_ID, ande_node::REACHABLE_GAS_LIMIT)?)
+}
+
+fn write(dir: &Path, genesis: &Value) -> Result<B256> {
+    let text = serde_json::to_string_pretty(genesis)?;
+    let genesis = EvmGenesis::from_json(&text).wrap_err("genesis of the local chain")?;
+    fs::write(genesis_file(dir), text)?;
+    Ok(genesis.hash())
+}
+
+fn genesis(fork: Fork, l2_chain_id: u64, gas_limit: u64) -> Result<Value> {
     let balance = format!("{:#x}", parse_ether(ACCOUNT_ETHER)?);
     let mut alloc = Map::new();
     for index in 0..FUNDED_ACCOUNTS {
@@ -166,7 +173,7 @@ fn genesis(fork: Fork, l2_chain_id: u64) -> Result<Value> {
         "nonce": "0x0",
         "timestamp": "0x0",
         "extraData": "0x",
-        "gasLimit": format!("{GAS_LIMIT:#x}"),
+        "gasLimit": format!("{gas_limit:#x}"),
         "baseFeePerGas": format!("{BASE_FEE_WEI:#x}"),
         "difficulty": "0x0",
         "mixHash": B256::ZERO,

@@ -11,12 +11,12 @@ use alloy::primitives::Address;
 use ande_execution::EvmGenesis;
 use ande_node::config::Mode;
 use ande_primitives::NodeId;
-use eyre::{Context as _, ContextCompat as _, Result, ensure};
+use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use reqwest::Url;
 use serde::Serialize;
 
 use crate::{
-    genesis::{Executor, GENESIS_FILE, L2_CHAIN_ID, genesis_file, write_genesis},
+    genesis::{Executor, GENESIS_FILE, L2_CHAIN_ID, genesis_file, write_public_genesis},
     keys::{NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE},
     node_config::{CONFIG_FILE, ChainConfig, ConfigFile, Members, NodeSettings, Validators},
     ports::{Ports, is_loopback},
@@ -62,12 +62,12 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
     fs::create_dir_all(dir).wrap_err_with(|| format!("cannot make {}", dir.display()))?;
     let of_first = dir.join("node-1").join(GENESIS_FILE);
     let (genesis, l2_chain_id) = match &options.genesis {
-        Some(path) => given(path)?,
+        Some(path) => given(path, !of_first.exists())?,
         // A chain may run with the one that is there.
-        None if of_first.exists() => given(&of_first)?,
+        None if of_first.exists() => given(&of_first, false)?,
         None => {
             if !genesis_file(dir).exists() {
-                write_genesis(dir, Executor::Evm, L2_CHAIN_ID)?;
+                write_public_genesis(dir)?;
             }
             (fs::read_to_string(genesis_file(dir))?, L2_CHAIN_ID)
         }
@@ -114,6 +114,7 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
             rpc: &listen(its.rpc),
             ws: &listen(its.ws),
             ops: &format!("127.0.0.1:{}", its.ops),
+            is_public: true,
         }
         .text(&chain, &settings);
         let file = machine.dir.join(CONFIG_FILE);
@@ -149,11 +150,14 @@ fn keeps_its_chain(dir: &Path, machines: usize, genesis: &str) -> Result<()> {
     Ok(())
 }
 
-/// Text and chain id of a genesis file.
-fn given(path: &Path) -> Result<(String, u64)> {
+/// Text and chain id of a genesis file. That of a new chain must have no known risk.
+fn given(path: &Path, is_new: bool) -> Result<(String, u64)> {
     let name = || path.display().to_string();
     let text = ande_node::read_text(path).wrap_err_with(name)?;
     let genesis = EvmGenesis::of_new_chain(&text).wrap_err_with(name)?;
+    if let Some(risk) = ande_node::genesis_risk(&genesis).filter(|_| is_new) {
+        bail!("{}: {risk}", name());
+    }
     Ok((text.to_string(), genesis.chain_id()))
 }
 
@@ -245,6 +249,9 @@ mod tests {
         assert_eq!(configs[0].p2p.advertise, "10.0.0.1:30303");
         assert_eq!(configs[2].p2p.advertise, "10.0.0.2:30304");
         assert_eq!(configs[2].rpc.listen, "0.0.0.0:8547".parse().unwrap());
+        assert!(configs[0].pool.min_tip > 0);
+        let gas_limit = crate::genesis::read_genesis(dir.path()).unwrap().unwrap().gas_limit();
+        assert_eq!(gas_limit, ande_node::REACHABLE_GAS_LIMIT);
         let of_first = machines[0].dir.join(GENESIS_FILE);
         let genesis = fs::read_to_string(&of_first).unwrap() + "\n";
         fs::write(&of_first, &genesis).unwrap();
@@ -257,6 +264,20 @@ mod tests {
         assert!(refusal().contains("another genesis"), "{}", refusal());
         fs::rename(&machines[1].dir, dir.path().join("moved")).unwrap();
         assert!(refusal().contains("validator.key is gone"), "{}", refusal());
+    }
+
+    #[test]
+    fn only_a_new_chain_is_rejected_for_a_large_gas_limit_without_osaka() {
+        let (source, dir) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let fork = ande_forks::Fork::Prague;
+        crate::genesis::write_genesis_of(fork, source.path(), Executor::Evm, L2_CHAIN_ID).unwrap();
+        let usual = options(Mode::Raft, &["http://127.0.0.1:8545"]);
+        let risky = MachinesOptions { genesis: Some(genesis_file(source.path())), ..usual.clone() };
+        let error = init_machines(dir.path(), &risky).unwrap_err();
+        assert!(error.to_string().contains("activate Osaka"), "{error}");
+        let existing = init_machines(dir.path(), &usual).unwrap();
+        fs::copy(genesis_file(source.path()), genesis_file(&existing[0].dir)).unwrap();
+        init_machines(dir.path(), &risky).unwrap();
     }
 
     #[test]

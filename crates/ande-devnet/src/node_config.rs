@@ -38,6 +38,8 @@ pub(crate) struct ConfigFile<'a> {
     pub(crate) rpc: &'a str,
     pub(crate) ws: &'a str,
     pub(crate) ops: &'a str,
+    /// Whether others may reach the chain, so that transactions must pay a tip.
+    pub(crate) is_public: bool,
 }
 
 /// What the configuration of a node says of the chain.
@@ -185,7 +187,7 @@ ws_listen = "{ws}"
 [ops]
 listen = "{ops}"
 
-{consensus_section}[log]
+{pool_section}{consensus_section}[log]
 filter = "{log}"
 
 [shutdown]
@@ -208,6 +210,11 @@ drain_ms = {drain}
             rpc = self.rpc,
             ws = self.ws,
             ops = self.ops,
+            pool_section = match self.is_public {
+                // The tip that nodes suggest by default, so wallets need no setting.
+                true => format!("[pool]\nmin_tip = {}\n\n", RawConfig::default().rpc.default_tip),
+                false => String::new(),
+            },
             consensus_section = settings.propose_timeout.map_or_else(String::new, |timeout| {
                 format!("[consensus]\npropose_timeout_ms = {}\n\n", ms(timeout))
             }),

@@ -10,8 +10,8 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256, keccak256};
-use ande_consensus::{PoolStatus, PooledEntry, SubmitError, TransactionIngress};
-use ande_peer::{PeerError, PeerTarget};
+use ande_consensus::{ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress};
+use ande_peer::{EndpointPolicy, PeerError, PeerTarget};
 use ande_primitives::NodeId;
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -53,6 +53,8 @@ pub struct Relay {
     /// Keeps what is on its way, for those who ask for it here.
     pool: Arc<dyn TransactionIngress>,
     me: NodeId,
+    /// False while this node has a seat: its own mempool then takes the transactions and gossips them.
+    is_needed: watch::Receiver<bool>,
 }
 
 impl core::fmt::Debug for Relay {
@@ -93,7 +95,7 @@ enum NotTaken {
 }
 
 impl Relay {
-    /// Hands transactions to one of `validators` after the other, until one has it.
+    /// Hands transactions to one of `validators` after the other, until one has it, while the relay `is_needed`.
     ///
     /// # Errors
     /// The HTTP client cannot be set up.
@@ -101,8 +103,10 @@ impl Relay {
         validators: watch::Receiver<Vec<PeerTarget>>,
         pool: Arc<dyn TransactionIngress>,
         me: NodeId,
+        is_needed: watch::Receiver<bool>,
+        policy: &EndpointPolicy,
     ) -> Result<Self, PeerError> {
-        let http = ande_peer::http_client(CONNECT)?;
+        let http = policy.http_client(CONNECT)?;
         Ok(Self {
             http,
             validators,
@@ -111,6 +115,7 @@ impl Relay {
             passing: watch::Sender::default(),
             pool,
             me,
+            is_needed,
         })
     }
 
@@ -236,6 +241,9 @@ impl Relay {
 #[async_trait]
 impl TransactionIngress for Relay {
     async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError> {
+        if !*self.is_needed.borrow() {
+            return self.pool.submit(raw).await;
+        }
         let hash = self.pass_on(&raw, self.first()).await.map_err(|outcome| match outcome {
             NotTaken::Refused(reason) => SubmitError::Rejected(reason),
             NotTaken::NotNow | NotTaken::Silence => SubmitError::Unavailable(
@@ -245,6 +253,10 @@ impl TransactionIngress for Relay {
         // A validator has it: whether it finds a place here too changes nothing.
         drop(self.pool.submit_from(self.me, vec![raw]).await);
         Ok(hash)
+    }
+
+    fn lists(&self) -> Option<&dyn ListIngress> {
+        self.pool.lists().filter(|_| !*self.is_needed.borrow())
     }
 
     async fn submit_from(&self, peer: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>> {
@@ -329,7 +341,21 @@ mod tests {
             });
             tokio::spawn(axum::serve(listener, Router::new().route("/", answer)).into_future());
         }
-        (Relay::new(watch::channel(targets).1, Arc::new(Pool::default()), id).unwrap(), asked)
+        let (targets, pool) = (watch::channel(targets).1, Arc::new(Pool::default()));
+        let is_needed = watch::channel(true).1;
+        (Relay::new(targets, pool, id, is_needed, &EndpointPolicy::default()).unwrap(), asked)
+    }
+
+    #[tokio::test]
+    async fn a_validator_relays_only_while_it_has_no_seat() {
+        let (mut relay, mut asked) = relay(&[&json!({ "result": keccak256(RAW) })]).await;
+        let unseated = watch::Sender::new(false);
+        relay.is_needed = unseated.subscribe();
+        relay.submit(RAW).await.unwrap();
+        assert!(relay.is_pooled(&RAW) && asked.is_empty());
+        unseated.send_replace(true);
+        relay.submit(RAW).await.unwrap();
+        assert!(asked.try_recv().is_ok());
     }
 
     fn not_now() -> Value {

@@ -7,7 +7,7 @@ use std::{
 
 use ande_batch::check_transactions;
 use ande_consensus::{BuiltIn, StartHeight};
-use ande_peer::{PeerError, PeerTarget};
+use ande_peer::{EndpointPolicy, PeerError, PeerTarget};
 use ande_primitives::{Certificate, Commit, Domain, Height, Lineage};
 use futures::{StreamExt as _, TryStreamExt as _};
 use reqwest::StatusCode;
@@ -104,9 +104,22 @@ impl Sources {
         })
     }
 
-    /// The height that the last source that worked says to have.
+    /// Applies `policy` to the endpoints of validators. Configured sources may have any address.
+    ///
+    /// # Errors
+    /// The HTTP client cannot be set up.
+    pub fn with_policy(mut self, policy: &EndpointPolicy) -> Result<Self, PeerError> {
+        if self.configured.is_empty() {
+            self.http = policy.http_client(CONNECT)?;
+            self.scout = Scout::new(self.http.clone(), self.domain.clone());
+        }
+        Ok(self)
+    }
+
+    /// The height that the last working source claims, if the operator configured it. The claim of a single validator
+    /// does not count: it could take every follower out of its load balancer.
     pub(crate) const fn heard(&self) -> Height {
-        self.heard
+        if self.configured.is_empty() { Height(0) } else { self.heard }
     }
 
     /// Whether no source has answered for so long that there may be newer blocks.
@@ -152,13 +165,7 @@ impl Sources {
     pub(crate) async fn listen(&mut self) {
         let Some(source) = self.source().await else { return };
         match latest(&self.http, &source).await {
-            Ok(latest) => {
-                (self.answered, self.heard) = (Instant::now(), latest);
-                // So that a false height does not stay. An operator's list has an order.
-                if self.configured.is_empty() {
-                    self.turn();
-                }
-            }
+            Ok(latest) => (self.answered, self.heard) = (Instant::now(), latest),
             Err(error) => self.leave(&source, &error),
         }
     }

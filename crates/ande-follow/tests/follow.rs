@@ -240,6 +240,21 @@ async fn a_false_height_is_forgotten_although_no_block_comes() {
 }
 
 #[tokio::test]
+async fn the_height_that_one_validator_claims_is_not_believed() {
+    let chain = Arc::new(chain_of(1));
+    grow(&chain, 1, 2).await;
+    let boasted = watch::Sender::new(Heads { latest: Height(1_000_000), ..Heads::default() });
+    let url = serve(router(chain.clone(), boasted.subscribe(), None)).await;
+    let node_id = ande_primitives::NodeKey::from_seed(&[1; 32]).id();
+    let validators = watch::channel(vec![ande_peer::PeerTarget { node_id, url }]).1;
+    let engine = FollowEngine::new(Sources::new(Vec::new(), validators, domain()).unwrap());
+    let (view, copy) = (engine.view(), Arc::new(chain_of(1)));
+    tokio::spawn(Box::new(engine).run(copy.clone(), CancellationToken::new()));
+    reached(&copy, 2).await;
+    assert_eq!(view.borrow().heard, Height(0));
+}
+
+#[tokio::test]
 async fn a_follower_says_when_no_source_is_of_use() {
     let wiped = router(Arc::new(chain_of(1)), watch::Sender::default().subscribe(), None);
     let cases = [vec![], vec![serve(Router::new()).await], vec![serve(wiped).await]];

@@ -150,8 +150,9 @@ impl Endpoint {
 }
 
 /// Whether an address can be that of another operator's machine.
-fn is_public(ip: IpAddr) -> bool {
-    match ip {
+#[must_use]
+pub fn is_public(ip: IpAddr) -> bool {
+    match ip.to_canonical() {
         IpAddr::V4(ip) => {
             let shared = ip.octets()[0] == 100 && ip.octets()[1] & 0xc0 == 64;
             !(ip.is_unspecified()

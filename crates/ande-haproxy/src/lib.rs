@@ -7,7 +7,7 @@ mod backend;
 mod render;
 mod testnet;
 
-pub use backend::{Backend, EndpointError, MAX_HOST_BYTES, Trust};
+pub use backend::{Backend, EndpointError, MAX_HOST_BYTES, Trust, is_public};
 pub use render::{LoadBalancer, RenderError, Tls};
 pub use testnet::{
     TESTNET_FILE, TESTNET_FOLLOWER, TESTNET_NODES, TESTNET_OPS, TESTNET_P2P, TESTNET_RPC,

@@ -1,6 +1,7 @@
 //! What a node needs of the view when it starts while the settlement chain cannot be read.
 
-use ande_store::{Store, StoreError};
+use alloy::primitives::Address;
+use ande_store::{ChainReader, Store, StoreError};
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
@@ -9,6 +10,7 @@ use crate::{ForcedView, L1View, ValidatorStatus};
 /// Names in the database. The sets do not say where the nodes are.
 const VALIDATORS: &str = "validators";
 const ACCEPTED_AT: &str = "accepted_at";
+const OWNER: &str = "contract_owner";
 
 /// Stores what has changed.
 ///
@@ -17,6 +19,9 @@ const ACCEPTED_AT: &str = "accepted_at";
 pub(crate) async fn keep(store: &Store, before: &L1View, now: &L1View) -> Result<(), StoreError> {
     if now.accepted_at != before.accepted_at {
         store.put_meta(ACCEPTED_AT, json!(now.accepted_at).to_string().as_bytes()).await?;
+    }
+    if now.owner != before.owner {
+        store.put_meta(OWNER, json!(now.owner).to_string().as_bytes()).await?;
     }
     if now.validators != before.validators {
         let present: Vec<_> =
@@ -35,9 +40,18 @@ pub(crate) async fn kept(store: &Store) -> Result<L1View, StoreError> {
     Ok(L1View {
         validators: read(store, VALIDATORS).await?,
         accepted_at: read(store, ACCEPTED_AT).await?,
+        owner: read(store, OWNER).await?,
         forced: ForcedView::known(entries),
         ..L1View::default()
     })
+}
+
+/// The owner of the consensus contract when the node last read L1; none if it never has.
+///
+/// # Errors
+/// The database cannot be read.
+pub async fn stored_owner(chain: &ChainReader) -> Result<Option<Address>, StoreError> {
+    Ok(chain.meta(OWNER).await?.and_then(|text| serde_json::from_slice(&text).ok()))
 }
 
 async fn read<T: DeserializeOwned + Default>(store: &Store, name: &str) -> Result<T, StoreError> {
@@ -47,13 +61,13 @@ async fn read<T: DeserializeOwned + Default>(store: &Store, name: &str) -> Resul
 
 #[cfg(test)]
 mod tests {
-    use alloy::primitives::{Address, B256};
+    use alloy::primitives::B256;
     use ande_store::ChainIdentity;
 
     use super::*;
 
     #[tokio::test]
-    async fn the_time_of_the_last_batch_is_kept_until_a_halt() {
+    async fn the_time_of_the_last_batch_and_the_owner_are_kept() {
         let dir = tempfile::tempdir().unwrap();
         let identity = ChainIdentity {
             l1_chain_id: 1,
@@ -68,5 +82,10 @@ mod tests {
             keep(&store, &before, &L1View { accepted_at, ..L1View::default() }).await.unwrap();
             assert_eq!(kept(&store).await.unwrap().accepted_at, accepted_at);
         }
+        let chain = ChainReader::find(dir.path()).await.unwrap().unwrap();
+        assert_eq!(stored_owner(&chain).await.unwrap(), None);
+        let owner = Some(Address::repeat_byte(7));
+        keep(&store, &L1View::default(), &L1View { owner, ..L1View::default() }).await.unwrap();
+        assert_eq!(stored_owner(&chain).await.unwrap(), owner);
     }
 }

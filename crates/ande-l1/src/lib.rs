@@ -60,6 +60,7 @@ pub use endpoint::{Answer, EndpointStatus, Params, Standing};
 pub use error::{DeploymentError, L1Error, unless_refused};
 pub use forced::{FORCED_PAGE, read_forced};
 pub use forks::{AnnouncedFork, ContractForks, ForkContract};
+pub use kept::stored_owner;
 pub use log_span::LogSpan;
 pub use pace::Pace;
 pub use reader::{L1Reader, ReaderError};

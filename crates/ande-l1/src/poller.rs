@@ -330,6 +330,7 @@ impl Poller {
                 false => None,
             };
         next.validators = read_validators(client, consensus, at).await?;
+        next.owner = Some(client.call(consensus, &AndeConsensus::ownerCall {}, at).await?);
         // After the launch parameters change only with an epoch.
         if !next.launched || !is_same_epoch {
             next.config = Some(read_config(client, consensus).await?);

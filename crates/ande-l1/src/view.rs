@@ -97,8 +97,10 @@ pub struct L1View {
     pub queued: u64,
     /// Unix time from which the contract wants the first entry that is in no batch, at the latest block.
     pub forced_due_at: Option<u64>,
-    /// All registered validators at the latest block, by id. Their nodes take requests from each other.
+    /// All registered validators at the latest block, by id.
     pub validators: Vec<ValidatorInfo>,
+    /// Owner of the consensus contract at the latest block.
+    pub owner: Option<Address>,
     /// Parameters at the latest block.
     pub config: Option<ContractConfig>,
 }

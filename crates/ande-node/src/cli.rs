@@ -14,6 +14,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use crate::{
     config::{self, NodeConfig, Overrides},
     error::{EXIT_CODES, NodeError},
+    fallback::check_fallback,
     node::{self, Sockets},
     phases::present,
     probe, restart, resync, rewind,
@@ -64,6 +65,9 @@ struct Cli {
     /// Check configuration and keys, then exit
     #[arg(long)]
     check_config: bool,
+    /// Obey a `[cluster.fallback]` although this node lacks the data to verify it; a failed check still rejects it
+    #[arg(long)]
+    trust_fallback: bool,
     #[command(flatten)]
     overrides: Overrides,
     /// What to do instead of running the node
@@ -115,9 +119,6 @@ pub fn main() -> ExitCode {
 fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
     let config = config::load(&cli.config, &cli.overrides)?;
     say(&probe::remarks(&config));
-    if cli.check_config {
-        return check_only(&config);
-    }
     raise_open_files();
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let started = AtomicUsize::new(0);
@@ -133,8 +134,11 @@ fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
         .build()
         .map_err(NodeError::Runtime)?;
     let result = runtime.block_on(async {
+        if cli.check_config {
+            return check_only(&config).await;
+        }
         match cli.command {
-            None => node::run(config, sockets).await,
+            None => node::run(config, cli.trust_fallback, sockets).await,
             Some(Command::Resync) => resync_only(&present(config).await?).await,
             Some(Command::Rewind { block, force }) => {
                 rewind_only(&present(config).await?, block, force).await
@@ -170,9 +174,10 @@ async fn rewind_only(config: &NodeConfig, block: u64, force: bool) -> Result<(),
 }
 
 #[allow(clippy::print_stdout, reason = "the answer of --check-config belongs on standard output")]
-fn check_only(config: &NodeConfig) -> Result<(), NodeError> {
+async fn check_only(config: &NodeConfig) -> Result<(), NodeError> {
     let keys = node::Keys::read(config)?;
     let genesis = probe::genesis_hash(config)?;
+    check_fallback(config).await?;
     println!("configuration is usable");
     println!("genesis   {genesis}");
     match keys.signer() {

@@ -9,7 +9,7 @@ use ande_primitives::{Era, Height};
 use ande_sequencer::SequencerError;
 use ande_store::{GuardError, StoreError};
 
-use crate::{KeyFileError, config::ConfigError, draft_dir::DataDirError};
+use crate::{FallbackFault, KeyFileError, config::ConfigError, draft_dir::DataDirError};
 
 /// Exit code of a wrong key or a refused sign guard (EX_NOPERM).
 const EXIT_KEY: u8 = 77;
@@ -235,6 +235,15 @@ pub enum NodeError {
     /// No `[[cluster]]` can take the chain over from the contract.
     #[error("no fallback from the contract: {0}")]
     NoFallback(&'static str),
+    /// The configured fallback is invalid, or cannot be verified.
+    #[error(transparent)]
+    Fallback(#[from] FallbackFault),
+    /// Settings with which a chain must not be launched.
+    #[error("a new chain must not start with these settings: {}", .0.join("; "))]
+    UnsafeSettings(Vec<String>),
+    /// A parameter of a running chain's contract that a new chain must not have.
+    #[error("{0}")]
+    UnsafeContract(String),
     /// Too few validators want one.
     #[error(
         "[cluster.fallback]: validators with {signed} of {total} of the weight agree, which is no quorum; more have \
@@ -306,6 +315,8 @@ impl NodeError {
             | Self::NeedsState { .. }
             | Self::NeedsBlocks { .. }
             | Self::NoFallback(_)
+            | Self::Fallback(_)
+            | Self::UnsafeSettings(_)
             | Self::FallbackRefused { .. }
             | Self::ForkChanged { .. }
             | Self::Genesis { .. } => EXIT_CONFIG,

@@ -24,6 +24,7 @@ mod restart;
 mod restore;
 mod resync;
 mod rewind;
+mod risks;
 mod secrets;
 mod settled_sets;
 mod settlement;
@@ -36,7 +37,10 @@ pub use cluster::{CLUSTER_ADDRESS, ClusterChange, known_clusters};
 pub use deposits::DepositCheck;
 pub use draft_dir::DataDirError;
 pub use error::{EXIT_CODES, NodeError};
-pub use fallback::{Agreement, agreement, last_named_height, propose_fallback, sign_fallback};
+pub use fallback::{
+    Agreement, FallbackFault, agreement, check_fallback, has_fallback, last_named_height,
+    propose_fallback, sign_fallback,
+};
 pub use file_error::FileError;
 pub use keyfile::{
     KeyFileError, create_node_key, create_password, create_validator_key, guard_beside,
@@ -49,7 +53,10 @@ pub use probe::{
     check_celestia, check_client, check_client_secret, check_settlement, genesis_hash, remarks,
 };
 pub use restore::{Progress, Rebuilt, Restored, rebuild, restore};
+pub use risks::{FORCED_PACE, MIN_PROPOSE_TIMEOUT, REACHABLE_GAS_LIMIT, genesis_risk};
 pub use secrets::without_secrets;
+#[cfg(feature = "fuzzing")]
+pub use snapshot::fuzzing;
 pub use snapshot::{
     Exported, FormatError, Imported, Refusal, SnapshotError, export_snapshot, export_state,
     fetch_snapshot, import_snapshot,

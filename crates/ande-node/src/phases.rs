@@ -4,10 +4,11 @@
 //! When a height has other makers than the one before, every node binds its data directory and its sign guard to
 //! them, and starts again.
 
-use std::{collections::BTreeMap, path::PathBuf, time::Duration};
+use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use ande_peer::Hello;
-use ande_primitives::{Height, NodeId, ValidatorKey};
+use ande_l1::L1View;
+use ande_primitives::{Height, ValidatorKey};
+use ande_sequencer::PeerDirectory;
 use ande_store::{ChainReader, GuardError, GuardedSigner, Store};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -125,32 +126,40 @@ pub(crate) async fn watch_height(
 }
 
 /// Ends a validator that missed how the others went over to the next phase, and gets no further: a fresh process takes
-/// the last blocks before from them.
+/// the last blocks before from them. It takes [enough stake](ande_peer::MemberClaims) to say so.
 ///
 /// # Errors
 /// [`NodeError::NewEra`], unless the node stops before.
 pub(crate) async fn watch_others(
-    mut others: watch::Receiver<BTreeMap<NodeId, Hello>>,
+    directory: Arc<PeerDirectory>,
+    l1: watch::Receiver<L1View>,
     store: Store,
     first: Height,
     stop: CancellationToken,
 ) -> Result<(), NodeError> {
-    let is_beyond = |others: &BTreeMap<_, Hello>| others.values().any(|it| it.height >= first);
+    let mut book = directory.book();
     let left_behind = async {
-        while others.wait_for(is_beyond).await.is_ok() {
-            let before = store.latest();
-            tokio::time::sleep(GRACE).await;
-            if store.latest() == before {
-                return;
+        loop {
+            let claimed = directory.with_claims(&l1, |claims, _| claims.height()).await;
+            if claimed.is_some_and(|height| height >= first) {
+                let before = store.latest();
+                tokio::time::sleep(GRACE).await;
+                if store.latest() == before {
+                    return;
+                }
+            } else if book.changed().await.is_err() {
+                return std::future::pending().await;
             }
         }
-        std::future::pending().await
     };
     match stop.run_until_cancelled(left_behind).await {
         Some(()) => Err(NodeError::NewEra(store.era().next())),
         None => Ok(()),
     }
 }
+
+#[cfg(test)]
+mod left_behind_tests;
 
 #[cfg(test)]
 mod tests {

@@ -11,7 +11,7 @@ use crate::{
     error::NodeError,
     execution::Genesis,
     keyfile::read_jwt_secret,
-    settlement, without_secrets,
+    risks, settlement, without_secrets,
 };
 
 /// Hash of block 0 of the configured chain.
@@ -25,7 +25,8 @@ pub fn genesis_hash(config: &NodeConfig) -> Result<B256, NodeError> {
 /// What configuration, environment and genesis file probably do not mean. It is no error, since nodes may run with it.
 #[must_use]
 pub fn remarks(config: &NodeConfig) -> Vec<String> {
-    let mut remarks = [config::remarks(), config.remarks.clone()].concat();
+    let mut remarks =
+        [config::remarks(), config.remarks.clone(), risks::of_config(config)].concat();
     if let ExecutorConfig::Evm { genesis, .. } = &config.chain.executor
         && let Some(doubt) = Genesis::text(genesis).ok().and_then(|text| EvmGenesis::doubt(&text))
     {
@@ -45,10 +46,13 @@ pub async fn check_settlement(config: &NodeConfig, genesis_hash: B256) -> Result
     let mut reader =
         L1Reader::connect(config.l1.clone())?.with_bridge(Genesis::read(config)?.bridge());
     // Not every user can read the data.
-    if let Ok(Some(chain)) = ChainReader::find(&config.data_dir).await {
-        reader = reader.beside(&chain).await?;
+    let chain = ChainReader::find(&config.data_dir).await.ok().flatten();
+    let mut has_data = false;
+    if let Some(chain) = &chain {
+        reader = reader.beside(chain).await?;
+        has_data = chain.last_set().await?.is_some();
     }
-    settlement::verify_once(&reader, config, genesis_hash).await?
+    settlement::verify_once(&reader, config, genesis_hash, has_data).await?
 }
 
 /// Asks the Celestia node, if there is one, for its height.

@@ -6,7 +6,7 @@ use alloy::eips::BlockId;
 use alloy_primitives::B256;
 use ande_l1::{
     DeploymentError, L1Client, L1Error, L1Reader, L1View, Pace, ReaderError, Timing, can_stage,
-    check_timing, read_beginning, unless_refused,
+    check_timing, read_beginning, read_tip, unless_refused,
 };
 use ande_primitives::{Height, with_causes};
 use ande_store::Store;
@@ -14,7 +14,7 @@ use tokio::{sync::watch, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use crate::{config::NodeConfig, error::NodeError, execution::Genesis};
+use crate::{config::NodeConfig, error::NodeError, execution::Genesis, risks};
 
 /// Pause between attempts while the settlement chain cannot be reached.
 const RETRY: Duration = Duration::from_secs(2);
@@ -101,7 +101,7 @@ async fn verify(
     loop {
         attempt = attempt.saturating_add(1);
         let mut pause = RETRY;
-        match verify_once(reader, config, genesis_hash).await {
+        match verify_once(reader, config, genesis_hash, read_to.is_some()).await {
             Ok(fits) => {
                 // The settlement chain may be slow for a while, or not finalise. That is no reason to
                 // keep validators away.
@@ -148,7 +148,8 @@ async fn verify(
     }
 }
 
-/// The checks once. Gives whether the settings fit the settlement chain as it is now.
+/// The checks once. Gives whether the settings fit the settlement chain as it is now. `has_data` says that the node has run
+/// with these contracts before.
 ///
 /// # Errors
 /// The first thing that is wrong whatever that chain does.
@@ -156,6 +157,7 @@ pub(crate) async fn verify_once(
     reader: &L1Reader,
     config: &NodeConfig,
     genesis_hash: B256,
+    has_data: bool,
 ) -> Result<Result<(), NodeError>, NodeError> {
     let contract = reader.check_deployment(config.chain.l2_chain_id, genesis_hash).await?;
     // Blocks would be certified that nobody can post.
@@ -170,6 +172,7 @@ pub(crate) async fn verify_once(
     if config.keys.validator.is_none() {
         return Ok(missing.map_or(Ok(()), |missing| Err(missing.into())));
     }
+    let risk = check_risks(reader, config, has_data).await?;
     let at_best =
         Timing::at_best(config.chain.block_time, config.batcher.interval, config.l1.poll_interval);
     let timing =
@@ -188,8 +191,37 @@ pub(crate) async fn verify_once(
         Some(missing) => Err(missing.into()),
         None => check_timing(epoch_blocks, &timing)
             .map_err(NodeError::from)
-            .and_then(|()| Ok(check_pauses(config, contract.halt_timeout)?)),
+            .and_then(|()| Ok(check_pauses(config, contract.halt_timeout)?))
+            .and_then(|()| risk.map_or(Ok(()), |risk| Err(NodeError::UnsafeContract(risk)))),
     })
+}
+
+/// Rejects the [risks] of a new chain: one of which this node has no data, and the contract no batch. For any other chain
+/// it returns the risk of the contract; those of the configuration are among its [remarks](crate::remarks).
+///
+/// # Errors
+/// [`NodeError::UnsafeSettings`], or L1 cannot be read.
+pub(crate) async fn check_risks(
+    reader: &L1Reader,
+    config: &NodeConfig,
+    has_data: bool,
+) -> Result<Option<String>, NodeError> {
+    let client = reader.client().by_majority();
+    let of_contract = risks::of_contract(&client, config).await.map_err(DeploymentError::L1)?;
+    if has_data {
+        return Ok(of_contract);
+    }
+    let mut all = risks::of_config(config);
+    all.extend(of_contract.clone());
+    if all.is_empty() {
+        return Ok(None);
+    }
+    let latest = client.latest_block().await.map_err(DeploymentError::L1)?;
+    let tip = read_tip(&client, config.l1.coordinator, latest.hash).await;
+    match tip.map_err(DeploymentError::L1)?.end_height {
+        Height(0) => Err(NodeError::UnsafeSettings(all)),
+        _ => Ok(of_contract),
+    }
 }
 
 /// What the settings need and the settlement chain does not have.

@@ -15,13 +15,12 @@ use reqwest::{Method, Response};
 use url::Url;
 
 use crate::{
-    CLOCK_WINDOW_MS, CheckpointRequest, HEADER_NONCE, HEADER_PEER, Hello, MAX_ANSWER_BYTES,
+    CLOCK_WINDOW_MS, CheckpointRequest, EndpointPolicy, HEADER_PEER, Hello, MAX_ANSWER_BYTES,
     MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
     PATH_SHARE, PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead, TransactionList,
     answer_message,
     body_hash::Blake3Peers,
     content_digest, hello_digest,
-    resolver::Resolver,
     wire::{hex_header, signature_header},
 };
 
@@ -72,23 +71,12 @@ impl Default for PeerTimeouts {
     }
 }
 
-/// A client for the endpoints of nodes. `connect` is the time to open a connection.
+/// A client for node endpoints that the operator named. `connect` is the time to open a connection.
 ///
 /// # Errors
 /// [`PeerError::Setup`] when the system gives no randomness or certificates.
 pub fn http_client(connect: Duration) -> Result<reqwest::Client, PeerError> {
-    ande_http_client::install_tls();
-    reqwest::Client::builder()
-        .connect_timeout(connect)
-        .dns_resolver(Resolver::default())
-        .tcp_nodelay(true)
-        // Below the idle limit of common proxies, so that a request meets no closing socket.
-        .pool_idle_timeout(Duration::from_secs(20))
-        // A node is the named endpoint and nothing else.
-        .redirect(reqwest::redirect::Policy::none())
-        .no_proxy()
-        .build()
-        .map_err(PeerError::Setup)
+    EndpointPolicy::default().http_client(connect)
 }
 
 /// The beginning of a peer's text, which gets into the log.
@@ -103,6 +91,7 @@ pub struct PeerClient {
     key: NodeKey,
     l2_chain_id: u64,
     timeouts: PeerTimeouts,
+    policy: EndpointPolicy,
     http: reqwest::Client,
     sent: Arc<AtomicU64>,
     blake3: Arc<Blake3Peers>,
@@ -114,8 +103,16 @@ impl PeerClient {
     /// # Errors
     /// [`PeerError::Setup`] when the HTTP client cannot be set up.
     pub fn new(key: NodeKey, l2_chain_id: u64, timeouts: PeerTimeouts) -> Result<Self, PeerError> {
-        let http = http_client(timeouts.connect)?;
-        Ok(Self { key, l2_chain_id, timeouts, http, sent: Arc::default(), blake3: Arc::default() })
+        let policy = EndpointPolicy::default();
+        let http = policy.http_client(timeouts.connect)?;
+        let (sent, blake3) = (Arc::default(), Arc::default());
+        Ok(Self { key, l2_chain_id, timeouts, policy, http, sent, blake3 })
+    }
+
+    /// The addresses that this client and its clones may contact.
+    #[must_use]
+    pub const fn policy(&self) -> &EndpointPolicy {
+        &self.policy
     }
 
     /// Transactions that peers took from this client and its clones, once per peer.
@@ -129,15 +126,24 @@ impl PeerClient {
     /// # Errors
     /// Any [`PeerError`]; [`PeerError::WrongPeer`] and [`PeerError::WrongChain`] name both sides.
     pub async fn hello(&self, url: &Url, expected: NodeId) -> Result<Hello, PeerError> {
+        self.policy.check(url)?;
         let nonce = rand::random();
-        let response = self
-            .http
-            .get(join(url, PATH_HELLO))
-            .header(HEADER_NONCE, hex::encode(nonce))
-            .timeout(self.timeouts.request)
-            .send()
-            .await
-            .map_err(|source| unreachable(url, source))?;
+        // The signature gets a validator past the rate limit that all other callers share.
+        let head = RequestHead {
+            sender: self.key.id(),
+            recipient: expected,
+            l2_chain_id: self.l2_chain_id,
+            method: "GET",
+            path: PATH_HELLO,
+            content: content_digest(&[]),
+            time_ms: now_ms(),
+            nonce,
+        };
+        let mut request = self.http.get(join(url, PATH_HELLO)).timeout(self.timeouts.request);
+        for (name, value) in head.headers(&self.key) {
+            request = request.header(name, value);
+        }
+        let response = request.send().await.map_err(|source| unreachable(url, source))?;
         let body = self.read(url, expected, hello_digest(&nonce), response).await?;
         let hello: Hello = serde_json::from_slice(&body)
             .map_err(|error| PeerError::Malformed(error.to_string()))?;
@@ -230,6 +236,7 @@ impl PeerClient {
         body: Vec<u8>,
         timeout: Duration,
     ) -> Result<Vec<u8>, PeerError> {
+        self.policy.check(&peer.url)?;
         if body.len() > MAX_BODY_BYTES {
             return Err(PeerError::TooLarge { bytes: body.len(), limit: MAX_BODY_BYTES });
         }

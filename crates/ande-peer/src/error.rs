@@ -41,6 +41,11 @@ pub enum PeerError {
     /// The registered endpoint is no http(s) URL.
     #[error("the endpoint {0:?} is not an http or https URL")]
     Endpoint(String),
+    /// The [`EndpointPolicy`](crate::EndpointPolicy) forbids this host.
+    #[error(
+        "{0} is a private address and is skipped; its validator must register a public endpoint"
+    )]
+    PrivateEndpoint(String),
     /// The HTTP client could not be set up.
     #[error("the HTTP client cannot be set up")]
     Setup(#[source] reqwest::Error),

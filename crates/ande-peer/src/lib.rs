@@ -10,8 +10,10 @@
 
 mod body_hash;
 mod client;
+mod endpoint_policy;
 mod error;
 mod limits;
+mod member_claims;
 mod messages;
 mod replay;
 mod resolver;
@@ -20,11 +22,12 @@ mod wire;
 
 pub use body_hash::{HEADER_BLAKE3, body_hash};
 pub use client::{PeerClient, PeerTarget, PeerTimeouts, http_client, join};
+pub use endpoint_policy::EndpointPolicy;
 pub use error::{PeerError, PeerRefusal};
 pub use limits::PeerLimits;
+pub use member_claims::MemberClaims;
 pub use messages::{
-    CheckpointRequest, Hello, MAX_TRANSACTIONS_PER_MESSAGE, TransactionList, history_warning,
-    is_plain_name,
+    CheckpointRequest, Hello, MAX_TRANSACTIONS_PER_MESSAGE, TransactionList, is_plain_name,
 };
 pub use resolver::Resolver;
 pub use server::{AllowedPeers, PeerAuth, PeerHandler, router};

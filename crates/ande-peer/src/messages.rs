@@ -68,24 +68,6 @@ impl Hello {
     }
 }
 
-/// What to tell the operator of a validator that is behind most others, if none of those has its next block any more.
-pub fn history_warning<'a>(
-    others: impl ExactSizeIterator<Item = &'a Hello>,
-    latest: Height,
-) -> Option<String> {
-    let all = others.len();
-    let ahead: Vec<Height> =
-        others.filter(|it| it.height > latest).map(|it| it.votes_from).collect();
-    // One alone can say anything.
-    let oldest = *ahead.iter().min().filter(|_| 2 * ahead.len() > all)?;
-    (oldest > latest.next()).then(|| {
-        format!(
-            "the other validators give no blocks before {oldest}: name a node that has them in follow.sources, or \
-             move the data directory away and run `ande snapshot fetch`"
-        )
-    })
-}
-
 /// Whether a node name is 1 to 64 letters, digits, dots, dashes and underscores.
 #[must_use]
 pub fn is_plain_name(name: &str) -> bool {

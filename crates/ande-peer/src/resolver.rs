@@ -5,7 +5,6 @@
 use std::{collections::HashMap, io, mem, net::SocketAddr, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
-use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use tokio::sync::watch;
 
 /// After this long the last answer is used. A node at a wrong address cannot prove to be the one that is meant.
@@ -56,13 +55,6 @@ impl Resolver {
         drop(tokio::time::timeout(patience, seen.wait_for(|lookup| !lookup.is_running)).await);
         let Lookup { addresses, failure, .. } = &*seen.borrow();
         if addresses.is_empty() { Err(failure.clone()) } else { Ok(addresses.clone()) }
-    }
-}
-
-impl Resolve for Resolver {
-    fn resolve(&self, name: Name) -> Resolving {
-        let found = self.clone().look_up(name.as_str().to_owned());
-        Box::pin(async move { Ok(Box::new(found.await?.into_iter()) as Addrs) })
     }
 }
 

@@ -15,7 +15,7 @@ use axum::{
     Router,
     body::{Body, HttpBody as _},
     extract::{Request, State},
-    http::{HeaderMap, Response},
+    http::Response,
     routing::{get, post},
 };
 use parking_lot::Mutex;
@@ -32,7 +32,7 @@ use crate::{
     wire::{hex_header, node_id_header, number_header, signature_header},
 };
 
-/// Nodes whose requests are served: those of all registered validators. Updated while running.
+/// Nodes whose requests are served: the members of the validator sets in use. Updated while running.
 pub type AllowedPeers = watch::Receiver<Arc<HashSet<NodeId>>>;
 
 /// Permits of the body budget count kibibytes.
@@ -161,11 +161,14 @@ struct TurnedAway(u16, &'static str);
 /// Status and body of an answer.
 type Answer = (u16, Vec<u8>);
 
-async fn hello(State(server): State<Arc<Server>>, headers: HeaderMap) -> Response<Body> {
-    if !server.hellos.lock().take(Instant::now()) {
+async fn hello(State(server): State<Arc<Server>>, request: Request) -> Response<Body> {
+    let nonce = hex_header::<16>(request.headers(), HEADER_NONCE);
+    // Anybody can use up the shared limit. An allowed peer then gets through with its signature.
+    let has_token = server.hellos.lock().take(Instant::now());
+    if !has_token && server.accept(PATH_HELLO, request).await.is_err() {
         return unsigned(&TurnedAway(429, "too many introductions, ask again in a second"));
     }
-    let Some(nonce) = hex_header::<16>(&headers, HEADER_NONCE) else {
+    let Some(nonce) = nonce else {
         return unsigned(&TurnedAway(400, "an introduction needs a nonce of 16 bytes in hex"));
     };
     let hello = server.handler.hello().await;
@@ -269,7 +272,7 @@ impl Server {
             return Err(TurnedAway(400, "peer routes take no query"));
         }
         if !self.auth.allowed.borrow().contains(&sender) {
-            return Err(TurnedAway(403, "not the node of a registered validator"));
+            return Err(TurnedAway(403, "not the node of a registered validator with a seat"));
         }
         let now = now_ms();
         if time_ms.abs_diff(now) > CLOCK_WINDOW_MS {

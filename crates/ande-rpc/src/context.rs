@@ -6,7 +6,8 @@ use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::{B256, keccak256};
 use ande_consensus::Heads;
 use ande_http::AnswerBudget;
-use ande_primitives::{Commit, EpochSet, Height, Member};
+use ande_peer::MemberClaims;
+use ande_primitives::{Commit, EpochSet, Height};
 use ande_telemetry::BuildLabels;
 use tokio::sync::{Semaphore, watch};
 
@@ -28,6 +29,10 @@ pub(crate) struct Context {
     pub(crate) state_reads: Arc<Semaphore>,
     /// Bounds reads that may keep a core busy.
     pub(crate) heavy_reads: Arc<Semaphore>,
+    /// Bounds the calls that keep a whole block in memory while they wait for `heavy_reads`.
+    pub(crate) block_reads: Semaphore,
+    /// Bounds the subscriptions of all clients.
+    pub(crate) subscriptions: Semaphore,
     /// Bounds the answers that wait for their clients.
     pub(crate) budget: AnswerBudget,
     /// What is served here.
@@ -68,6 +73,8 @@ impl Context {
             sync_waits: Arc::new(Semaphore::new(limits.sync_waits)),
             state_reads: Arc::new(Semaphore::new(limits.state_reads.max(1))),
             heavy_reads: Arc::new(Semaphore::new(limits.heavy_reads.max(1))),
+            block_reads: Semaphore::new(2 * limits.heavy_reads.max(4)),
+            subscriptions: Semaphore::new(limits.total_subscriptions),
             budget: AnswerBudget::new(limits.unsent_bytes),
             namespaces,
             headers: HeaderCache::default(),
@@ -152,35 +159,26 @@ impl Context {
     }
 
     /// The highest height that honest nodes certainly have: the last batch on the settlement
-    /// chain, what this node has, and what nodes of more weight claim than may lie: a third, or none where a
-    /// majority decides. One liar can therefore not make validators believe that they are behind. A follower
-    /// believes its source until it leaves it.
+    /// chain, what this node has, and what [enough stake](MemberClaims) claims. One liar can therefore not make a node
+    /// believe that it is behind. A follower also believes the sources that its operator configured.
     pub(crate) fn known_height(&self, set: Option<&EpochSet>) -> Height {
         let latest = self.heads().latest;
-        let l1 = self.services.l1.borrow();
-        let posted = l1.tip.map_or(Height(0), |tip| tip.end_height);
-        let claimed = set.map_or(Height(0), |set| {
-            let peers = self.services.peers.borrow();
-            // From the members: anybody can register the node id of another.
-            let claim_of = |member: &Member| {
-                let node = l1.endpoint_of(member)?.node_id;
-                let hello = peers.get(&node).filter(|_| node != self.services.info.node_id)?;
-                Some((hello.height, member.weight))
-            };
-            let mut claims: Vec<_> = set.committee.members().iter().filter_map(claim_of).collect();
-            claims.sort_unstable_by(|a, b| b.cmp(a));
-            let may_lie =
-                if set.quorum.is_majority() { 0 } else { set.committee.total_weight() / 3 };
-            let mut weight = 0u64;
-            claims
-                .into_iter()
-                .find(|(_, one)| {
-                    weight = weight.saturating_add(*one);
-                    weight > may_lie
-                })
-                .map_or(Height(0), |(height, _)| height)
-        });
+        let posted = self.services.l1.borrow().tip.map_or(Height(0), |tip| tip.end_height);
+        let claimed = set.map_or(Height(0), |set| self.with_claims(set, |claims| claims.height()));
         latest.max(posted).max(claimed).max(self.services.view.borrow().heard)
+    }
+
+    /// Evaluates the greetings of the other members of a set.
+    pub(crate) fn with_claims<T>(
+        &self,
+        set: &EpochSet,
+        evaluate: impl FnOnce(MemberClaims<'_>) -> T,
+    ) -> T {
+        let (l1, peers) = (self.services.l1.borrow(), self.services.peers.borrow());
+        evaluate(MemberClaims::new(set, |member| {
+            let node = l1.endpoint_of(member)?.node_id;
+            peers.get(&node).filter(|_| node != self.services.info.node_id)
+        }))
     }
 
     /// Name of the node that proposes now: its own word for itself, or its signer's address.

@@ -100,6 +100,14 @@ impl ChainReader {
         read_last_set(&self.readers).await
     }
 
+    /// The last height that is known to be finalized on L1. It can be above the tip.
+    ///
+    /// # Errors
+    /// The database cannot be read or the value is damaged.
+    pub async fn finalized(&self) -> Result<Height, StoreError> {
+        Ok(meta::load_settled(&self.readers).await?.finalized)
+    }
+
     /// Which chain it is.
     #[must_use]
     pub const fn identity(&self) -> &ChainIdentity {

@@ -23,7 +23,7 @@ pub(crate) enum ConfigCommand {
 }
 
 impl ConfigCommand {
-    pub(crate) fn run(self, output: Output) -> Result<()> {
+    pub(crate) async fn run(self, output: Output) -> Result<()> {
         match self {
             Self::Show(file) => {
                 let settings = config::explain(&file.path)?;
@@ -34,6 +34,7 @@ impl ConfigCommand {
             Self::Check(file) => {
                 let config = config::load(&file.path, &Overrides::default())?;
                 ande_node::genesis_hash(&config)?;
+                ande_node::check_fallback(&config).await?;
                 let remarks = ande_node::remarks(&config);
                 remarks.iter().for_each(|remark| note(remark));
                 let answer = json!({ "usable": true, "remarks": remarks });

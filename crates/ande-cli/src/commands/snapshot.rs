@@ -6,7 +6,7 @@ use std::{
 };
 
 use ande_node::{
-    Exported, Imported,
+    Exported, FallbackFault, Imported,
     config::{self, NodeConfig, Overrides},
     export_snapshot, export_state, fetch_snapshot, import_snapshot,
 };
@@ -55,6 +55,8 @@ pub(crate) enum SnapshotCommand {
         config: ConfigFile,
         #[command(flatten)]
         source: Source,
+        #[command(flatten)]
+        fallback: FallbackTrust,
     },
     /// Make the data directory of a node that has none out of such a file
     ///
@@ -67,6 +69,8 @@ pub(crate) enum SnapshotCommand {
     Import {
         #[command(flatten)]
         config: ConfigFile,
+        #[command(flatten)]
+        fallback: FallbackTrust,
         /// File to read
         file: PathBuf,
     },
@@ -78,6 +82,23 @@ pub(crate) struct Source {
     /// and `export --state` the node of this configuration
     #[arg(long, value_name = "URL")]
     from: Option<Url>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct FallbackTrust {
+    /// Accept the `[cluster.fallback]` of the configuration, which a node without data cannot verify
+    #[arg(long)]
+    trust_fallback: bool,
+}
+
+impl FallbackTrust {
+    /// After a fallback the members in the configuration prove a snapshot, instead of the contract's validators.
+    fn check(&self, node: &NodeConfig) -> Result<()> {
+        if ande_node::has_fallback(node) && !self.trust_fallback {
+            return Err(FallbackFault::Unverified("this node has no data yet").into());
+        }
+        Ok(())
+    }
 }
 
 impl Source {
@@ -94,6 +115,9 @@ impl SnapshotCommand {
         | Self::Fetch { config, .. }
         | Self::Import { config, .. }) = &self;
         let node = config::load(&config.path, &Overrides::default())?;
+        if let Self::Fetch { fallback, .. } | Self::Import { fallback, .. } = &self {
+            fallback.check(&node)?;
+        }
         match self {
             Self::Export { file, state, source, .. } => {
                 let exported = if state {

@@ -1,6 +1,6 @@
 //! Finds the nodes and asks them.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::time::Duration;
 
 use ande_devnet::parse_duration;
 use ande_node::config::NodeConfig;
@@ -8,13 +8,13 @@ use ande_primitives::root_cause;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use futures::future::join_all;
-use reqwest::redirect::Policy;
 use serde_json::{Value, json};
 use url::Url;
 
 use super::{
     document::{Chain, NodeStatus},
     ops::OpsEndpoint,
+    registered::Registered,
 };
 use crate::{
     config_file::{local_url, present_with_members},
@@ -61,24 +61,18 @@ impl NodeArgs {
         Ok(all)
     }
 
-    /// A redirect could lead into the operator's network.
-    fn client_for_strangers(&self) -> reqwest::Result<reqwest::Client> {
-        reqwest::Client::builder().timeout(self.timeout).redirect(Policy::none()).build()
-    }
-
     async fn ask_any(&self, chain: &ChainArgs, config: Option<NodeConfig>) -> Result<Vec<Asked>> {
         if !self.nodes.is_empty() {
             let named = ande_http_client::within(&self.nodes, self.timeout).build()?;
             return Ok(ask_all(&named, self.nodes.iter().map(Url::to_string)).await);
         }
-        let http = self.client_for_strangers()?;
         // The own node knows the others even while the settlement chain is down.
         if let Some(config) = config {
             let direct = direct_client(self.timeout)?;
             let mut all = ask_all(&direct, [local_url(config.ops_listen)]).await;
             keep_one_chain(&mut all, Some(config.chain.l2_chain_id));
             if all.iter().all(|own| own.answer.is_ok()) {
-                all.extend(ask_all(&http, others(&all)).await);
+                all.extend(Registered::beside(&all).ask(self.timeout).await?);
                 return Ok(all);
             }
             // Only its data say whether contracts have taken over.
@@ -96,9 +90,9 @@ impl NodeArgs {
             chain.open().await.wrap_err("without --node the nodes are those of the contract")?;
         let validators = validators::list(&deployment).await?.into_iter();
         let there = validators.filter(|it| !matches!(it.status, "tombstoned" | "exited"));
-        let endpoints: BTreeSet<String> = there.map(|validator| validator.endpoint).collect();
-        ensure!(!endpoints.is_empty(), "the contract knows no validators");
-        Ok(ask_all(&http, endpoints).await)
+        let stakes: Vec<_> = there.map(|it| (it.endpoint, it.stake_wei)).collect();
+        ensure!(!stakes.is_empty(), "the contract knows no validators");
+        Registered::all(stakes).ask(self.timeout).await
     }
 
     /// As [`Self::ask`], and beside named nodes the other validators that answer.
@@ -108,8 +102,7 @@ impl NodeArgs {
     pub(crate) async fn ask_validators(&self, chain: &ChainArgs) -> Result<Vec<Asked>> {
         let mut all = self.ask(chain).await?;
         if !self.nodes.is_empty() {
-            let http = self.client_for_strangers()?;
-            let others = ask_all(&http, others(&all)).await;
+            let others = Registered::beside(&all).ask(self.timeout).await?;
             all.extend(others.into_iter().filter(|asked| asked.answer.is_ok()));
             keep_one_chain(&mut all, None);
         }
@@ -141,14 +134,6 @@ fn keep_one_chain(all: &mut [Asked], l2_chain_id: Option<u64>) {
             asked.answer = Err("it has another chain".to_owned());
         }
     }
-}
-
-/// Endpoints of the validators that the first answer names, and that have given none.
-fn others(asked: &[Asked]) -> BTreeSet<String> {
-    let answers = || asked.iter().filter_map(|asked| asked.answer.as_ref().ok());
-    let validators = answers().take(1).flat_map(NodeStatus::validators);
-    let others = validators.filter(|it| answers().all(|node| node.node.signer != Some(it.signer)));
-    others.filter_map(|validator| validator.endpoint.clone()).collect()
 }
 
 /// For the node on this machine, and for what that node reaches without the proxy of the environment.

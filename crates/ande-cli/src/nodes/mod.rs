@@ -3,6 +3,7 @@
 mod ask;
 mod document;
 mod ops;
+mod registered;
 
 pub(crate) use ask::{Asked, NodeArgs, ask_all, ask_one, direct_client};
 pub(crate) use document::{NodeStatus, Phase, Settlement, Validator};

@@ -13,13 +13,14 @@ use ande_haproxy::{
     TESTNET_WS, testnet_follower,
 };
 use ande_monitoring::{follower_target, targets_file};
-use eyre::{Context as _, Result};
+use ande_node::{FORCED_PACE, MIN_PROPOSE_TIMEOUT};
+use eyre::{Context as _, Result, ensure};
 
 use super::{Testnet, TestnetOptions, TestnetValidator, endpoint, names};
 use crate::{
     anvil::L1_CHAIN_ID,
     bridge::add_gate,
-    genesis::{Executor, L2_CHAIN_ID, read_genesis, write_genesis},
+    genesis::{read_genesis, write_public_genesis},
     keys::{NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE},
     node_config::{CONFIG_FILE, ConfigFile, NodeSettings},
 };
@@ -54,8 +55,7 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
     let before = Testnet::load(dir)?;
     let genesis = match read_genesis(dir)? {
         Some(genesis) => genesis.hash(),
-        None => write_genesis(dir, Executor::Evm, L2_CHAIN_ID)
-            .and_then(|_| add_gate(dir, L1_CHAIN_ID))?,
+        None => write_public_genesis(dir).and_then(|_| add_gate(dir, L1_CHAIN_ID))?,
     };
     let secrets = dir.join(SECRETS_DIR);
     let mut validators = Vec::new();
@@ -78,6 +78,10 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
     if before.is_none() {
         let (blocks, block_time) = testnet.epochs();
         NodeSettings::local().check_epochs(blocks, block_time)?;
+        ensure!(
+            block_time <= FORCED_PACE,
+            "slow forced transactions can hold up the posting of batches: choose a block time of at most {FORCED_PACE:?}"
+        );
     }
     let owner = give_secrets(&secrets, owner)?;
     testnet.save(dir)?;
@@ -93,8 +97,11 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
 }
 
 fn write_configuration(dir: &Path, testnet: &Testnet, follower: bool) -> Result<()> {
+    let block_time = Duration::from_millis(testnet.block_time_ms);
     let settings = NodeSettings {
-        heartbeat: Duration::from_secs(10).max(Duration::from_millis(testnet.block_time_ms)),
+        heartbeat: Duration::from_secs(10).max(block_time),
+        // The node's default is twice the block time.
+        propose_timeout: (2 * block_time < MIN_PROPOSE_TIMEOUT).then_some(MIN_PROPOSE_TIMEOUT),
         drain: Duration::from_secs(3),
         ..NodeSettings::local()
     };
@@ -116,6 +123,7 @@ fn write_configuration(dir: &Path, testnet: &Testnet, follower: bool) -> Result<
             rpc: &any(TESTNET_RPC),
             ws: &any(TESTNET_WS),
             ops: &any(TESTNET_OPS),
+            is_public: true,
         }
         .text(&testnet.chain(), &settings);
         let node = dir.join("nodes").join(name);

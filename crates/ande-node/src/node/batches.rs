@@ -8,8 +8,8 @@ use ande_peer::PeerClient;
 use ande_rpc::Draining;
 
 use super::{
-    Node, alarm::Alarm, bridge_watch::BridgeWatch, chain::ChainServices, forced_watch::ForcedWatch,
-    fork_contract, services::Services,
+    Node, alarm::Alarm, bridge_watch::BridgeWatch, chain::ChainServices, departure,
+    forced_watch::ForcedWatch, fork_contract, services::Services,
 };
 use crate::{data_layer, eras, error::NodeError, findings, settlement::Settlement};
 
@@ -54,8 +54,14 @@ pub(super) async fn start(
     if !is_held {
         fork_contract::start(node, chain, transactions.clone(), services)?;
     }
+    let voter = keys.signer().filter(|_| node.signer.is_some() && !is_held);
+    if let Some(signer) = voter {
+        let (l1, unseated) = (node.l1.clone(), node.directory.unseated());
+        let departure = departure::watch(signer, l1, unseated, store.clone(), node.stop.clone());
+        services.spawn("departure", departure);
+    }
     let batcher = Batcher::new(
-        BatcherConfig { enabled: config.batcher.enabled && !is_held, ..config.batcher },
+        BatcherConfig { enabled: config.batcher.enabled && voter.is_some(), ..config.batcher },
         BatcherParts {
             ledger,
             service: checkpoints.clone(),

@@ -1,14 +1,16 @@
-//! What a node without a validator key has instead of a vote and a pool of its own.
+//! What a node without a seat has instead of gossip: it relays its clients' transactions to the members.
 
 use std::sync::Arc;
 
 use ande_consensus::TransactionIngress;
 use ande_follow::Relay;
+use tokio::sync::watch;
 
 use super::{Node, chain::ChainServices, services::Services};
 use crate::error::NodeError;
 
-/// Where transactions of clients go: into the pool of a validator, from a follower to one.
+/// Where transactions of clients go: into the mempool of a member, which gossips them, and from any other node to a
+/// member. A validator that loses its seat hands over its mempool in the same way.
 ///
 /// # Errors
 /// The HTTP client cannot be set up.
@@ -17,14 +19,27 @@ pub(super) fn ingress(
     chain: &ChainServices,
     services: &mut Services,
 ) -> Result<Arc<dyn TransactionIngress>, NodeError> {
-    let pool = chain.ingress.clone();
-    if node.signer.is_some() {
-        return Ok(pool);
-    }
-    let relay = Arc::new(Relay::new(node.directory.targets(), pool, node.keys.node.id())?);
-    let (passing, stop) = (relay.clone(), node.stop.clone());
-    services.spawn_steady("relay", async move {
-        stop.run_until_cancelled(passing.run()).await;
+    let Node { directory, peer_client, keys, .. } = node;
+    let mut relays = match node.signer {
+        Some(_) => directory.unseated(),
+        None => watch::channel(true).1,
+    };
+    let (pool, policy) = (chain.ingress.clone(), peer_client.policy());
+    let relay =
+        Relay::new(directory.targets(), pool.clone(), keys.node.id(), relays.clone(), policy);
+    let relay = Arc::new(relay?);
+    let (passing, block_time, stop) =
+        (relay.clone(), node.config.chain.block_time, node.stop.clone());
+    services.spawn_steady("gossip", async move {
+        loop {
+            let is_relaying = *relays.borrow_and_update();
+            tokio::select! {
+                () = stop.cancelled() => return,
+                () = passing.run(), if is_relaying => {}
+                () = pool.clone().regossip(block_time, stop.clone()), if !is_relaying => {}
+                Ok(()) = relays.changed() => {}
+            }
+        }
     });
     Ok(relay)
 }

@@ -5,6 +5,8 @@ mod batches;
 mod bridge_watch;
 mod chain;
 mod consensus;
+mod crypto;
+mod departure;
 mod follow;
 mod forced_watch;
 mod fork_contract;
@@ -69,11 +71,15 @@ const LAST_SCRAPE: Duration = Duration::from_secs(6);
 /// Longest time between the order to stop and the end of the process.
 const STOP_LIMIT: Duration = Duration::from_secs(20);
 
-/// Runs a node until it is told to stop.
+/// Runs a node until it is told to stop. `trusts_fallback` is the flag `--trust-fallback`.
 ///
 /// # Errors
 /// [`NodeError`], whose exit code tells a supervisor whether a restart can help.
-pub(crate) async fn run(config: NodeConfig, sockets: &Sockets) -> Result<(), NodeError> {
+pub(crate) async fn run(
+    config: NodeConfig,
+    trusts_fallback: bool,
+    sockets: &Sockets,
+) -> Result<(), NodeError> {
     init_tracing(&config.log)?;
     let keys = Keys::read(&config)?;
     let shutdown = Shutdown::default();
@@ -85,10 +91,11 @@ pub(crate) async fn run(config: NodeConfig, sockets: &Sockets) -> Result<(), Nod
         node = %keys.node.id(),
         "starting"
     );
+    crypto::self_test();
     let listeners = Listeners::bind(&config, sockets)?;
     let Shutdown { asked, stop, .. } = shutdown.clone();
     let outcome = tokio::select! {
-        outcome = assemble(config, keys, listeners, shutdown) => outcome,
+        outcome = assemble(config, trusts_fallback, keys, listeners, shutdown) => outcome,
         // Stopped before the services were up: nothing is half-done. After a failure the supervisor must see one.
         () = async { stop.cancelled().await; tokio::time::sleep(STOP_LIMIT).await } => {
             if asked.is_cancelled() { Ok(()) } else { Err(NodeError::Service("a service")) }
@@ -110,6 +117,7 @@ pub(crate) async fn run(config: NodeConfig, sockets: &Sockets) -> Result<(), Nod
 /// Starts one service after the other, each with what the ones before gave.
 async fn assemble(
     config: NodeConfig,
+    trusts_fallback: bool,
     keys: Keys,
     listeners: Listeners,
     shutdown: Shutdown,
@@ -118,7 +126,7 @@ async fn assemble(
     let configured = config.clone();
     let config = contract_start::begin(config, &stop).await?;
     let is_held = is_held(&config.data_dir);
-    let config = if is_held { config } else { fallback::begin(config).await? };
+    let config = if is_held { config } else { fallback::begin(config, trusts_fallback).await? };
     phases::fit_guard(&configured, &config, keys.validator.as_ref())?;
     let mut services = Services::new(stop.clone());
     let genesis = Genesis::read(&config)?;
@@ -152,8 +160,8 @@ async fn assemble(
     if let Some(until) = node.config.until().filter(|_| !is_held) {
         services.spawn("phase", phases::watch_height(node.store.clone(), until, stop.clone()));
         if node.signer.is_some() {
-            let (others, store) = (node.directory.book(), node.store.clone());
-            services.spawn("others", phases::watch_others(others, store, until, stop.clone()));
+            let (others, l1, store) = (node.directory.clone(), node.l1.clone(), node.store.clone());
+            services.spawn("others", phases::watch_others(others, l1, store, until, stop.clone()));
         }
     }
     consensus::start(&node, &chain, engine, is_successor, has_forgotten, &mut services)?;
@@ -195,8 +203,6 @@ fn start_steady(
             .spawn_steady("peer directory", directory.list(node.l1.clone(), greets, stop.clone()));
     } else {
         services.spawn_steady("peer directory", directory.run(node.l1.clone(), stop.clone()));
-        let gossip = chain.ingress.clone().regossip(node.config.chain.block_time, stop.clone());
-        services.spawn_steady("gossip", gossip);
     }
 }
 
@@ -207,7 +213,7 @@ enum Validators {
 }
 
 impl Validators {
-    /// Takes the signer out of the `storage` of a node that is no member of its cluster.
+    /// Takes the signer out of the `storage` of a node that is no member of its cluster, or whose validator has departed.
     async fn open(
         config: &NodeConfig,
         keys: &Keys,
@@ -218,6 +224,12 @@ impl Validators {
     ) -> Result<Self, NodeError> {
         Ok(if config.settles() {
             let settlement = Settlement::connect(config, &storage.store, genesis, stop).await?;
+            if let Some(signer) = keys.signer()
+                && departure::has_departed(&storage.store, signer).await?
+            {
+                warn!("this validator has exited or was tombstoned: its node follows the chain");
+                storage.signer = None;
+            }
             Self::OfContract(settlement)
         } else {
             let members = Arc::new(Members::open(config, storage.store.clone()).await?);
@@ -278,7 +290,8 @@ impl Node {
         };
         let (key, l2_chain_id) = (keys.node.clone(), config.chain.l2_chain_id);
         let peer_client = Arc::new(PeerClient::new(key, l2_chain_id, PeerTimeouts::default())?);
-        let directory = PeerDirectory::new(keys.node.id(), peer_client.clone(), store.clone());
+        let directory =
+            PeerDirectory::new(keys.node.id(), keys.signer(), peer_client.clone(), store.clone());
         Ok(Self {
             config,
             keys,

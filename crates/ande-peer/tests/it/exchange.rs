@@ -101,3 +101,23 @@ async fn a_slow_handler_does_not_hold_the_answer_and_is_not_cancelled() {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
+
+#[tokio::test]
+async fn a_restricted_client_sends_nothing_to_a_private_address() {
+    let server = serve().await;
+    let mut by_name = server.target.clone();
+    by_name.url.set_host(Some("localhost")).unwrap();
+    let list = [Bytes::from_static(b"transaction")];
+    for target in [&server.target, &by_name] {
+        let peer = client(2);
+        peer.policy().restrict();
+        let greeted = peer.hello(&target.url, target.node_id).await.map(drop);
+        for rejected in [greeted, peer.send_transactions(target, &list).await] {
+            let error = ande_primitives::with_causes(&rejected.unwrap_err());
+            assert!(error.contains("is a private address"), "{error}");
+        }
+        assert!(server.node.taken.lock().unwrap().is_empty());
+        peer.policy().adapt(Some(&target.url), &[]).await;
+        peer.hello(&target.url, target.node_id).await.unwrap();
+    }
+}

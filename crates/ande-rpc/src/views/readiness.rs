@@ -5,7 +5,6 @@ use std::time::Duration;
 use ande_clock::now_ms;
 use ande_consensus::EnginePhase;
 use ande_execution::ClientHealth;
-use ande_peer::history_warning;
 use ande_primitives::{EpochSet, Member};
 use serde::Serialize;
 
@@ -79,14 +78,14 @@ impl Readiness {
             }
             EnginePhase::Idle | EnginePhase::Deciding | EnginePhase::Following => true,
         };
-        let clock = set.is_none_or(|set| has_their_time(context, &set));
+        let clock = set.as_ref().is_none_or(|set| has_their_time(context, set));
         if !clock {
             warnings.push("most validators refuse this node: its clock is far from theirs".into());
         }
         let l1 = !services.info.settles || reads_settlement(context, &mut warnings);
-        if services.info.signer.is_some() {
-            warnings
-                .extend(history_warning(services.peers.borrow().values(), context.heads().latest));
+        if let Some(set) = set.filter(|_| services.info.signer.is_some()) {
+            let latest = context.heads().latest;
+            warnings.extend(context.with_claims(&set, |claims| claims.history_warning(latest)));
         }
         let execution_client =
             match services.client.as_ref().map(|client| client.borrow().health.clone()) {

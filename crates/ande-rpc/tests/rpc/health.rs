@@ -111,10 +111,15 @@ async fn a_validator_is_not_ready_when_most_of_the_stake_has_another_time() {
 #[tokio::test]
 async fn a_validator_is_told_when_no_other_keeps_its_next_block() {
     let node = Node::start().await;
-    // Node, its height, its first block.
-    for (peer, height, first, warns) in
-        [(2, 0, 0, false), (3, 90, 40, false), (4, 90, 50, true), (2, 90, 1, false)]
-    {
+    // Node, its height, its first block. Nodes 8 and 9 have no seat.
+    for (peer, height, first, warns) in [
+        (8, 90, 40, false),
+        (9, 90, 40, false),
+        (2, 0, 0, false),
+        (3, 90, 40, false),
+        (4, 90, 50, true),
+        (2, 90, 1, false),
+    ] {
         let greeting =
             ande_peer::Hello { votes_from: Height(first), ..hello(peer, "other", height) };
         node.peers.send_modify(|book| drop(book.insert(node_key(peer).id(), greeting)));

@@ -7,24 +7,36 @@
 //! Anybody can register the identity of another node. So all registered endpoints are asked, and the
 //! registration counts whose validator key the node names.
 //!
-//! The contract forgets nobody. Who has left with the stake stays a peer only while the node answers.
+//! There are three classes of validators:
+//!
+//! | Class | Gets |
+//! |---|---|
+//! | member of a validator set in use | gossip, shares, checkpoints, relayed transactions, and all of the next class |
+//! | registered, without a seat | greetings, and a connection on the consensus network to catch up |
+//! | exited or tombstoned, without a seat | nothing |
+
+mod roster;
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
+    convert::Infallible,
     sync::Arc,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use alloy_primitives::Address;
 use ande_consensus::PeerAddress;
-use ande_l1::{L1View, ValidatorInfo, ValidatorStatus};
-use ande_peer::{Hello, PeerClient, PeerTarget, history_warning};
-use ande_primitives::NodeId;
+use ande_l1::{L1View, ValidatorInfo};
+use ande_peer::{Hello, MemberClaims, PeerClient, PeerTarget};
+use ande_primitives::{Height, NodeId};
 use ande_store::Store;
 use futures::future::join_all;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
+
+use self::roster::{Registration, Roster};
 
 /// Pause between questions to nodes whose address is unknown.
 const ASK_INTERVAL: Duration = Duration::from_secs(1);
@@ -32,243 +44,299 @@ const ASK_INTERVAL: Duration = Duration::from_secs(1);
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
 /// Pause between the greetings of a node without a vote: there may be many such nodes.
 const LISTEN_INTERVAL: Duration = Duration::from_secs(30);
-/// Pause between questions to silent nodes of who has left.
-const LEFT_INTERVAL: Duration = Duration::from_secs(60);
+/// Interval at which the endpoint policy is evaluated again: DNS answers change.
+const POLICY_INTERVAL: Duration = Duration::from_secs(15);
 
-/// What a registration says of a node.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Claim {
-    target: PeerTarget,
-    signer: Address,
-    has_left: bool,
+/// What this node needs of its peers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Role {
+    Validator,
+    Follower { greets: bool },
 }
 
 /// Follows the validator list and publishes what the rest of the node needs of it.
 #[derive(Debug)]
 pub struct PeerDirectory {
     me: NodeId,
+    signer: Option<Address>,
     client: Arc<PeerClient>,
     store: Store,
+    /// The last known consensus address of each node.
+    known: Mutex<HashMap<NodeId, String>>,
     targets: watch::Sender<Vec<PeerTarget>>,
     addresses: watch::Sender<Vec<PeerAddress>>,
     book: watch::Sender<BTreeMap<NodeId, Hello>>,
     allowed: watch::Sender<Arc<HashSet<NodeId>>>,
+    unseated: watch::Sender<bool>,
 }
 
 impl PeerDirectory {
-    /// An empty directory of the node `me`.
+    /// An empty directory of the node `me`, whose validator key is `signer`. Where a contract names the endpoints, the
+    /// directory controls the [policy](PeerClient::policy) of `client`.
     #[must_use]
-    pub fn new(me: NodeId, client: Arc<PeerClient>, store: Store) -> Self {
+    pub fn new(me: NodeId, signer: Option<Address>, client: Arc<PeerClient>, store: Store) -> Self {
+        if !store.identity().consensus.is_zero() {
+            client.policy().restrict();
+        }
         Self {
             me,
+            signer,
             client,
             store,
-            targets: watch::channel(Vec::new()).0,
-            addresses: watch::channel(Vec::new()).0,
-            book: watch::channel(BTreeMap::new()).0,
-            allowed: watch::channel(Arc::default()).0,
+            known: Mutex::default(),
+            targets: watch::Sender::default(),
+            addresses: watch::Sender::default(),
+            book: watch::Sender::default(),
+            allowed: watch::Sender::default(),
+            unseated: watch::Sender::default(),
         }
     }
 
-    /// Where we call the other validators.
+    /// The endpoints of the other members.
     #[must_use]
     pub fn targets(&self) -> watch::Receiver<Vec<PeerTarget>> {
         self.targets.subscribe()
     }
 
-    /// Consensus addresses of those that answered once.
+    /// Consensus addresses of the peers that answered once, with or without a seat.
     #[must_use]
     pub fn addresses(&self) -> watch::Receiver<Vec<PeerAddress>> {
         self.addresses.subscribe()
     }
 
-    /// What the others last said of themselves.
+    /// What the peers last said of themselves, with or without a seat.
     #[must_use]
     pub fn book(&self) -> watch::Receiver<BTreeMap<NodeId, Hello>> {
         self.book.subscribe()
     }
 
-    /// Identities whose requests this node answers.
+    /// Identities whose signed requests this node answers: the other members.
     #[must_use]
     pub fn allowed(&self) -> watch::Receiver<Arc<HashSet<NodeId>>> {
         self.allowed.subscribe()
     }
 
+    /// Whether this node is registered without a seat, so that the members reject its signed requests.
+    #[must_use]
+    pub fn unseated(&self) -> watch::Receiver<bool> {
+        self.unseated.subscribe()
+    }
+
     /// Runs until `shutdown`.
-    pub async fn run(
-        self: Arc<Self>,
-        mut l1: watch::Receiver<L1View>,
-        shutdown: CancellationToken,
-    ) {
-        let mut known: HashMap<NodeId, String> = match self.store.peers().await {
-            Ok(peers) => peers.into_iter().collect(),
-            Err(error) => {
-                warn!(%error, "stored peer addresses cannot be read");
-                HashMap::new()
-            }
-        };
-        let (mut answered, mut ask_all_at) = (HashSet::new(), Instant::now());
-        let mut is_left_behind = false;
-        loop {
-            let claims = self.claims_of(&l1.borrow_and_update().validators);
-            let ids = claims.iter().map(|claim| claim.target.node_id).collect();
-            self.allowed.send_if_modified(|old| replace(old, Arc::new(ids)));
-            let mut asked = present(&claims, &answered);
-            self.publish(&asked, &known);
-            if Instant::now() >= ask_all_at {
-                (asked, ask_all_at) = (claims.clone(), Instant::now() + LEFT_INTERVAL);
-            }
-            answered = self.ask(&targets_of(&asked), &mut known).await;
-            let present = present(&claims, &answered);
-            self.publish(&present, &known);
-            let warning = history_warning(self.book.borrow().values(), self.store.latest());
-            if let Some(warning) = warning.as_ref().filter(|_| !is_left_behind) {
-                warn!("{warning}");
-            }
-            is_left_behind = warning.is_some();
-            let complete = present.iter().all(|claim| known.contains_key(&claim.target.node_id));
-            let pause = if complete { REFRESH_INTERVAL } else { ASK_INTERVAL };
-            tokio::select! {
-                () = shutdown.cancelled() => return,
-                () = tokio::time::sleep(pause) => {}
-                () = self.list_changed(&mut l1, &claims) => {}
-            }
+    pub async fn run(self: Arc<Self>, l1: watch::Receiver<L1View>, shutdown: CancellationToken) {
+        match self.store.peers().await {
+            Ok(peers) => self.known.lock().extend(peers),
+            Err(error) => warn!(%error, "stored peer addresses cannot be read"),
         }
+        shutdown.run_until_cancelled(self.track(l1, Role::Validator)).await;
     }
 
     /// Keeps the targets current until `shutdown`, for a node without a vote. One that `greets` hears now
     /// and then what the validators say of themselves.
     pub async fn list(
         self: Arc<Self>,
-        mut l1: watch::Receiver<L1View>,
+        l1: watch::Receiver<L1View>,
         greets: bool,
         shutdown: CancellationToken,
     ) {
-        loop {
-            let claims = self.claims_of(&l1.borrow_and_update().validators);
-            let targets = targets_of(&present(&claims, &HashSet::new()));
-            self.targets.send_if_modified(|old| replace(old, targets.clone()));
-            let listen = async {
-                self.greet(&targets).await;
-                tokio::time::sleep(LISTEN_INTERVAL).await;
-            };
-            tokio::select! {
-                () = shutdown.cancelled() => return,
-                () = listen, if greets => {}
-                () = self.list_changed(&mut l1, &claims) => {}
-            }
-        }
+        shutdown.run_until_cancelled(self.track(l1, Role::Follower { greets })).await;
     }
 
     /// Fills the book with what these validators say now.
     pub async fn hear(&self, validators: &[ValidatorInfo]) {
-        self.greet(&targets_of(&present(&self.claims_of(validators), &HashSet::new()))).await;
+        let Some(roster) = self.roster(validators).await else { return };
+        self.adapt_policy(&roster).await;
+        join_all(self.endpoints(&roster).into_iter().map(|target| self.greet(target))).await;
     }
 
-    /// Resolves when the validator list differs from `claims`.
-    async fn list_changed(&self, l1: &mut watch::Receiver<L1View>, claims: &[Claim]) {
+    /// Evaluates the greetings of the members that decide the next height. None while no validator set is stored.
+    pub async fn with_claims<T>(
+        &self,
+        l1: &watch::Receiver<L1View>,
+        evaluate: impl FnOnce(MemberClaims<'_>, Height) -> T,
+    ) -> Option<T> {
+        let latest = self.store.latest();
+        let set = match self.store.set_at(latest.next()).await.ok()? {
+            Some(set) => set,
+            None => self.store.last_set().await.ok()??,
+        };
+        let (l1, book) = (l1.borrow(), self.book.borrow());
+        let claims = MemberClaims::new(&set, |member| book.get(&l1.endpoint_of(member)?.node_id));
+        Some(evaluate(claims, latest))
+    }
+
+    /// Serves one roster after the other. A slow peer does not delay a change of the roster.
+    async fn track(&self, mut l1: watch::Receiver<L1View>, role: Role) -> Infallible {
+        let (mut roster, view) = (Roster::default(), l1.clone());
         loop {
-            if l1.changed().await.is_err() {
-                std::future::pending::<()>().await;
+            self.publish(&roster, role);
+            let serve = async {
+                self.adapt_policy(&roster).await;
+                self.publish(&roster, role);
+                tokio::select! {
+                    never = self.keep_adapting(&roster, role) => never,
+                    never = self.keep_greeting(&roster, role, &view) => never,
+                }
+            };
+            roster = tokio::select! {
+                never = serve => match never {},
+                next = self.next_roster(&mut l1, &roster) => next,
+            };
+        }
+    }
+
+    /// Resolves when the roster differs from `current`. The L1 reader stores new sets before it publishes its view.
+    async fn next_roster(&self, l1: &mut watch::Receiver<L1View>, current: &Roster) -> Roster {
+        loop {
+            let validators = l1.borrow_and_update().validators.clone();
+            if let Some(next) = self.roster(&validators).await.filter(|next| next != current) {
+                return next;
             }
-            if self.claims_of(&l1.borrow_and_update().validators) != claims {
-                return;
+            if l1.changed().await.is_err() {
+                return std::future::pending().await;
             }
         }
     }
 
-    fn claims_of(&self, validators: &[ValidatorInfo]) -> Vec<Claim> {
-        let claim = |validator: &ValidatorInfo| {
-            let target = PeerTarget::new(validator.node_id, &validator.rpc_endpoint)
-                .inspect_err(|error| debug!(id = validator.id, %error, "unusable endpoint"))
-                .ok()?;
-            let has_left = validator.status == ValidatorStatus::Exited
-                || validator.status == ValidatorStatus::Tombstoned && validator.stake.is_zero();
-            Some(Claim { target, signer: validator.signer, has_left })
-        };
-        validators.iter().filter(|it| it.node_id != self.me).filter_map(claim).collect()
+    async fn roster(&self, validators: &[ValidatorInfo]) -> Option<Roster> {
+        let roster = Roster::read(validators, self.me, &self.store).await;
+        roster.inspect_err(|error| warn!(%error, "cannot read the validator sets")).ok()
     }
 
-    /// One claim for each node: the one that it confirms, or else the first of who has not left.
-    fn believed<'a>(&self, claims: &'a [Claim]) -> Vec<&'a Claim> {
+    async fn keep_adapting(&self, roster: &Roster, role: Role) -> Infallible {
+        loop {
+            tokio::time::sleep(POLICY_INTERVAL).await;
+            self.adapt_policy(roster).await;
+            self.publish(roster, role);
+        }
+    }
+
+    async fn adapt_policy(&self, roster: &Roster) {
+        // The operator wrote the endpoints of a `[[cluster]]`.
+        if self.store.identity().consensus.is_zero() || roster.registrations.is_empty() {
+            return;
+        }
+        // By validator key: anybody can register this node's identity with a private endpoint.
+        let own = roster.registrations.iter().find(|it| Some(it.signer) == self.signer);
+        let members: Vec<_> =
+            roster.members().map(|it| (it.target.url.clone(), it.stake)).collect();
+        self.client.policy().adapt(own.map(|it| &it.target.url), &members).await;
+    }
+
+    async fn keep_greeting(
+        &self,
+        roster: &Roster,
+        role: Role,
+        l1: &watch::Receiver<L1View>,
+    ) -> Infallible {
+        if role == (Role::Follower { greets: false }) {
+            return std::future::pending().await;
+        }
+        let (endpoints, mut has_warned) = (self.endpoints(roster), false);
+        loop {
+            join_all(endpoints.iter().map(|target| self.locate(target, roster, role))).await;
+            if role != Role::Validator {
+                tokio::time::sleep(LISTEN_INTERVAL).await;
+                continue;
+            }
+            let warning = self.with_claims(l1, |claims, latest| claims.history_warning(latest));
+            let warning = warning.await.flatten();
+            if let Some(warning) = warning.as_ref().filter(|_| !has_warned) {
+                warn!("{warning}");
+            }
+            has_warned = warning.is_some();
+            let complete = endpoints.iter().all(|it| self.known.lock().contains_key(&it.node_id));
+            tokio::time::sleep(if complete { REFRESH_INTERVAL } else { ASK_INTERVAL }).await;
+        }
+    }
+
+    /// Greets a node, and publishes where it listens.
+    async fn locate(&self, target: &PeerTarget, roster: &Roster, role: Role) {
+        let Some(Hello { node_id, p2p_address: address, .. }) = self.greet(target).await else {
+            return;
+        };
+        if role == Role::Validator
+            && self.known.lock().insert(node_id, address.clone()).as_ref() != Some(&address)
+        {
+            info!(peer = %node_id, address, "peer listens");
+            let store = self.store.clone();
+            // In its own task, so that a change of the roster does not cancel the write.
+            tokio::spawn(async move {
+                if let Err(error) = store.put_peer(node_id, address).await {
+                    warn!(%error, "a peer address cannot be stored");
+                }
+            });
+        }
+        self.publish(roster, role);
+    }
+
+    /// What a node says of itself; it is in the book on return.
+    async fn greet(&self, target: &PeerTarget) -> Option<Hello> {
+        let peer = target.node_id;
+        let hello = self.client.hello(&target.url, peer).await;
+        let hello = hello.inspect_err(|error| debug!(%peer, %error, "peer did not greet")).ok()?;
+        self.book.send_modify(|book| drop(book.insert(peer, hello.clone())));
+        Some(hello)
+    }
+
+    fn others<'a>(&self, roster: &'a Roster) -> impl Iterator<Item = &'a Registration> + use<'a> {
+        let me = self.me;
+        roster.registrations.iter().filter(move |it| it.target.node_id != me)
+    }
+
+    /// Every registered endpoint of another node, once.
+    fn endpoints<'a>(&self, roster: &'a Roster) -> Vec<&'a PeerTarget> {
+        let mut seen = HashSet::new();
+        self.others(roster).map(|it| &it.target).filter(|target| seen.insert(*target)).collect()
+    }
+
+    /// One registration for each node: the one that the node confirms, or else the first with a seat.
+    fn believed<'a>(&self, roster: &'a Roster) -> Vec<&'a Registration> {
         let book = self.book.borrow();
-        let mut believed: Vec<&Claim> = claims.iter().collect();
-        believed.sort_by_key(|claim| {
-            let named = book.get(&claim.target.node_id).and_then(|hello| hello.signer);
-            (claim.target.node_id, named != Some(claim.signer), claim.has_left)
+        let mut believed: Vec<_> = self.others(roster).collect();
+        believed.sort_by_key(|it| {
+            let named = book.get(&it.target.node_id).and_then(|hello| hello.signer);
+            (it.target.node_id, named != Some(it.signer), !it.is_member)
         });
-        believed.dedup_by_key(|claim| claim.target.node_id);
+        believed.dedup_by_key(|it| it.target.node_id);
         believed
     }
 
-    fn publish(&self, claims: &[Claim], known: &HashMap<NodeId, String>) {
-        let believed = self.believed(claims);
-        let targets = believed.iter().map(|claim| claim.target.clone()).collect();
-        self.targets.send_if_modified(|old| replace(old, targets));
-        let address = |claim: &&Claim| {
-            let (node_id, signer) = (claim.target.node_id, claim.signer);
+    fn publish(&self, roster: &Roster, role: Role) {
+        let believed = self.believed(roster);
+        let members: HashSet<_> =
+            self.others(roster).filter(|it| it.is_member).map(|it| it.target.node_id).collect();
+        let targets = believed.iter().map(|it| &it.target).filter(|target| {
+            members.contains(&target.node_id) && self.client.policy().check(&target.url).is_ok()
+        });
+        publish(&self.targets, targets.cloned().collect());
+        if !roster.registrations.is_empty() {
+            let peers: HashSet<_> = believed.iter().map(|it| it.target.node_id).collect();
+            self.book.send_if_modified(|book| {
+                let before = book.len();
+                book.retain(|node_id, _| peers.contains(node_id));
+                book.len() != before
+            });
+        }
+        if role != Role::Validator {
+            return;
+        }
+        let known = self.known.lock();
+        let address = |it: &&Registration| {
+            let (node_id, signer) = (it.target.node_id, it.signer);
             Some(PeerAddress { node_id, signer, address: known.get(&node_id)?.clone() })
         };
-        let addresses = believed.iter().filter_map(address).collect();
-        self.addresses.send_if_modified(|old| replace(old, addresses));
-    }
-
-    /// What nodes say of themselves; it is in the book as soon as each has answered.
-    async fn greet(&self, targets: &[PeerTarget]) -> Vec<Hello> {
-        let greetings = targets.iter().map(|target| async move {
-            let peer = target.node_id;
-            let hello = self.client.hello(&target.url, peer).await;
-            let hello =
-                hello.inspect_err(|error| debug!(%peer, %error, "peer did not greet")).ok()?;
-            self.book.send_modify(|book| drop(book.insert(peer, hello.clone())));
-            Some(hello)
-        });
-        join_all(greetings).await.into_iter().flatten().collect()
-    }
-
-    /// Notes where nodes listen; those that answered.
-    async fn ask(
-        &self,
-        targets: &[PeerTarget],
-        known: &mut HashMap<NodeId, String>,
-    ) -> HashSet<NodeId> {
-        let hellos = self.greet(targets).await;
-        let answered = hellos.iter().map(|hello| hello.node_id).collect();
-        for hello in hellos {
-            let node_id = hello.node_id;
-            if known.get(&node_id) == Some(&hello.p2p_address) {
-                continue;
-            }
-            info!(peer = %node_id, address = hello.p2p_address, "peer listens");
-            if let Err(error) = self.store.put_peer(node_id, &hello.p2p_address).await {
-                warn!(%error, "a peer address cannot be stored");
-            }
-            known.insert(node_id, hello.p2p_address);
-        }
-        answered
+        publish(&self.addresses, believed.iter().filter_map(address).collect());
+        publish(&self.allowed, Arc::new(members));
+        publish(&self.unseated, roster.is_unseated);
     }
 }
 
-/// The claims of who has not left, or has answered all the same.
-fn present(claims: &[Claim], answered: &HashSet<NodeId>) -> Vec<Claim> {
-    let is_present = |claim: &&Claim| !claim.has_left || answered.contains(&claim.target.node_id);
-    claims.iter().filter(is_present).cloned().collect()
-}
-
-/// All that is claimed, each once.
-fn targets_of(claims: &[Claim]) -> Vec<PeerTarget> {
-    let mut seen = HashSet::new();
-    claims
-        .iter()
-        .map(|claim| &claim.target)
-        .filter(|target| seen.insert(*target))
-        .cloned()
-        .collect()
-}
-
-/// Replaces a value; tells whether it differed.
-fn replace<T: PartialEq>(old: &mut T, new: T) -> bool {
-    let changed = *old != new;
-    *old = new;
-    changed
+/// Notifies the receivers only of a different value.
+fn publish<T: PartialEq>(channel: &watch::Sender<T>, new: T) {
+    channel.send_if_modified(|old| {
+        let changed = *old != new;
+        *old = new;
+        changed
+    });
 }

@@ -63,7 +63,7 @@ pub(crate) struct Agree {
     /// Say what would be and who agrees, and sign nothing
     #[arg(long)]
     dry_run: bool,
-    /// Sign although the chain has passed the height: its blocks from there on become void
+    /// Sign although the chain has passed the height: its blocks from there on become void, unless they are finalized
     #[arg(long)]
     void_blocks: bool,
     /// What `ande cluster fallback` has written
@@ -157,6 +157,8 @@ impl Agree {
             );
         }
         if !self.dry_run {
+            // Sign nothing that nodes reject, such as a file that drops finalized blocks.
+            agreement(&config, &cluster).await?;
             let key = config.keys.validator.as_ref().wrap_err("this node has no validator key")?;
             cluster = sign_fallback(&config, cluster, &read_configured_key(key)?)?;
             replace_text::<std::io::Error>(&self.file, &file_text(&cluster), |_| Ok(()))

@@ -34,11 +34,16 @@ pub(super) async fn settlement(
                 let remedy = "shorten these on all validators, or have the owner raise haltTimeout";
                 findings.warning("timing", rare.to_string(), remedy);
             }
+            Err(NodeError::UnsafeContract(risk)) => {
+                served = true;
+                findings.warning("unsafe-settings", risk, "see docs/configuration.md");
+            }
             Err(error) => {
                 // Something answers for this chain even if the settings do not fit it.
                 served |= matches!(
                     error,
                     NodeError::Timing(_)
+                        | NodeError::UnsafeSettings(_)
                         | NodeError::Deployment(
                             DeploymentError::NoFinalBlock(_)
                                 | DeploymentError::NoBlobs
@@ -94,6 +99,7 @@ fn refused(url: &Url, error: &NodeError, findings: &mut Findings) {
         NodeError::Deployment(DeploymentError::NoStaging) => {
             ("l1-blobs", "change it on one validator after the other, as docs/batches.md says")
         }
+        NodeError::UnsafeSettings(_) => ("unsafe-settings", "correct them before the launch"),
         _ => ("l1-unreachable", "correct l1.rpc_urls, or start the settlement node"),
     };
     findings.fault(check, format!("{}: {}", host(url), whole(error)), remedy);

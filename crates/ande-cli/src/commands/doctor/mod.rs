@@ -12,7 +12,10 @@ mod network;
 use std::{path::Path, time::Duration};
 
 use ande_devnet::parse_duration;
-use ande_node::config::{self, ConfigError, NodeConfig, Overrides};
+use ande_node::{
+    NodeError,
+    config::{self, ConfigError, NodeConfig, Overrides},
+};
 use clap::Args;
 use eyre::Result;
 use serde_json::json;
@@ -53,6 +56,18 @@ impl DoctorArgs {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
         let mut findings = Findings::default();
         if let Some(config) = load(&self.file.path, &mut findings) {
+            if let Err(
+                error @ (NodeError::Fallback(_)
+                | NodeError::NoFallback(_)
+                | NodeError::FallbackRefused { .. }),
+            ) = ande_node::check_fallback(&config).await
+            {
+                findings.fault(
+                    "config-value",
+                    whole(&error),
+                    "correct or remove the [[cluster]] of the fallback",
+                );
+            }
             let config = present_with_members(config.clone()).await.unwrap_or(config);
             self.examine(&config, &mut findings).await;
         }

@@ -26,6 +26,7 @@ async fn validator_that_exits_leaves_at_the_stated_epoch_and_claims_after_unbond
             let load = cluster.load(2).await?;
             let node = &cluster.cluster().nodes()[LEAVER];
             let (id, address) = (node.id(), node.address());
+            let gone = serde_json::json!(node.keys().node_id());
             let consensus = cluster.consensus()?;
             let token = AndeToken::new(consensus.stakeToken().call().await?, cluster.l1()?);
             let stake = consensus.getValidator(id).call().await?.stake;
@@ -78,8 +79,17 @@ async fn validator_that_exits_leaves_at_the_stated_epoch_and_claims_after_unbond
             cluster.say(&format!("claimed {paid} of {stake}"));
             ensure!(cluster.as_owner(LEAVER, "claim").await.is_err(), "claimed twice");
 
+            // It is nobody's peer now, and its node goes on as a follower.
+            wait_until("the others drop it", BUSY, async || {
+                let status = cluster.status(0).await?;
+                let peers = status["peers"].as_array().wrap_err("no peers")?;
+                let peer =
+                    peers.iter().find(|peer| peer["node_id"] == gone).wrap_err("unlisted")?;
+                Ok((peer["connected"] == false && peer["height"].is_null()).then_some(()))
+            })
+            .await?;
             let height = cluster.height().await;
-            cluster.wait_height(0, height + 10, BUSY).await?;
+            cluster.wait_height(LEAVER, height + 10, BUSY).await?;
             let report = load.finish().await?;
             let top = cluster.wait_in_sync(BUSY).await?;
             cluster.wait_batched(top, BUSY).await?;
