@@ -1,19 +1,22 @@
 //! Chains that released versions stored open, whole, and go on.
 
 use std::{
-    fs::File,
+    fs::{self, File},
     io::Write as _,
-    path::Path,
+    path::{Path, PathBuf},
     process::{Command, Stdio},
     time::Duration,
 };
 
 use alloy::{
-    primitives::{Address, U256},
+    primitives::{Address, Bytes, U256, address},
+    providers::{Provider as _, ProviderBuilder},
+    rpc::types::TransactionRequest,
     sol,
     sol_types::SolCall as _,
 };
-use ande_devnet::{Rpc, wait_until};
+use ande_devnet::{BANK_KEY, Rpc, account_key, cli_binary, wait_until};
+use ande_testkit::{json_in, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
 
@@ -23,14 +26,42 @@ sol! {
     function held(address account) external view returns (uint256);
 }
 
-/// Two directories of `ande devnet` of the first released format, stopped in order: one of mode
-/// `contract` with a settlement chain, a contract, a forced transaction and batches, one of mode `raft`.
-const CHAINS: &str = "fixtures/chain-a54b77e.tar.zst";
+/// A released version. Its fixture has two directories of `ande devnet`, stopped in order: one of mode `contract` with
+/// L1, a contract, a forced transaction and batches, and one of mode `raft`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Release {
+    V0_1,
+    /// Adds Osaka, a delegated account, batches of format 2, the bridge, and a snapshot file of each chain.
+    V0_2,
+}
+
+impl Release {
+    pub(crate) const fn commit(self) -> &'static str {
+        match self {
+            Self::V0_1 => "a54b77e",
+            Self::V0_2 => "ab22800",
+        }
+    }
+}
+
 const CONTRACT: &str = "--port-offset 700 --block-time 500ms --rotation 5 --epoch-windows 16";
+const CONTRACT_V0_2: &str =
+    "--port-offset 700 --block-time 1s --rotation 5 --epoch-windows 16 --l1-chain-id 900";
 const RAFT: &str = "--mode raft --port-offset 700 --block-time 500ms";
 
-pub(crate) fn unpack(to: &Path) -> Result<()> {
-    let archive = File::open(Path::new(env!("CARGO_MANIFEST_DIR")).join(CHAINS))?;
+fn fixtures() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures")
+}
+
+/// All stored chains have the same ports, so only the holder of this lock runs one.
+fn lock_ports() -> Result<File> {
+    let lock = File::open(fixtures())?;
+    lock.lock()?;
+    Ok(lock)
+}
+
+pub(crate) fn unpack(release: Release, to: &Path) -> Result<()> {
+    let archive = File::open(fixtures().join(format!("chain-{}.tar.zst", release.commit())))?;
     let mut tar =
         Command::new("tar").arg("-C").arg(to).args(["-xf", "-"]).stdin(Stdio::piped()).spawn()?;
     let mut input = tar.stdin.take().wrap_err("no input")?;
@@ -63,10 +94,23 @@ async fn grows(node: &Rpc, above: u64) -> Result<()> {
     Ok(())
 }
 
+/// Waits until a block above the newest one of the released version is posted.
+async fn posts(node: &Rpc, above: u64) -> Result<()> {
+    wait_until("new batches are accepted", Duration::from_secs(180), async || {
+        let safe: Value = node.call("eth_getBlockByNumber", json!(["safe", false])).await?;
+        let height = safe["number"]
+            .as_str()
+            .and_then(|number| u64::from_str_radix(number.trim_start_matches("0x"), 16).ok());
+        Ok(height.filter(|height| *height > above))
+    })
+    .await?;
+    Ok(())
+}
+
 #[tokio::test]
 async fn a_chain_of_the_first_release_opens_and_goes_on_in_both_kinds_of_modes() -> Result<()> {
-    let dir = tempfile::tempdir()?;
-    unpack(dir.path())?;
+    let (_ports, dir) = (lock_ports()?, tempfile::tempdir()?);
+    unpack(Release::V0_1, dir.path())?;
 
     let args: Vec<&str> = CONTRACT.split(' ').collect();
     let network = Devnet::start(&dir.path().join("contract"), &args).await?;
@@ -91,15 +135,7 @@ async fn a_chain_of_the_first_release_opens_and_goes_on_in_both_kinds_of_modes()
         grows(&node, 72).await?;
     }
     let node = network.nodes()?.remove(0);
-    // What is posted now is above the newest block that the released version had.
-    wait_until("new batches are accepted", Duration::from_secs(180), async || {
-        let safe: Value = node.call("eth_getBlockByNumber", json!(["safe", false])).await?;
-        let height = safe["number"]
-            .as_str()
-            .and_then(|number| u64::from_str_radix(number.trim_start_matches("0x"), 16).ok());
-        Ok(height.filter(|height| *height > 72))
-    })
-    .await?;
+    posts(&node, 72).await?;
     network.stop().await?;
 
     let args: Vec<&str> = RAFT.split(' ').collect();
@@ -117,5 +153,102 @@ async fn a_chain_of_the_first_release_opens_and_goes_on_in_both_kinds_of_modes()
         ensure!(balance(&node, Address::with_last_byte(0xaa)).await? == U256::from(7));
         grows(&node, 38).await?;
     }
+    network.stop().await
+}
+
+/// Checks what both chains of v0.2.0 have in common, and that the snapshot in `dir` imports.
+async fn check_v0_2(
+    network: &Devnet,
+    dir: &Path,
+    blocks: &[(u64, &str)],
+    transaction: &str,
+) -> Result<()> {
+    let ledger = address!("0xe7f1725e7734ce288f8367e1bb143e90bb3f0512");
+    let delegated = address!("0x70997970C51812dc3A010C7d01b50e0d17dc79C8");
+    let config = fs::read_to_string(dir.join("node-1/node.toml"))?;
+    fs::write(dir.join("node-1/empty.toml"), config.replace(r#""data""#, r#""imported""#))?;
+    let import =
+        ["snapshot", "import", "--json", "--config", "node-1/empty.toml", "chain.snapshot"];
+    let imported = json_in(&run_program(&cli_binary()?, &import, dir).await?)?;
+    let height = imported["height"].as_u64().wrap_err("no height")?;
+    let last = (height, imported["execution_hash"].as_str().wrap_err("no hash")?);
+    for node in network.nodes()? {
+        same_blocks(&node, &[blocks, &[last]].concat()).await?;
+        ensure!(balance(&node, Address::with_last_byte(0xbb)).await? == U256::from(5));
+        let slot: U256 = node.call("eth_getStorageAt", json!([ledger, "0x0", "latest"])).await?;
+        ensure!(slot == U256::from(7), "{slot}");
+        let code: Bytes = node.call("eth_getCode", json!([delegated, "latest"])).await?;
+        ensure!(code.starts_with(&[0xef, 0x01, 0x00]), "no delegation: {code}");
+        let receipt: Value = node.call("eth_getTransactionReceipt", json!([transaction])).await?;
+        ensure!(receipt["status"] == "0x1", "{receipt}");
+    }
+    Ok(())
+}
+
+/// Makes three blocks with transfers, because an idle chain makes one in ten seconds. Returns the height before.
+async fn grows_under_load(network: &Devnet) -> Result<u64> {
+    let nodes = network.nodes()?;
+    let before = nodes[0].height().await?;
+    let wallet = account_key(0)?;
+    let provider = ProviderBuilder::new().wallet(wallet).connect_http(nodes[0].url().parse()?);
+    for _ in 0..3 {
+        let transfer = TransactionRequest::default().to(Address::ZERO).value(U256::ONE);
+        ensure!(provider.send_transaction(transfer).await?.get_receipt().await?.status());
+    }
+    for node in &nodes {
+        grows(node, before).await?;
+    }
+    Ok(before)
+}
+
+/// Withdrawal 0 stays claimed, and withdrawal 1 is claimed now.
+async fn claims_the_open_withdrawal(network: &Devnet, dir: &Path) -> Result<()> {
+    let key = ande_node::parse_validator_key(BANK_KEY, dir)?;
+    ande_node::write_validator_key(&dir.join("bank.key"), &key)?;
+    let l1 = network.manifest["l1_rpc"].as_str().wrap_err("no L1")?;
+    let node = network.nodes()?.remove(0);
+    let bridge = async |words: &[&str]| {
+        let words =
+            [&["bridge"], words, &["--json", "--node", node.url(), "--l1-rpc", l1]].concat();
+        json_in(&run_program(&cli_binary()?, &words, dir).await?)
+    };
+    let is_claimed = async |number: &str| {
+        eyre::Ok(bridge(&["status", "--withdrawal", number]).await?["state"] == "claimed")
+    };
+    ensure!(is_claimed("0").await? && !is_claimed("1").await?);
+    bridge(&["claim", "1", "--wait", "--key", "bank.key"]).await?;
+    ensure!(is_claimed("1").await?);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_chain_of_v0_2_opens_imports_pays_its_withdrawal_and_goes_on() -> Result<()> {
+    let (_ports, stored) = (lock_ports()?, tempfile::tempdir()?);
+    unpack(Release::V0_2, stored.path())?;
+
+    let (dir, args) = (stored.path().join("contract"), Vec::from_iter(CONTRACT_V0_2.split(' ')));
+    let network = Devnet::start(&dir, &args).await?;
+    let blocks = [
+        (1, "0x63f6da5a804ad19dbe1774ab72b630fcb5c4f8c6471f6007afdb59cb2e42e432"),
+        (10, "0x3efdbd5bb29102861d6f667560dc9d5edc861f6be03d4a910d88e11f186dcc47"),
+        (20, "0x7f5a6cab92d664d3680dfd8af36c0c5e1c5c7e66f7fdd1c1c0c5dcfa7c2d3695"),
+    ];
+    let transaction = "0x78af9f4efd45171b1b810c46f11bf5322b7708a625c39a5672c384378956f1c4";
+    check_v0_2(&network, &dir, &blocks, transaction).await?;
+    let before = grows_under_load(&network).await?;
+    claims_the_open_withdrawal(&network, &dir).await?;
+    posts(&network.nodes()?[0], before).await?;
+    network.stop().await?;
+
+    let (dir, args) = (stored.path().join("raft"), Vec::from_iter(RAFT.split(' ')));
+    let network = Devnet::start(&dir, &args).await?;
+    let blocks = [
+        (1, "0xd0753c56f08ea59a9b0d0df94f05ebc0c1ae21d077333e6e431816d2f16c70ba"),
+        (2, "0xe4cc8e7017858a1876d033a1b2ee35bebd48ef38bcb8d8ef87d26fad2384755a"),
+        (5, "0xa670b7a9aa48ffe1bc9841f5fc36a863617cbee6fe5f938aac4a14fe73b139be"),
+    ];
+    let transaction = "0x8c6a8fda267b8214f18fea5eaed16ad3ec4233f9f0231ec94c7b6e702c390f3c";
+    check_v0_2(&network, &dir, &blocks, transaction).await?;
+    grows_under_load(&network).await?;
     network.stop().await
 }

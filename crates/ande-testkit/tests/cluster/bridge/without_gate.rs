@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use super::{OUTSIDE, gate, history::queue_as_stranger, random};
 use crate::{
     devnet::BUSY,
+    released::Release,
     upgrade::{released_cluster, released_node},
 };
 
@@ -35,7 +36,7 @@ async fn no_block_changes_by_a_bit() -> Result<()> {
     let mut random = random()?;
     let mut steps = [Message, Withdrawal, Courier, Kill, Reorganisation].repeat(2);
     steps.shuffle(&mut random);
-    released_cluster()
+    released_cluster(Release::V0_1)
         .await?
         .observed(async |cluster| {
             restart_mixed(cluster).await?;
