@@ -6,6 +6,7 @@ mod coverage;
 mod devnet;
 mod dist;
 mod floors;
+mod fuzz;
 mod generate;
 mod links;
 mod mutants;
@@ -15,6 +16,7 @@ mod rules;
 mod setup;
 mod steps;
 mod testnet;
+mod twins;
 mod unit;
 mod upgrade;
 
@@ -55,6 +57,10 @@ enum Task {
     Ci,
     /// Build the released node, and replace it by this one in a cluster under load.
     Upgrade,
+    /// Fuzz the decoders with libFuzzer; needs a C++ compiler.
+    Fuzz(fuzz::Options),
+    /// Run clusters in which two nodes share a validator key, under seeded partitions and restarts.
+    Twins(twins::Options),
     /// Break the contracts in known places; the tests must notice each.
     Mutants {
         /// What to break.
@@ -123,6 +129,8 @@ fn main() -> ExitCode {
         Task::CheckMonitoring { prometheus } => generate::build()
             .and_then(|()| step("panels and rules", &mut generate::command(&["live", &prometheus])))
             .map(|()| ExitCode::SUCCESS),
+        Task::Fuzz(options) => fuzz::run(&options).map(|()| ExitCode::SUCCESS),
+        Task::Twins(options) => twins::run(&options).map(|()| ExitCode::SUCCESS),
         Task::Dist(options) => dist::run(&options).map(|()| ExitCode::SUCCESS),
         Task::Gen { check } => generated(check).map(|()| ExitCode::SUCCESS),
     };

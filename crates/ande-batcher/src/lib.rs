@@ -24,6 +24,8 @@ mod data_layer;
 mod equivocation;
 mod error;
 mod follower;
+#[cfg(feature = "fuzzing")]
+pub mod fuzzing;
 mod history;
 mod keeper;
 mod ledger;

@@ -23,6 +23,8 @@ pub use engine_api::{
     JwtSecret, MIN_CLIENT_BLOCK_TIME, PayloadSource, check_client_block_time,
 };
 pub use error::{ExecutionError, PayloadError};
+#[cfg(feature = "fuzzing")]
+pub use evm::fuzzing;
 pub use evm::{
     BlockReceipts, BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS, CallError, CallRequest,
     EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, ExecutedReceipt, GATE, GenesisError,

@@ -48,6 +48,8 @@ pub use eras::EraStart;
 pub use error::StoreError;
 pub use fjall_store::FjallStore;
 pub use forced::ForcedStart;
+#[cfg(feature = "fuzzing")]
+pub use guard::fuzzing;
 pub use guard::{GUARDED_BATCHES, GuardError, GuardedSigner, HighWater, check_guard};
 pub use identity::ChainIdentity;
 pub use journal::{MAX_JOURNAL_BYTES, MAX_JOURNAL_GROUP_BYTES};

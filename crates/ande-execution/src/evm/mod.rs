@@ -17,6 +17,8 @@ mod error;
 mod estimate;
 mod forced;
 mod forks;
+#[cfg(feature = "fuzzing")]
+pub mod fuzzing;
 mod gate;
 mod genesis;
 mod genesis_file;

@@ -8,6 +8,8 @@ mod export;
 mod export_state;
 mod fetch;
 mod format;
+#[cfg(feature = "fuzzing")]
+pub mod fuzzing;
 mod import;
 mod links;
 mod new_file;

@@ -25,9 +25,9 @@ use crate::sync_parent;
 pub(crate) const VERSION: u16 = 1;
 
 const MAGIC: &[u8; 8] = b"ANDEGRD\n";
-const BLOCK: usize = 512;
+pub(super) const BLOCK: usize = 512;
 const SUM: usize = 32;
-const CONTENT: usize = BLOCK - SUM;
+pub(super) const CONTENT: usize = BLOCK - SUM;
 /// Blocks after the first: 2 MiB, an hour of votes at two seconds a block.
 const CAPACITY: usize = 4095;
 const FILE_BYTES: usize = BLOCK * (1 + CAPACITY);
@@ -92,31 +92,10 @@ impl GuardFile {
         owner: Owner,
         mut file: File,
     ) -> Result<(Self, Vec<Record>, bool), GuardError> {
-        let damaged = |reason: String| GuardError::Damaged { path: path.to_owned(), reason };
         check_metadata(path, &file.metadata().map_err(io_error("inspect", path))?)?;
         let mut bytes = Vec::with_capacity(FILE_BYTES);
         file.read_to_end(&mut bytes).map_err(io_error("read", path))?;
-        let (blocks, _) = bytes.as_chunks::<BLOCK>();
-        let Some((first, records)) = blocks.split_first() else {
-            return Err(damaged("it is empty".into()));
-        };
-        check_owner(path, first, owner)?;
-        let mut sum = sum_of(first);
-        let mut parsed = Vec::new();
-        let mut ended = false;
-        for (index, block) in (1usize..).zip(records) {
-            if block.iter().all(|byte| *byte == 0) {
-                ended = true;
-                continue;
-            }
-            if ended {
-                return Err(damaged(format!("record {index} follows unused space")));
-            }
-            let record = read_block(sum, block)
-                .map_err(|reason| damaged(format!("record {index}: {reason}")))?;
-            sum = sum_of(block);
-            parsed.push(record);
-        }
+        let (parsed, sum) = parse(path, owner, &bytes)?;
         // An earlier process may have ended between a write and its sync, or just have given the file its name.
         file.sync_data().and_then(|()| sync_parent(path)).map_err(io_error("write", path))?;
         let next = 1 + parsed.len();
@@ -168,6 +147,37 @@ impl GuardFile {
         }
         Ok(())
     }
+}
+
+/// The records in the bytes of a guard file, and the checksum of its last used block.
+pub(super) fn parse(
+    path: &Path,
+    owner: Owner,
+    bytes: &[u8],
+) -> Result<(Vec<Record>, B256), GuardError> {
+    let damaged = |reason: String| GuardError::Damaged { path: path.to_owned(), reason };
+    let (blocks, _) = bytes.as_chunks::<BLOCK>();
+    let Some((first, records)) = blocks.split_first() else {
+        return Err(damaged("it is empty".into()));
+    };
+    check_owner(path, first, owner)?;
+    let mut sum = sum_of(first);
+    let mut parsed = Vec::new();
+    let mut ended = false;
+    for (index, block) in (1usize..).zip(records) {
+        if block.iter().all(|byte| *byte == 0) {
+            ended = true;
+            continue;
+        }
+        if ended {
+            return Err(damaged(format!("record {index} follows unused space")));
+        }
+        let record = read_block(sum, block)
+            .map_err(|reason| damaged(format!("record {index}: {reason}")))?;
+        sum = sum_of(block);
+        parsed.push(record);
+    }
+    Ok((parsed, sum))
 }
 
 /// What can be said of a guard without opening it, also beside the node that holds it.
@@ -252,7 +262,7 @@ fn write_whole(path: &Path, owner: Owner, records: &[Record]) -> io::Result<(Fil
     Ok((file, sum))
 }
 
-fn owner_block(owner: Owner) -> [u8; BLOCK] {
+pub(super) fn owner_block(owner: Owner) -> [u8; BLOCK] {
     let mut content = MAGIC.to_vec();
     content.extend_from_slice(&VERSION.to_be_bytes());
     content.extend_from_slice(owner.key.as_slice());
@@ -302,7 +312,7 @@ fn check_owner(path: &Path, block: &[u8; BLOCK], owner: Owner) -> Result<(), Gua
     Ok(())
 }
 
-fn write_block(previous: B256, record: &Record) -> io::Result<[u8; BLOCK]> {
+pub(super) fn write_block(previous: B256, record: &Record) -> io::Result<[u8; BLOCK]> {
     let payload = alloy_rlp::encode(record);
     let length = u16::try_from(payload.len())
         .ok()
@@ -329,7 +339,7 @@ fn read_block(previous: B256, block: &[u8; BLOCK]) -> Result<Record, String> {
     }
 }
 
-fn finish_block(previous: B256, content: &[u8]) -> [u8; BLOCK] {
+pub(super) fn finish_block(previous: B256, content: &[u8]) -> [u8; BLOCK] {
     let mut block = [0u8; BLOCK];
     block[..content.len()].copy_from_slice(content);
     let sum = checksum(previous, &block[..CONTENT]);
@@ -341,7 +351,7 @@ fn checksum(previous: B256, content: &[u8]) -> B256 {
     keccak256([previous.as_slice(), content].concat())
 }
 
-fn sum_of(block: &[u8; BLOCK]) -> B256 {
+pub(super) fn sum_of(block: &[u8; BLOCK]) -> B256 {
     B256::from_slice(&block[CONTENT..])
 }
 

@@ -2,6 +2,8 @@
 
 mod error;
 mod file;
+#[cfg(feature = "fuzzing")]
+pub mod fuzzing;
 mod rules;
 mod signer;
 
