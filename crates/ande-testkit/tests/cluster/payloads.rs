@@ -154,6 +154,23 @@ async fn refuses(leader: &Adapter, next: u64) -> Result<()> {
     Ok(())
 }
 
+/// Idle connections lock nobody out, and the token's holder keeps its own.
+async fn serves_beside_idle_connections(guarded: &Adapter) -> Result<()> {
+    let address = guarded.url.trim_start_matches("http://");
+    let mut idle = Vec::new();
+    for _ in 0..300 {
+        idle.push(TcpStream::connect(address).await?);
+    }
+    for (token, is_kept) in [("other", false), ("secret", true)] {
+        let http = reqwest::Client::builder().no_proxy().build()?;
+        let response =
+            http.get(format!("{}/leader", guarded.url)).bearer_auth(token).send().await?;
+        ensure!(response.status() == 200, "{response:?}");
+        ensure!(response.headers().contains_key("connection") != is_kept, "{response:?}");
+    }
+    Ok(())
+}
+
 /// An adapter that takes payloads only from those who have its token.
 async fn asks_for_the_token(guarded: &Adapter) -> Result<()> {
     for (token, expected) in [("", 401), ("other", 401), ("secret", 422)] {
@@ -218,6 +235,7 @@ async fn payloads_of_an_external_sequencer_outlive_the_leader() -> Result<()> {
             write_secret(&token, "secret\n")?;
             let mut guarded = Adapter::start(cluster, first, &key, Some(&token)).await?;
             asks_for_the_token(&guarded).await?;
+            serves_beside_idle_connections(&guarded).await?;
             let end = guarded.process.stop(LIMIT).await?;
             ensure!(end.success(), "SIGTERM gave {end}");
 
