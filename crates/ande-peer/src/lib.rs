@@ -8,6 +8,7 @@
 //! answer is bound to the request, its status and its body. Requests are judged from their headers
 //! before a byte of the body is read: allowed sender, clock, signature, nonce, limits.
 
+mod body_budget;
 mod body_hash;
 mod client;
 mod endpoint_policy;

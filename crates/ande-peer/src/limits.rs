@@ -11,7 +11,7 @@ pub struct PeerLimits {
     pub burst: u32,
     /// Requests of one peer being answered at the same time.
     pub in_flight_per_peer: usize,
-    /// Bodies of all peers in memory at the same time, in bytes. At least one body must fit.
+    /// Bytes of the pool for bodies that all peers share, beside a small reserve for each peer. At least one body must fit.
     pub body_bytes: usize,
     /// Time for a body to arrive.
     pub body_timeout: Duration,

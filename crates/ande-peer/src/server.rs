@@ -4,7 +4,7 @@ use std::{
     collections::{HashMap, HashSet},
     future::Future,
     sync::Arc,
-    time::{Duration, Instant},
+    time::Instant,
 };
 
 use alloy_primitives::{B256, Bytes};
@@ -26,6 +26,7 @@ use crate::{
     HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
     PATH_SHARE, PATH_TRANSACTIONS, PeerLimits, PeerRefusal, RequestHead, TransactionList,
     answer_message,
+    body_budget::BodyBudget,
     body_hash::is_hash_of,
     content_digest, hello_digest,
     replay::{Fresh, ReplayCache},
@@ -35,8 +36,6 @@ use crate::{
 /// Nodes whose requests are served: the members of the validator sets in use. Updated while running.
 pub type AllowedPeers = watch::Receiver<Arc<HashSet<NodeId>>>;
 
-/// Permits of the body budget count kibibytes.
-const BODY_UNIT: usize = 1 << 10;
 /// Above every share with its proof: they wait for the engine outside the budget of bodies.
 const MAX_SHARE_MESSAGE_BYTES: usize = 160 << 10;
 /// States kept of peers before those that are no longer allowed are dropped.
@@ -98,7 +97,7 @@ pub fn router(auth: PeerAuth, handler: Arc<dyn PeerHandler>) -> Router {
         me: auth.key.id(),
         started: Start { ms: now_ms(), at: Instant::now() },
         peers: Mutex::default(),
-        bodies: Arc::new(Semaphore::new(limits.body_bytes.div_ceil(BODY_UNIT))),
+        bodies: Arc::new(Semaphore::new(limits.body_bytes)),
         hellos: Mutex::new(TokenBucket::new(
             limits.hellos_per_second,
             limits.hellos_per_second,
@@ -145,6 +144,7 @@ struct PeerState {
     replay: ReplayCache,
     bucket: TokenBucket,
     in_flight: Arc<Semaphore>,
+    bodies: BodyBudget,
 }
 
 /// An authentic request. The permits are held until the answer is made.
@@ -152,7 +152,7 @@ struct Accepted {
     from: NodeId,
     digest: B256,
     body: bytes::Bytes,
-    permits: [OwnedSemaphorePermit; 2],
+    permits: Vec<OwnedSemaphorePermit>,
 }
 
 /// A request that is turned away before its sender is believed; answered without a signature.
@@ -303,9 +303,12 @@ impl Server {
         if sender.verify(&head.message(), &signature).is_err() {
             return Err(TurnedAway(401, "the signature does not fit this request and this node"));
         }
-        let slot = self.admit(sender, nonce, time_ms, now)?;
+        let (slot, bodies) = self.admit(sender, nonce, time_ms, now)?;
+        let full = TurnedAway(503, "too many large requests at the same time");
+        let mut permits = bodies.acquire(length).await.ok_or(full)?;
+        permits.push(slot);
         let body = self.read_body(body, length, B256::from(content)).await?;
-        Ok(Accepted { from: sender, digest: head.digest(), body: body.0, permits: [slot, body.1] })
+        Ok(Accepted { from: sender, digest: head.digest(), body, permits })
     }
 
     /// Rate, replay and concurrency of an authentic request.
@@ -315,7 +318,7 @@ impl Server {
         nonce: [u8; 16],
         time_ms: u64,
         now: u64,
-    ) -> Result<OwnedSemaphorePermit, TurnedAway> {
+    ) -> Result<(OwnedSemaphorePermit, BodyBudget), TurnedAway> {
         let limits = &self.auth.limits;
         let mut peers = self.peers.lock();
         if peers.len() > STATES_BEFORE_CLEANING {
@@ -326,6 +329,7 @@ impl Server {
             replay: ReplayCache::default(),
             bucket: TokenBucket::new(limits.requests_per_second, limits.burst, Instant::now()),
             in_flight: Arc::new(Semaphore::new(limits.in_flight_per_peer)),
+            bodies: BodyBudget::new(self.bodies.clone()),
         });
         // Whoever has seen a request can send it again: that must not cost its signer anything.
         if !state.replay.knows(&nonce) && !state.bucket.take(Instant::now()) {
@@ -340,6 +344,7 @@ impl Server {
             .in_flight
             .clone()
             .try_acquire_owned()
+            .map(|slot| (slot, state.bodies.clone()))
             .map_err(|_| TurnedAway(429, "too many requests at the same time"))
     }
 
@@ -348,17 +353,7 @@ impl Server {
         body: Body,
         length: usize,
         content: B256,
-    ) -> Result<(bytes::Bytes, OwnedSemaphorePermit), TurnedAway> {
-        // At most 8 Ki units, so the conversion cannot fail.
-        let units = u32::try_from(length.div_ceil(BODY_UNIT)).unwrap_or(u32::MAX);
-        let permit = tokio::time::timeout(
-            Duration::from_secs(2),
-            self.bodies.clone().acquire_many_owned(units),
-        )
-        .await
-        .ok()
-        .and_then(Result::ok)
-        .ok_or(TurnedAway(503, "too many large requests at the same time"))?;
+    ) -> Result<bytes::Bytes, TurnedAway> {
         let body =
             tokio::time::timeout(self.auth.limits.body_timeout, axum::body::to_bytes(body, length))
                 .await
@@ -367,7 +362,7 @@ impl Server {
         if !is_hash_of(content, &body) {
             return Err(TurnedAway(401, "the body is not the signed one"));
         }
-        Ok((body, permit))
+        Ok(body)
     }
 
     fn signed(&self, request: B256, (status, body): Answer) -> Response<Body> {
