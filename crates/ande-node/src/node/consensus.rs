@@ -158,7 +158,7 @@ fn forks_heard(node: &Node, chain: &ChainServices) -> impl Future<Output = ()> +
 /// Without `configured` sources it asks the validators.
 fn follow_engine(node: &Node, configured: Vec<Url>) -> Result<FollowEngine, NodeError> {
     let sources = Sources::new(configured, node.directory.targets(), node.config.domain())?;
-    Ok(FollowEngine::new(sources))
+    Ok(FollowEngine::new(sources.with_policy(node.peer_client.policy())?))
 }
 
 fn bft_config(node: &Node) -> BftConfig {
@@ -169,6 +169,7 @@ fn bft_config(node: &Node) -> BftConfig {
         vote_timeout: config.timeouts.vote,
         vote_delta: config.timeouts.vote / 2,
         transfer: node.transfer.clone(),
+        metrics: node.metrics.clone(),
         ..BftConfig::new(
             config.data_dir.join(ENGINE_DIR),
             config.p2p.listen,
