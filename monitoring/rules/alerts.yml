@@ -480,6 +480,26 @@ groups:
           summary: "No root was recorded for three hours, and withdrawals wait for one"
           description: "Their delay has not begun: batches are not accepted, the bridge is paused, or no validator can pay for `record`."
           runbook: docs/runbooks/AndeWithdrawalsWait.md
+  - name: ande-security
+    rules:
+      - alert: AndeCryptoMismatch
+        expr: "ande_crypto_mismatches_total > 0"
+        for: 0s
+        labels:
+          severity: page
+        annotations:
+          summary: "The optimized cryptography of {{ $labels.instance }} gave a wrong result"
+          description: "A known-answer test failed, or a reference library disagreed with the node's own code for signature recovery, Keccak or KZG proofs. The node has switched to the reference libraries until it restarts. The cause is a bug or a faulty CPU. Signers are only sampled, so the node may have accepted wrong ones before it noticed."
+          runbook: docs/runbooks/AndeCryptoMismatch.md
+      - alert: AndePeerBanned
+        expr: "increase(ande_p2p_bans_total[15m]) > 0"
+        for: 0s
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $labels.instance }} disconnected a misbehaving consensus peer"
+          description: "A peer sent invalid consensus messages or flooded the node, and the node disconnected it. The peer is broken, misconfigured or hostile. If the peer is a validator, the chain may miss its votes and proposals."
+          runbook: docs/runbooks/AndePeerBanned.md
   - name: ande-edge
     rules:
       - alert: AndeRpcErrors

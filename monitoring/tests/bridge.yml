@@ -55,6 +55,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x5'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x5'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x5'}
@@ -160,6 +164,7 @@ tests:
       - {eval_time: 1m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbErrors, exp_alerts: []}
@@ -227,6 +232,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -333,6 +342,7 @@ tests:
       - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}

@@ -55,6 +55,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -169,6 +173,7 @@ tests:
       - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
@@ -234,6 +239,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -352,6 +361,7 @@ tests:
       - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
@@ -417,6 +427,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -531,6 +545,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -596,6 +611,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -707,6 +726,7 @@ tests:
       - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
@@ -773,6 +793,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -879,6 +903,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
@@ -943,6 +968,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1049,6 +1078,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
@@ -1114,6 +1144,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1228,6 +1262,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1296,6 +1331,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1402,6 +1441,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - eval_time: 10m
@@ -1464,6 +1504,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -1571,6 +1615,7 @@ tests:
       - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1636,6 +1681,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1744,6 +1793,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
@@ -1809,6 +1859,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -1915,6 +1969,7 @@ tests:
       - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}

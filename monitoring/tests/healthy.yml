@@ -91,6 +91,10 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -183,6 +187,10 @@ tests:
       - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x261'}
       - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x261'}
       - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x261'}
+      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x261'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x261'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x261'}
@@ -323,6 +331,8 @@ tests:
       - {eval_time: 5m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndePeerBanned, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeRpcErrors, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeRpcSlow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndePoolNearlyFull, exp_alerts: []}
@@ -385,6 +395,8 @@ tests:
       - {eval_time: 30m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeCryptoMismatch, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndePeerBanned, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeRpcErrors, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeRpcSlow, exp_alerts: []}
       - {eval_time: 30m, alertname: AndePoolNearlyFull, exp_alerts: []}
@@ -447,6 +459,8 @@ tests:
       - {eval_time: 65m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeCryptoMismatch, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndePeerBanned, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeRpcErrors, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeRpcSlow, exp_alerts: []}
       - {eval_time: 65m, alertname: AndePoolNearlyFull, exp_alerts: []}

@@ -1,0 +1,361 @@
+# Written by `cargo xtask gen` from crates/ande-monitoring. Do not edit.
+rule_files:
+  - ../rules/recording.yml
+  - ../rules/alerts.yml
+evaluation_interval: 15s
+tests:
+  - name: AndeCryptoMismatch
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x5'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x5'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x5'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x5'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x5'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x5'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x5'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x5'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x5'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x5'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x5'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x5'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x5'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x5'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x5'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x5'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x5'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x5'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x5'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x5'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '1x40'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x5'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x5'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x5'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x5'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x5'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x5'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x5'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x5'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x5'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x5'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x5'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x5'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x5'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x5'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x5'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x5'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x5'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x5'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x5'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x5'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x5'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x5'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x5'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x5'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x5'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x5'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x5'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x5'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x5'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x5'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x5'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x5'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x5'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x5'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x5'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x5'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x5'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x5'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x5'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x5'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x5'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x5'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x5'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x5'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x5'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x5'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x5'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x5'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x5'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x5'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x5'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x5'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x5'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x5'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x5'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x5'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x5'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x5'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x5'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x5'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x5'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x5'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeSafetyFailure, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeEpochNotFrozen, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeLbDown, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeLbNoServer, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeLbErrors, exp_alerts: []}
+      - eval_time: 1m
+        alertname: AndeCryptoMismatch
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              job: "sequencer"
+              instance: "node-2"
+            exp_annotations:
+              summary: "The optimized cryptography of node-2 gave a wrong result"
+              description: "A known-answer test failed, or a reference library disagreed with the node's own code for signature recovery, Keccak or KZG proofs. The node has switched to the reference libraries until it restarts. The cause is a bug or a faulty CPU. Signers are only sampled, so the node may have accepted wrong ones before it noticed."
+              runbook: docs/runbooks/AndeCryptoMismatch.md
+  - name: AndePeerBanned
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x21'}
+      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-2"}', values: '0x10 1x40'}
+      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x21'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x21'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x21'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x21'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x21'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x21'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}
+      - eval_time: 5m
+        alertname: AndePeerBanned
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-2"
+            exp_annotations:
+              summary: "node-2 disconnected a misbehaving consensus peer"
+              description: "A peer sent invalid consensus messages or flooded the node, and the node disconnected it. The peer is broken, misconfigured or hostile. If the peer is a validator, the chain may miss its votes and proposals."
+              runbook: docs/runbooks/AndePeerBanned.md
