@@ -93,6 +93,9 @@ async fn a_flooding_peer_is_banned_and_the_chain_goes_on() -> Result<()> {
 
             cluster.say(&format!("no flood: {}", measure(cluster).await?));
             flood_as(cluster, outsider).await?;
+            // A peer names its gossip topics only on its first connection, so the flooder cannot run beside the real node.
+            cluster.stop(FLOODING_MEMBER).await?;
+            cluster.say(&format!("no flood, one validator down: {}", measure(cluster).await?));
             flood_as(cluster, FLOODING_MEMBER).await?;
             load.finish().await?.all_taken()?;
             Ok(())
