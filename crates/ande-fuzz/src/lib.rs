@@ -19,7 +19,7 @@ use ande_consensus_bft::fuzzing as consensus;
 /// A decoder to fuzz.
 #[derive(Clone, Copy, Debug)]
 pub struct Target {
-    /// Its name on the command line and in `corpus/`.
+    /// The target's name on the command line and in `corpus/`.
     pub name: &'static str,
     /// Runs one input. Returns whether the decoder accepted it.
     pub run: fn(&[u8]) -> bool,

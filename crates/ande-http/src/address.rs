@@ -1,4 +1,4 @@
-//! What each client address holds. An IPv6 /64 counts as one address, because a single host usually has all of it.
+//! The resources that each client address holds. An IPv6 /64 counts as one address, because a single host usually has all of it.
 
 use std::{
     collections::HashMap,

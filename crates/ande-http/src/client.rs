@@ -27,7 +27,7 @@ use crate::{
     slots::{Identity, Slot},
 };
 
-/// What a connection shares with its requests.
+/// The state that a connection shares with its requests.
 #[derive(Debug)]
 pub(crate) struct Link {
     pub(crate) capacity: Arc<Capacity>,
@@ -79,7 +79,7 @@ impl WebSocket {
     }
 }
 
-/// Who sent a request. Every request has it among its extensions.
+/// The sender of a request. Every request carries one in its extensions.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) link: Arc<Link>,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use ande_telemetry::RejectionLabels;
 use ipnet::IpNet;
 
-/// What the clients of a server may hold.
+/// Limits on the resources that the clients of a server may hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
     /// Client connections of all listeners. See [`Client::exceeded_limit`](crate::Client::exceeded_limit) for further ones.

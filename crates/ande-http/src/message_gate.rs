@@ -54,7 +54,7 @@ impl Header {
     }
 }
 
-/// What the gate needs next.
+/// The input that the gate needs next.
 enum Need {
     Nothing,
     Bytes,

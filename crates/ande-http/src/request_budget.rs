@@ -20,7 +20,7 @@ pub(crate) const ALLOWANCE: usize = 16 << 10;
 /// Timeout for an upload while its bytes are needed for others.
 pub(crate) const UPLOAD_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What the request bytes of a client are charged to.
+/// The budgets that the request bytes of a client are charged to.
 #[derive(Clone, Debug)]
 pub(crate) struct Account {
     pub(crate) capacity: Arc<Capacity>,

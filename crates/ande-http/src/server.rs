@@ -61,7 +61,7 @@ impl Answer for Router {
 pub struct Server<A> {
     /// Who answers.
     pub front: A,
-    /// What clients may hold.
+    /// Limits on the resources of clients.
     pub limits: Limits,
     /// Where unread responses count.
     pub budget: AnswerBudget,

@@ -21,7 +21,7 @@ const RESERVED_SLOTS: usize = 64;
 /// The last quarter of the client slots is only for addresses with fewer connections than this.
 const FEW_CONNECTIONS: usize = 16;
 
-/// Who a connection has authenticated as.
+/// The identity that a connection has authenticated with.
 pub(crate) type Identity = [u8; 32];
 
 /// The slots in use.

@@ -38,10 +38,10 @@ const KNOWN_COMMITMENT: Point = fixed_bytes!(
     "0x8e41b60073e8bd45fb7a4023e9b788e696c6f24aca315679f2b36946756a8d2e1260e96993cb888173b3e6cef1597d06"
 );
 
-/// What is sent along with a blob.
+/// The data that is sent along with a blob.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proved {
-    /// Its hash names the blob.
+    /// The hash of the commitment identifies the blob.
     pub commitment: Point,
     /// For [`verify`].
     pub proof: Point,

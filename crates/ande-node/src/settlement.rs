@@ -148,7 +148,7 @@ async fn verify(
     }
 }
 
-/// The checks once. Gives whether the settings fit the settlement chain as it is now. `has_data` says that the node has run
+/// Runs the checks once. Returns whether the settings match the current state of L1. `has_data` says that the node has run
 /// with these contracts before.
 ///
 /// # Errors

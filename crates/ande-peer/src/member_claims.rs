@@ -1,4 +1,4 @@
-//! What the members of a validator set claim about their chain, weighted by stake.
+//! The claims that the members of a validator set make about their chain, weighted by stake.
 //!
 //! A greeting proves nothing. A claim counts only when more stake makes it than may be Byzantine: a third of the set,
 //! or none where one operator's nodes decide by majority.

@@ -100,13 +100,13 @@ impl UnrecoveredTransaction {
         self.transaction.authorizations
     }
 
-    /// Its signature and what that is over.
+    /// The signature and the digest that it signs.
     #[must_use]
     pub fn signed(&self) -> Signed {
         Signed { digest: self.envelope.signature_hash(), signature: *self.envelope.signature() }
     }
 
-    /// What [`signed`](Self::signed) says of each, in less time.
+    /// The result of [`signed`](Self::signed) for each transaction, computed in one batch.
     #[must_use]
     pub fn all_signed(transactions: &[&Self]) -> Vec<Signed> {
         let mut all = Vec::with_capacity(transactions.len());

@@ -50,7 +50,7 @@ pub struct Store {
     pub(crate) role: Role,
 }
 
-/// Who reads through a handle. Each role has its own database connections, so none waits behind another.
+/// The kind of reader that uses a handle. Each role has its own database connections, so none waits behind another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
     Node,

@@ -64,7 +64,7 @@ enum Kind {
 }
 
 impl Kind {
-    /// What the signature of a message's envelope covers. Shares are handed over by HTTP, which signs their hash.
+    /// The bytes that the signature of a message's envelope covers. Shares are handed over by HTTP, which signs their hash.
     fn signed(self, bytes: &[u8]) -> Cow<'_, [u8]> {
         match self {
             Self::Handed => body_hash(bytes).to_vec().into(),

@@ -39,7 +39,7 @@ const PAUSE: Duration = Duration::from_millis(2);
 /// Votes that are published between two polls of the connections.
 const BATCH: usize = 32;
 
-/// Takes the last vote that it has heard, and publishes it for ever new block hashes as fast as it can. It stops when it
+/// Takes the last vote that it has heard, and republishes it with changing block hashes as fast as it can. It stops when it
 /// is dropped.
 #[derive(Debug)]
 pub struct Flooder {

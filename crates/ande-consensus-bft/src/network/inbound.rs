@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{backlog::Backlog, signing::LegacySigners};
 
-/// What the network needs to decide on the messages of peers.
+/// The inputs with which the network decides on the messages of peers.
 pub(super) struct Policy {
     pub admission: Box<dyn Admit>,
     pub progress: watch::Receiver<Option<Progress>>,

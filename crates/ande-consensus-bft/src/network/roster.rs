@@ -9,7 +9,7 @@ use libp2p::PeerId;
 /// Follows the node's name in its identify message. Versions up to v0.2.0 do not send it.
 const VERSION_SUFFIX: &str = ",wire=2";
 
-/// What a node gives as its name to its peers.
+/// The name that a node advertises to its peers.
 pub(crate) fn advertised_name(moniker: &str) -> String {
     format!("{moniker}{VERSION_SUFFIX}")
 }

@@ -75,7 +75,7 @@ impl Service {
             })
     }
 
-    /// So many say that they have decided this height that the others are no quorum.
+    /// Whether so much stake claims to have decided this height that the remaining stake is no quorum.
     pub(super) fn is_too_late_for(&self, height: Height) -> bool {
         self.state.current().is_some_and(|start| {
             let total = start.set.committee.total_weight();

@@ -29,7 +29,7 @@ pub(crate) trait SignedPart: Sync {
     fn signature(&self) -> &Signature;
 }
 
-/// What the signature of a part covers.
+/// The data that the signature of a part covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Format {
     /// The era and the message.

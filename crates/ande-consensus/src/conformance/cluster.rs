@@ -255,7 +255,7 @@ impl Cluster {
         self.nodes[index].member.node_key.id()
     }
 
-    /// What the engine of a node is made from.
+    /// The settings and keys from which a node's engine is built.
     #[must_use]
     pub fn member(&self, index: usize) -> &Member {
         &self.nodes[index].member

@@ -1,4 +1,4 @@
-//! What the tests of the SIMD code share: a model of IFMA, and signatures with chosen numbers.
+//! Shared helpers for the tests of the SIMD code: a model of IFMA, and signatures with chosen numbers.
 
 use core::arch::x86_64::{__m512i, __mmask8};
 

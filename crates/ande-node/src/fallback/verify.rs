@@ -40,7 +40,7 @@ pub enum FallbackFault {
          section, and make a new file with `ande cluster fallback`"
     )]
     Finalized {
-        /// Its first height.
+        /// The first height of the fallback.
         first: Height,
         /// The last finalized block.
         finalized: Height,

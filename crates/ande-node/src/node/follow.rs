@@ -1,4 +1,4 @@
-//! What a node without a seat has instead of gossip: it relays its clients' transactions to the members.
+//! A node without a seat does not gossip. It relays its clients' transactions to the members.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Who answers what, and on which threads.
+//! Assigns requests to routes and to threads.
 
 use std::{convert::Infallible, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! What clients can hold together, and what remains for validators.
+//! The resources that clients can hold together, and the capacity that remains for validators.
 
 use std::time::Duration;
 

@@ -47,7 +47,7 @@ const LISTEN_INTERVAL: Duration = Duration::from_secs(30);
 /// Interval at which the endpoint policy is evaluated again: DNS answers change.
 const POLICY_INTERVAL: Duration = Duration::from_secs(15);
 
-/// What this node needs of its peers.
+/// The facts that this node needs about its peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Role {
     Validator,
@@ -104,7 +104,7 @@ impl PeerDirectory {
         self.addresses.subscribe()
     }
 
-    /// What the peers last said of themselves, with or without a seat.
+    /// The latest hello of each peer, with or without a seat.
     #[must_use]
     pub fn book(&self) -> watch::Receiver<BTreeMap<NodeId, Hello>> {
         self.book.subscribe()
@@ -270,7 +270,7 @@ impl PeerDirectory {
         self.publish(roster, role);
     }
 
-    /// What a node says of itself; it is in the book on return.
+    /// Requests a node's hello, and stores it in the book.
     async fn greet(&self, target: &PeerTarget) -> Option<Hello> {
         let peer = target.node_id;
         let hello = self.client.hello(&target.url, peer).await;

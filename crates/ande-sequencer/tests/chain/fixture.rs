@@ -96,7 +96,7 @@ impl Wallet {
         TxEnvelope::from(tx.into_signed(signature)).encoded_2718().into()
     }
 
-    /// Its authorization for every chain, at nonce 0.
+    /// The account's authorization for every chain, at nonce 0.
     pub fn authorization(&self) -> SignedAuthorization {
         let it = Authorization { chain_id: U256::ZERO, address: Address::repeat_byte(3), nonce: 0 };
         let signature = self.0.sign_hash_sync(&it.signature_hash()).unwrap();

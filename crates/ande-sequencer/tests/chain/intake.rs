@@ -1,4 +1,4 @@
-//! What clients and peers can make a node compute, and that blocks do not wait for it.
+//! The work that clients and peers can cause is bounded, and blocks do not wait for it.
 
 use std::{
     sync::{Arc, Barrier, mpsc},

@@ -1,4 +1,4 @@
-//! What admission control accepts, holds and rejects.
+//! The messages that admission control accepts, holds and rejects.
 
 use std::{
     sync::Arc,

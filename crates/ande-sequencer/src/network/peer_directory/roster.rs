@@ -14,7 +14,7 @@ use tracing::debug;
 /// from L1 rather than from the local tip keeps former members out while a node syncs old blocks.
 const SETS_IN_USE: u64 = 3;
 
-/// What a registration says of a node.
+/// A node as its registration describes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Registration {
     pub(super) target: PeerTarget,
