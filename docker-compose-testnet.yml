@@ -4,7 +4,7 @@
 #   docker compose --env-file testnet/compose.env -f docker-compose-testnet.yml up --wait
 #   docker compose --env-file testnet/compose.env -f docker-compose-testnet.yml down -v
 #
-# docs/testnet.md explains it; deploy/README.md lists the variables. Ports are open
+# docs/tutorials/docker-testnet.md explains it; deploy/README.md lists the variables. Ports are open
 # on this machine only unless ANDE_BIND says otherwise: the keys of the settlement chain are public.
 # Four validators survive the loss of one; three would survive none.
 x-no-proxy: &no-proxy
@@ -29,7 +29,7 @@ x-common: &common
 
 x-node: &node
   <<: *common
-  image: ${ANDE_IMAGE:-ande:0.1.0}
+  image: ${ANDE_IMAGE:-ande:0.3.0}
   user: "${ANDE_UID:-10001}:${ANDE_GID:-10001}"
   mem_limit: ${ANDE_NODE_MEMORY:-2g}
   stop_grace_period: 30s
@@ -85,7 +85,7 @@ services:
   # Deploys the contracts and registers the validators, then ends. Does nothing when that is done.
   contracts:
     <<: *common
-    image: ${ANDE_IMAGE:-ande:0.1.0}
+    image: ${ANDE_IMAGE:-ande:0.3.0}
     user: "${ANDE_UID:-10001}:${ANDE_GID:-10001}"
     restart: "no"
     entrypoint: ["/usr/bin/ande", "init", "contracts", "--dir", "/testnet", "--l1-rpc", "http://settlement:8545"]

@@ -2,7 +2,7 @@
 # Installs the Debian package into an empty root, which gets nothing else but the files that the package
 # depends on, and runs a network of three nodes there.
 #
-#   deploy/try-package.sh target/dist/ande_0.1.0_amd64.deb
+#   deploy/try-package.sh target/dist/ande_0.3.0_amd64.deb
 #
 # Needs root and dpkg. Nothing of this machine's system is changed; the network is one of its own.
 set -euo pipefail
@@ -38,7 +38,7 @@ run /usr/bin/ande-node --version
 run /usr/bin/ande devnet --dir /tmp/devnet --mode raft --exit-after 20s --load 5 2>&1 | tee "$ANDE_TRY_DIR/devnet.log"
 # The command starts again what has ended, and only counts what was refused.
 if grep -q ' ended with ' "$ANDE_TRY_DIR/devnet.log" ||
-    ! grep -Eq 'load: [1-9][0-9]* acknowledged, 0 refused, 0 unanswered' "$ANDE_TRY_DIR/devnet.log"; then
+    ! grep -Eq 'load: [1-9][0-9]* acknowledged, 0 rejected, 0 without response' "$ANDE_TRY_DIR/devnet.log"; then
     echo "try-package: a node has ended, or did not take the load" >&2
     exit 1
 fi

@@ -112,7 +112,7 @@ docker rm -f neighbour >/dev/null
 # A validator registers with cast, on the settlement chain's published port of its container.
 settlement() { try exec -T settlement "$@"; }
 consensus=$(jq -r .consensus "$work/testnet/testnet.json")
-# Not `cast call`, which can make anvil hang: see docs/testnet.md.
+# Not `cast call`, which can make anvil hang: see docs/tutorials/docker-testnet.md.
 call() {
     local data answer
     data=$(settlement cast calldata "$@")

@@ -2,7 +2,7 @@
 # Installs the Debian package into a copy of this machine's system and starts the node there as a service:
 # systemd runs the shipped unit with everything that it forbids.
 #
-#   deploy/try-unit.sh target/dist/ande_0.1.0_amd64.deb
+#   deploy/try-unit.sh target/dist/ande_0.3.0_amd64.deb
 #
 # Needs root, and systemd-nspawn of Debian's systemd-container. Nothing of this machine's system is
 # changed; the copy has a network of its own.

@@ -1,6 +1,7 @@
 # Written by `cargo xtask gen` from crates/ande-monitoring. Do not edit.
-# The receivers are empty: alerts show in Alertmanager and nobody is told. Copy this file and add
-# webhook_configs, email_configs or others to `page`, `ticket` and `heartbeat`.
+# The receivers are empty, so Alertmanager shows alerts but sends nothing.
+# Copy this file and add webhook_configs, email_configs or others to `page`, `ticket`
+# and `heartbeat`.
 route:
   receiver: ticket
   group_by: [alertname]
@@ -21,7 +22,7 @@ receivers:
   - name: page
   - name: ticket
   - name: heartbeat
-# An alert says nothing new while one fires that explains it.
+# Suppress an alert while another alert that explains it fires.
 inhibit_rules:
   - source_matchers: ['alertname="AndeNodeDown"']
     target_matchers: ['alertname=~"AndeQuorumAtRisk|AndeLeaderChurn"']

@@ -1,5 +1,5 @@
-//! Tells the program which source revision it was built from; `ANDE_GIT_SHA` overrides it where
-//! there is no repository, as in an image build.
+//! Passes the commit to the crate, for `--version` and the `git_sha` label. The variable
+//! `ANDE_GIT_SHA` overrides it where there is no repository, as in an image build.
 
 use std::process::Command;
 

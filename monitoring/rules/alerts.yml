@@ -8,8 +8,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "Prometheus cannot read the node's metrics: the process is gone, frozen, or its ops port is not reachable. Each missing validator uses up fault tolerance; the others go on as long as more than two thirds of the weight is there."
+          summary: "{{ $labels.instance }} is down or unreachable"
+          description: "Prometheus cannot scrape the node. The process has exited or is frozen, or its ops port is unreachable. Each missing validator reduces fault tolerance. The chain continues while validators with more than two thirds of the voting weight are online."
           runbook: docs/runbooks/AndeNodeDown.md
       - alert: AndeExecutionClientDown
         expr: "ande:execution_client:down == 1"
@@ -17,8 +17,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} does not vote: its execution client gives no verdicts"
-          description: "The external execution client of this node is down, slow, or judges a block otherwise than the embedded EVM. The node follows the chain, and counts as a missing validator."
+          summary: "{{ $labels.instance }} is not voting because its execution client is not validating blocks"
+          description: "The node's external execution client is down or slow, or it disagrees with the embedded EVM about a block. The node still follows the chain but counts as a missing validator."
           runbook: docs/runbooks/AndeExecutionClientDown.md
       - alert: AndeNoNodes
         expr: "absent(up{job=\"sequencer\"})"
@@ -26,8 +26,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "Prometheus has no node to watch"
-          description: "The target file of the job `sequencer` is missing, empty or malformed, so no other alert about nodes can fire."
+          summary: "Prometheus has no nodes to scrape"
+          description: "The target file of the job `sequencer` is missing, empty or malformed, so no other node alert can fire."
           runbook: docs/runbooks/AndeNoNodes.md
       - alert: AndeNodeRestarts
         expr: "resets(l2_uptime_ms[15m]) >= 3"
@@ -35,8 +35,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} started three times in a quarter of an hour"
-          description: "The node ends and is started again by its supervisor. A restart does not cure what makes it end."
+          summary: "{{ $labels.instance }} restarted at least three times in 15 minutes"
+          description: "The node is in a crash loop: it exits, its supervisor restarts it, and the restart does not fix the cause."
           runbook: docs/runbooks/AndeNodeRestarts.md
       - alert: AndeEngineHalted
         expr: "ande_consensus_halted == 1"
@@ -45,8 +45,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "the engine of {{ $labels.instance }} refuses to go on"
-          description: "The engine found its own state doubtful, for example a log that cannot be written or a sign guard that failed. It stopped voting so that it cannot contradict itself, and the process ends a few seconds later."
+          summary: "the consensus engine of {{ $labels.instance }} has halted"
+          description: "The consensus engine cannot trust its own state, for example because it cannot write the consensus WAL or the slashing protection file. It stopped voting to avoid equivocation. The process exits a few seconds later."
           runbook: docs/runbooks/AndeEngineHalted.md
       - alert: AndeSafetyFailure
         expr: "malachitebft_core_consensus_node_safety_failure == 1"
@@ -55,8 +55,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} cannot write its consensus log"
-          description: "The engine library could not store or read what it had signed, and stopped for safety. It will not vote again until the process is restarted."
+          summary: "{{ $labels.instance }} cannot write its consensus WAL"
+          description: "Malachite, the consensus library, could not write or read the write-ahead log (WAL) of the messages that it signed, and stopped for safety. The node does not vote until it is restarted."
           runbook: docs/runbooks/AndeSafetyFailure.md
       - alert: AndeClockSkew
         expr: "abs(ande:clock:offset_seconds) > 2"
@@ -64,8 +64,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "the clock of {{ $labels.instance }} is more than 2 s off"
-          description: "The node's clock differs from that of Prometheus. Beyond 5 s its blocks are not voted for, or it does not vote for those of others. If all nodes seem to be off, the clock of Prometheus is wrong."
+          summary: "the clock of {{ $labels.instance }} is off by more than 2 s"
+          description: "The node's clock differs from the clock of Prometheus. Beyond 5 s, other validators do not vote for the node's blocks, or the node does not vote for theirs. If all nodes appear to be off, the clock of Prometheus is wrong."
           runbook: docs/runbooks/AndeClockSkew.md
       - alert: AndeDiskNearlyFull
         expr: "ande:disk_free:ratio < 0.1"
@@ -73,8 +73,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "less than a tenth of the disk of {{ $labels.instance }} is free"
-          description: "The file system with the data directory is nearly full. A node that cannot write stops voting."
+          summary: "less than 10 % of the disk of {{ $labels.instance }} is free"
+          description: "The file system that holds the data directory is nearly full. A node that cannot write stops voting."
           runbook: docs/runbooks/AndeDiskNearlyFull.md
       - alert: AndeDiskFillsUp
         expr: "predict_linear(ande_node_disk_free_bytes[30m], 86400) < 0 and ande:disk_free:ratio < 0.5"
@@ -82,8 +82,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "the disk of {{ $labels.instance }} is full within a day"
-          description: "At the pace of the last half hour the file system with the data directory is full within a day."
+          summary: "the disk of {{ $labels.instance }} will be full within a day"
+          description: "At the growth rate of the last 30 minutes, the file system that holds the data directory will be full within a day."
           runbook: docs/runbooks/AndeDiskFillsUp.md
       - alert: AndeNodeDraining
         expr: "ande_node_draining == 1"
@@ -92,7 +92,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.instance }} has been draining for five minutes"
-          description: "The node is out of the load balancer: it got SIGTERM and did not end, since open requests keep it, or somebody took it out with `ande drain`."
+          description: "The node has taken itself out of the load balancer. Either it received SIGTERM and open requests keep it from exiting, or an operator ran `ande drain`."
           runbook: docs/runbooks/AndeNodeDraining.md
       - alert: AndeVersionsDiffer
         expr: "count(count by (version, git_sha) (ande_build_info)) > 1"
@@ -101,7 +101,7 @@ groups:
           severity: ticket
         annotations:
           summary: "the nodes run different versions"
-          description: "A rolling upgrade was not finished, or a node was left out."
+          description: "A rolling upgrade is unfinished or has skipped a node."
           runbook: docs/runbooks/AndeVersionsDiffer.md
       - alert: AndeHeartbeat
         expr: "vector(1)"
@@ -109,8 +109,8 @@ groups:
         labels:
           severity: heartbeat
         annotations:
-          summary: "alerting works"
-          description: "Always fires. Send it to a service that raises an alarm when it stops coming: then Prometheus, Alertmanager or the way to you is broken."
+          summary: "the alerting pipeline works"
+          description: "This alert always fires, as a dead man's switch. Route it to a service that raises an alarm when the alert stops arriving, which means that Prometheus, Alertmanager or the notification channel is broken."
           runbook: docs/runbooks/AndeHeartbeat.md
       - alert: AndeRulesFail
         expr: "increase(prometheus_rule_evaluation_failures_total[5m]) > 0"
@@ -119,7 +119,7 @@ groups:
           severity: ticket
         annotations:
           summary: "Prometheus cannot evaluate a rule"
-          description: "Some recording rules or alerts are not evaluated, so faults may go unseen."
+          description: "Some recording rules or alerts are not being evaluated, so failures may go unnoticed."
           runbook: docs/runbooks/AndeRulesFail.md
       - alert: AndeMonitoringStale
         expr: "prometheus_config_last_reload_successful == 0"
@@ -127,8 +127,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Prometheus refused its configuration"
-          description: "The last reload failed; the old configuration goes on."
+          summary: "Prometheus rejected its configuration"
+          description: "The last reload failed, so Prometheus is still running with its previous configuration."
           runbook: docs/runbooks/AndeMonitoringStale.md
       - alert: AndeNoAlertmanager
         expr: "prometheus_notifications_alertmanagers_discovered < 1"
@@ -136,8 +136,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Prometheus knows no Alertmanager"
-          description: "Alerts fire, but nobody is told. Only those who look at Prometheus see this one."
+          summary: "Prometheus has no Alertmanager"
+          description: "Alerts fire, but no notifications are sent. This alert is visible only in Prometheus itself."
           runbook: docs/runbooks/AndeNoAlertmanager.md
   - name: ande-chain
     rules:
@@ -147,8 +147,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "too few validators work: no block can be certified"
-          description: "More validators are down, halted or outside the committee than the set survives. The chain stands still until enough of them are back. Says nothing where not all validators are scraped by this Prometheus."
+          summary: "too few validators are online to certify a block"
+          description: "More validators are down, halted or outside the validator set than the set tolerates. The chain stalls until a quorum is back. This alert works only if this Prometheus scrapes every validator."
           runbook: docs/runbooks/AndeQuorumLost.md
       - alert: AndeQuorumAtRisk
         expr: "ande:validators:missing == ande:validators:tolerated and ande:validators:missing > 0"
@@ -156,8 +156,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "one more missing validator stops the chain"
-          description: "As many validators are missing as the set survives."
+          summary: "the loss of one more validator will stall the chain"
+          description: "The number of missing validators equals the number that the validator set tolerates."
           runbook: docs/runbooks/AndeQuorumAtRisk.md
       - alert: AndeChainStalled
         expr: "changes(ande:chain_height:max[1m]) == 0 unless on () (ande:validators:too_few == 1) unless on () (sum(ande_consensus_paused and ande_consensus_is_validator == 1) > ande:validators:tolerated) unless on () (ande:chain:waiting_for_set == 1)"
@@ -165,8 +165,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "no block for a minute although enough validators run"
-          description: "Even an idle chain makes a block every `heartbeat_ms` (10 s by default). Enough validators answer Prometheus, but they do not agree on a block: they cannot reach each other, their clocks differ, or they judge blocks differently."
+          summary: "the chain has produced no block for a minute although enough validators are up"
+          description: "Even an idle chain produces a block every `chain.heartbeat_ms` (10 s by default). Prometheus can scrape enough validators, but they do not reach consensus. They cannot reach each other, their clocks differ, or they disagree on the validity of blocks."
           runbook: docs/runbooks/AndeChainStalled.md
       - alert: AndePaused
         expr: "ande_consensus_paused == 1"
@@ -175,7 +175,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.instance }} is paused"
-          description: "An operator paused the node with `ande pause`, or the node could not read whether one did. It makes no blocks and votes for none; the chain stands when too few others are left."
+          description: "An operator paused the node with `ande pause`, or the node could not read its pause state. A paused node neither proposes nor votes. The chain stalls if the remaining validators have no quorum."
           runbook: docs/runbooks/AndePaused.md
       - alert: AndeNodeStuck
         expr: "changes(ande_chain_block_height[1m]) == 0 and on () changes(ande:chain_height:max[1m]) > 0"
@@ -183,8 +183,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} no longer follows the chain"
-          description: "Other nodes make blocks, this one stays at its height. It counts as missing for the quorum."
+          summary: "{{ $labels.instance }} has stopped following the chain"
+          description: "The chain is advancing, but this node's height is not. The node does not count toward the quorum."
           runbook: docs/runbooks/AndeNodeStuck.md
       - alert: AndeNodeBehind
         expr: "ande_chain_sync_lag_blocks > 10"
@@ -193,7 +193,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.instance }} is more than ten blocks behind"
-          description: "The node catches up too slowly, or not at all. While it is behind it is not ready and gets no clients."
+          description: "The node is catching up too slowly or not at all. While it is behind it reports itself as not ready, and the load balancer sends it no requests."
           runbook: docs/runbooks/AndeNodeBehind.md
       - alert: AndeRoundChurn
         expr: "max(increase(ande_consensus_timeout_events_total[1m])) > 5"
@@ -201,8 +201,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "proposers are passed over more than five times a minute"
-          description: "Rounds end without a decision. One dead proposer costs one round per window; this is more: proposals or votes arrive too late, or several proposers fail."
+          summary: "more than five consensus rounds timed out in a minute"
+          description: "Rounds are ending without a decision. One offline proposer costs only one round per proposer window, so either proposals and votes arrive too late or several proposers are failing."
           runbook: docs/runbooks/AndeRoundChurn.md
       - alert: AndeLeaderChurn
         expr: "max(increase(ande_consensus_leader_failures_total[10m])) > 5"
@@ -211,7 +211,7 @@ groups:
           severity: ticket
         annotations:
           summary: "leaders failed more than five times in ten minutes"
-          description: "Leaders are replaced in their turn: they bring no block in time, or their connections close. Clients wait a little longer each time. Turns that end by schedule or by `ande transfer` do not count."
+          description: "Leaders are being replaced during their turn because they propose no block in time or their connections close. Each failover delays clients briefly. Turns that end on schedule or through `ande transfer` do not count."
           runbook: docs/runbooks/AndeLeaderChurn.md
       - alert: AndeRoundStuck
         expr: "ande_consensus_round >= 4"
@@ -220,7 +220,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.instance }} is in round 4 or later of one height"
-          description: "Four proposers in a row did not get a block decided."
+          description: "Four proposers in a row failed to get a block certified at this height."
           runbook: docs/runbooks/AndeRoundStuck.md
       - alert: AndeEquivocation
         expr: "increase(ande_consensus_equivocations_total[10m]) > 0"
@@ -228,8 +228,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} holds proof that a validator contradicted itself"
-          description: "A validator signed two different messages for one slot. Two processes run with the same key, a sign guard was restored from a backup, or the validator is malicious. The chain goes on safely while fewer than a third of the weight does this."
+          summary: "{{ $labels.instance }} has evidence that a validator equivocated"
+          description: "A validator signed two conflicting messages for the same height, round and step. Either two processes run with the same key, a slashing protection file was restored from a backup, or the validator is malicious. The chain stays safe while less than a third of the voting weight equivocates."
           runbook: docs/runbooks/AndeEquivocation.md
       - alert: AndeNodeIsolated
         expr: "ande_p2p_peers_count == 0 and ande_consensus_active_validators > 1 and ande_consensus_is_validator == 1"
@@ -237,8 +237,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} has no peer"
-          description: "The node has no open consensus connection. It cannot vote and does not get blocks."
+          summary: "{{ $labels.instance }} has no peers"
+          description: "The node has no open consensus connection, so it can neither vote nor receive blocks."
           runbook: docs/runbooks/AndeNodeIsolated.md
       - alert: AndeBlocksRefused
         expr: "increase(ande_consensus_refusals_total[10m]) > (increase(ande_chain_block_height[10m]) > 0) / 2 and increase(ande_consensus_refusals_total[10m]) > 10 and ande_consensus_is_validator == 1 unless ande:execution_client:down == 1"
@@ -246,8 +246,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} votes for less than half of the blocks"
-          description: "The chain goes on and the node follows it, but it finds most proposed blocks invalid or cannot judge them in time. It looks healthy and counts as missing for the quorum."
+          summary: "{{ $labels.instance }} votes for fewer than half of the blocks"
+          description: "The chain is advancing and the node follows it, but the node finds most proposed blocks invalid or cannot validate them in time. It looks healthy but does not count toward the quorum."
           runbook: docs/runbooks/AndeBlocksRefused.md
       - alert: AndeFewPeers
         expr: "ande_p2p_peers_count < 0.9 * (ande_consensus_active_validators - 1) and ande_consensus_is_validator == 1"
@@ -255,8 +255,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} lacks connections to more than a tenth of the validators"
-          description: "Votes still arrive over others, but later, and each further fault weighs more."
+          summary: "{{ $labels.instance }} is disconnected from more than 10 % of the validators"
+          description: "Other peers still relay the missing validators' votes, but with added latency, and each further failure has a larger effect."
           runbook: docs/runbooks/AndeFewPeers.md
       - alert: AndeNoFaultTolerance
         expr: "ande:validators:tolerated == 0"
@@ -264,8 +264,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "the validator set survives no fault"
-          description: "With fewer than four equal validators, or with one that holds a third of the weight, the loss of a single node stops the chain."
+          summary: "the validator set has no fault tolerance"
+          description: "The loss of a single node stalls the chain. This happens with fewer than four validators of equal weight, or when one validator holds a third of the voting weight."
           runbook: docs/runbooks/AndeNoFaultTolerance.md
       - alert: AndeCommitteeShrank
         expr: "max(ande_consensus_active_validators) < max(ande_consensus_active_validators offset 10m)"
@@ -273,8 +273,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "the committee has fewer members than ten minutes ago"
-          description: "At an epoch boundary validators left the set: they exited, stayed in jail for too long, or were slashed."
+          summary: "the validator set is smaller than ten minutes ago"
+          description: "Validators left the set at an epoch boundary because they exited, stayed in jail for too long, or were slashed."
           runbook: docs/runbooks/AndeCommitteeShrank.md
       - alert: AndeLeftCommittee
         expr: "ande_consensus_is_validator == 0 and ande_consensus_is_validator offset 10m == 1"
@@ -282,8 +282,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} was in the committee and no longer is"
-          description: "The node still follows the chain but has no vote any more."
+          summary: "{{ $labels.instance }} has left the validator set"
+          description: "The node still follows the chain but does not vote."
           runbook: docs/runbooks/AndeLeftCommittee.md
       - alert: AndeTransactionsStuck
         expr: "min_over_time(ande_evm_txpool_pending[5m]) > 0 and increase(ande_evm_transactions_total[5m]) == 0 and changes(ande_chain_block_height[5m]) > 0"
@@ -291,8 +291,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} has executable transactions that no block takes"
-          description: "Blocks are made, but empty, although the pool has transactions that could be in them."
+          summary: "{{ $labels.instance }} has pending transactions that no block includes"
+          description: "The chain produces empty blocks although this node's mempool has executable transactions."
           runbook: docs/runbooks/AndeTransactionsStuck.md
   - name: ande-forks
     rules:
@@ -302,8 +302,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.validator }} would not follow a fork that begins within a week"
-          description: "Its program does not know the fork, or its genesis file has no time or another one for it. It stops voting at the fork, and counts as one of those that may fail."
+          summary: "{{ $labels.validator }} is not ready for a hard fork that activates within a week"
+          description: "The validator's version does not support the fork, or its genesis file has a different activation time or none. The validator will stop voting at the fork, which reduces fault tolerance."
           runbook: docs/runbooks/AndeForkNotReady.md
       - alert: AndeStopsAtFork
         expr: "(ande_fork_stop_timestamp_seconds > 0) - time() < 86400"
@@ -311,8 +311,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} stops voting at a fork within a day, or has stopped"
-          description: "Its program does not know the fork, or too few validators have the same rules as it from then on. It takes no block of that time, and loses nothing."
+          summary: "{{ $labels.instance }} will stop voting at a hard fork within a day, or has already stopped"
+          description: "The node's version does not support the fork, or too few validators share the node's rules after the fork. The node accepts no block from the activation time on. It loses no data."
           runbook: docs/runbooks/AndeStopsAtFork.md
   - name: ande-settlement
     rules:
@@ -322,8 +322,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} cannot read the settlement chain"
-          description: "None of the node's endpoints of the settlement chain answers correctly. Blocks go on until the end of the epoch, whose successor must be read there; batches wait. Of several endpoints more than half must answer the same: two that contradict each other, or one of two that is down, look like this too."
+          summary: "{{ $labels.instance }} cannot read L1"
+          description: "The node gets no valid response from a majority of its L1 endpoints. More than half of the configured endpoints must agree, so the alert also fires if one of two endpoints is down or if two disagree. Batches are not posted. Blocks continue until the node needs the next epoch's validator set from L1."
           runbook: docs/runbooks/AndeSettlementDown.md
       - alert: AndeSettlementStale
         expr: "ande_l1_view_age_seconds > 60"
@@ -331,8 +331,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} has not read the settlement chain for a minute"
-          description: "What the node knows of the contracts is old: endpoints answer slowly or wrongly."
+          summary: "{{ $labels.instance }} has not read L1 successfully for a minute"
+          description: "The node's view of the contracts is stale because its L1 endpoints respond slowly or incorrectly."
           runbook: docs/runbooks/AndeSettlementStale.md
       - alert: AndeSettlementEndpoints
         expr: "ande_l1_endpoints_agreeing < ande_l1_endpoints"
@@ -340,8 +340,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }}: an endpoint of the settlement chain fails or contradicts the others"
-          description: "One of the node's endpoints is down, far behind, or serves another chain than the majority. The node does without it as long as more than half of them agree."
+          summary: "an L1 endpoint of {{ $labels.instance }} is failing or disagrees with the others"
+          description: "One of the node's L1 endpoints is down, is far behind, or serves a different chain than the majority. The node works without it as long as more than half of the endpoints agree."
           runbook: docs/runbooks/AndeSettlementEndpoints.md
       - alert: AndeSettlementNotFinal
         expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_final_block offset 15m and max_over_time(ande_l1_up[1m]) == 1"
@@ -349,8 +349,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} sees no new final settlement block"
-          description: "The settlement chain answers but finalises nothing. Sets of later epochs cannot be read: at the end of the epoch the chain stops."
+          summary: "{{ $labels.instance }} sees no new finalized L1 block"
+          description: "L1 responds, but its finalized block is not advancing. The node cannot read the validator sets of later epochs, so the chain will stall at the end of the epoch."
           runbook: docs/runbooks/AndeSettlementNotFinal.md
       - alert: AndeWaitingForSet
         expr: "ande:chain:waiting_for_set == 1"
@@ -358,8 +358,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "the chain waits for the validator set of the next epoch"
-          description: "The epoch is over and the set of the next one is not final on the settlement chain, so nobody may propose. The chain stops here rather than guess and goes on by itself as soon as the set is final."
+          summary: "the chain is waiting for the validator set of the next epoch"
+          description: "The epoch has ended and the next validator set is not final on L1, so no validator may propose. The chain resumes automatically once the set is final."
           runbook: docs/runbooks/AndeWaitingForSet.md
       - alert: AndeEpochNotFrozen
         expr: "max(ande_l1_frozen_epoch) <= max(ande_consensus_epoch) and max(ande_l1_endpoints) > 0"
@@ -368,7 +368,7 @@ groups:
           severity: page
         annotations:
           summary: "the next epoch has no final validator set yet"
-          description: "The chain runs in the last epoch whose set is known. If the next set does not become final before the epoch ends, the chain stops there."
+          description: "The chain is in the last epoch whose validator set is known. It will stall at the end of this epoch unless the next set becomes final on L1 before then."
           runbook: docs/runbooks/AndeEpochNotFrozen.md
       - alert: AndeForcedLate
         expr: "min(ande_forced_due_in_seconds) < 1200"
@@ -376,8 +376,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "a forced transaction is in no batch, and due within twenty minutes"
-          description: "It is due an hour after it was queued, or later when many came together. Then the contract refuses batches that leave it out, unless posting catches up after an outage, and a day later anybody may force it, which makes all blocks after the last batch void."
+          summary: "a forced transaction is due within 20 minutes and is not in an accepted batch"
+          description: "A forced transaction is due one hour after it was queued on L1, or later if many were queued together. After that the contract rejects batches that omit it, except while posting catches up after an outage. One day later anyone can force its inclusion, which reorgs out all blocks after the last batch."
           runbook: docs/runbooks/AndeForcedLate.md
       - alert: AndeBatchLag
         expr: "max(ande_da_waiting_seconds and ande_l1_view_age_seconds < 60) > 3 * max(ande_da_interval_seconds) unless on () (max_over_time(ande:validators:too_few[1m]) == 1) unless on () (max(avg_over_time(ande_l1_up[1m])) < 0.8)"
@@ -385,8 +385,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "a batch waits for three times as long as one takes"
-          description: "Batches are cut, the settlement chain can be read, and the contract takes none for three times `batcher.interval_ms` and `batcher.takeover_ms` together. `safe` and `finalized` stand still; after two epochs the chain stops for want of a validator set."
+          summary: "a batch has waited three times as long as expected to be accepted on L1"
+          description: "The nodes create batches and can read L1, but the contract has accepted no batch for three times the sum of `batcher.interval_ms` and `batcher.takeover_ms`. The `safe` and `finalized` heads do not advance. After two epochs the chain stalls because it has no next validator set."
           runbook: docs/runbooks/AndeBatchLag.md
       - alert: AndeBatchesNotCut
         expr: "ande_da_cutting_failed == 1"
@@ -394,8 +394,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} cannot cut batches"
-          description: "The node has blocks and fails to make the next batch of them, so it neither posts nor signs one. If a third of the validators fail so, nothing is posted, and after two epochs the chain stops."
+          summary: "{{ $labels.instance }} cannot create batches"
+          description: "The node fails to build the next batch from its blocks, so it neither posts nor signs that batch. If this affects a third of the validators, nothing is posted and the chain stalls after two epochs."
           runbook: docs/runbooks/AndeBatchesNotCut.md
       - alert: AndeBatchesPile
         expr: "min(l2_batches_pending) > 10"
@@ -403,8 +403,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "more than ten batches wait to be posted"
-          description: "Batches are cut faster than the settlement chain takes them."
+          summary: "more than ten batches are waiting to be posted"
+          description: "The nodes create batches faster than L1 accepts them."
           runbook: docs/runbooks/AndeBatchesPile.md
       - alert: AndePostFailures
         expr: "increase(l2_post_failures_total[10m]) > 3"
@@ -413,7 +413,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.instance }} fails to post batches"
-          description: "Attempts of this node to post a batch fail. Others take over after `batcher.takeover_ms`."
+          description: "This node's attempts to post a batch are failing. Another validator takes over after `batcher.takeover_ms`."
           runbook: docs/runbooks/AndePostFailures.md
       - alert: AndeBatchRefused
         expr: "increase(l2_settlement_failed_total[10m]) > 0"
@@ -421,8 +421,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "the contract refused a batch of {{ $labels.instance }}"
-          description: "Not because another validator was faster, but by a rule of the contract. The node tries again; a certificate that is not believed is collected anew."
+          summary: "the contract rejected a batch from {{ $labels.instance }}"
+          description: "The batch broke a rule of the contract. Losing a race against another validator does not raise this alert. The node retries, and collects new signatures if the contract rejected the certificate."
           runbook: docs/runbooks/AndeBatchRefused.md
       - alert: AndeBatchesTakenOver
         expr: "sum(increase(l2_settlement_recovered_total[1h])) > 3"
@@ -430,8 +430,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "validators post in place of others"
-          description: "A validator whose turn it was did not post in `batcher.takeover_ms`, several times within an hour."
+          summary: "validators are posting batches in place of others"
+          description: "More than three times in an hour, the scheduled validator did not post its batch within `batcher.takeover_ms`, and another validator took over."
           runbook: docs/runbooks/AndeBatchesTakenOver.md
       - alert: AndeSignerBalanceLow
         expr: "ande_l1_signer_balance_wei < 5e16 and ande_l1_up == 1"
@@ -440,7 +440,7 @@ groups:
           severity: page
         annotations:
           summary: "the posting key of {{ $labels.instance }} has less than 0.05 ether"
-          description: "The key that pays for batches runs dry. Without funds this node posts nothing."
+          description: "The account that pays for batches on L1 is running out of funds. Without funds the node cannot post batches."
           runbook: docs/runbooks/AndeSignerBalanceLow.md
       - alert: AndeSafeHeadStuck
         expr: "changes(ande_chain_head_height{head=\"safe\"}[15m]) == 0 and on (job, instance) changes(ande_chain_head_height{head=\"latest\"}[15m]) > 0 and on (job, instance) (min_over_time(l2_batches_pending[15m]) > 0 or changes(l2_batches_posted[15m]) > 1 and resets(l2_batches_posted[15m]) == 0)"
@@ -448,8 +448,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "`safe` of {{ $labels.instance }} has not moved for a quarter of an hour"
-          description: "Blocks are certified, but this node sees none of them posted."
+          summary: "the `safe` head of {{ $labels.instance }} has not advanced for 15 minutes"
+          description: "New blocks are certified, but this node does not see any of them posted to L1."
           runbook: docs/runbooks/AndeSafeHeadStuck.md
       - alert: AndeValidatorJailed
         expr: "max by (status) (ande_l1_validators{status=~\"jailed|tombstoned\"}) > max by (status) (ande_l1_validators{status=~\"jailed|tombstoned\"} offset 10m)"
@@ -458,7 +458,7 @@ groups:
           severity: ticket
         annotations:
           summary: "the contract lists a new {{ $labels.status }} validator"
-          description: "A validator is in jail for downtime and has no turns to propose, or it is out of the sets for ever because it contradicted itself."
+          description: "A jailed validator gets no turns to propose because of its downtime. A tombstoned validator is permanently excluded from the validator set because it equivocated."
           runbook: docs/runbooks/AndeValidatorJailed.md
   - name: ande-bridge
     rules:
@@ -468,8 +468,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "The bridge may pay for something that never happened: wake the guardian"
-          description: "An accepted batch or a recorded root is not of this chain, a block has a deposit that nobody made, or none of these nodes has the block of a recorded root. That is a forgery by two thirds of the stake, or a bug. The bridge pays when its delay is over."
+          summary: "the bridge may pay out a forged withdrawal, so alert the guardian"
+          description: "An accepted batch or a recorded withdrawal root does not match this chain, a block contains a deposit that was never made on L1, or no monitored node has the block of a recorded root. The cause is a forgery by two thirds of the stake, or a bug. The bridge pays out when the withdrawal delay ends."
           runbook: docs/runbooks/AndeBridgeForged.md
       - alert: AndeWithdrawalsWait
         expr: "max(ande_bridge_unrecorded_age_seconds) > 3 * 3600"
@@ -477,8 +477,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "No root was recorded for three hours, and withdrawals wait for one"
-          description: "Their delay has not begun: batches are not accepted, the bridge is paused, or no validator can pay for `record`."
+          summary: "withdrawals have waited three hours for a root to be recorded on L1"
+          description: "The withdrawal delay starts only when a root is recorded. Batches are not being accepted, the bridge is paused, or no validator can pay for the `record` transaction."
           runbook: docs/runbooks/AndeWithdrawalsWait.md
   - name: ande-security
     rules:
@@ -488,7 +488,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "The optimized cryptography of {{ $labels.instance }} gave a wrong result"
+          summary: "the optimized cryptography of {{ $labels.instance }} gave a wrong result"
           description: "A known-answer test failed, or a reference library disagreed with the node's own code for signature recovery, Keccak or KZG proofs. The node has switched to the reference libraries until it restarts. The cause is a bug or a faulty CPU. Signers are only sampled, so the node may have accepted wrong ones before it noticed."
           runbook: docs/runbooks/AndeCryptoMismatch.md
       - alert: AndePeerBanned
@@ -508,8 +508,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "a fifth of the calls to {{ $labels.instance }} end in errors"
-          description: "Errors of the caller count too: reverts, refused transactions, unknown methods."
+          summary: "more than 20 % of the JSON-RPC calls to {{ $labels.instance }} fail"
+          description: "The error rate includes errors that clients cause, such as reverts, rejected transactions and unknown methods."
           runbook: docs/runbooks/AndeRpcErrors.md
       - alert: AndeRpcSlow
         expr: "ande:rpc_latency:p99_5m > 2"
@@ -517,8 +517,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "one in a hundred calls to {{ $labels.instance }} takes more than 2 s"
-          description: "Calls are slow. `eth_sendRawTransactionSync` waits for a block by design and counts here."
+          summary: "the p99 JSON-RPC latency of {{ $labels.instance }} is above 2 s"
+          description: "More than 1 % of the calls take longer than 2 s. This includes `eth_sendRawTransactionSync`, which waits for a block by design."
           runbook: docs/runbooks/AndeRpcSlow.md
       - alert: AndePoolNearlyFull
         expr: "l2_batcher_queue_depth / (l2_admission_queue_capacity > 0) > 0.9"
@@ -526,8 +526,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "the pool of {{ $labels.instance }} is nine tenths full"
-          description: "More transactions come than blocks take. When it is full, cheap ones are evicted."
+          summary: "the mempool of {{ $labels.instance }} is more than 90 % full"
+          description: "Transactions arrive faster than blocks include them. A full mempool evicts the cheapest transactions."
           runbook: docs/runbooks/AndePoolNearlyFull.md
       - alert: AndePeerRequestsFail
         expr: "sum by (job, instance, route) (rate(ande_peer_requests_total{outcome!=\"ok\"}[5m])) > 0.1"
@@ -535,8 +535,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} refuses or fails requests of other nodes ({{ $labels.route }})"
-          description: "Gossip of transactions or collection of checkpoint signatures does not work with some peer."
+          summary: "{{ $labels.instance }} rejects or fails peer requests ({{ $labels.route }})"
+          description: "Transaction gossip or the collection of checkpoint signatures is not working with at least one peer."
           runbook: docs/runbooks/AndePeerRequestsFail.md
       - alert: AndeLbDown
         expr: "up{job=\"haproxy\"} == 0"
@@ -544,8 +544,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "the load balancer {{ $labels.instance }} does not answer"
-          description: "Its statistics listener does not answer; most likely clients get no answer either."
+          summary: "the load balancer {{ $labels.instance }} is down or unreachable"
+          description: "HAProxy's statistics listener does not respond, so clients most likely get no responses either."
           runbook: docs/runbooks/AndeLbDown.md
       - alert: AndeLbNoServer
         expr: "haproxy_backend_active_servers{proxy=~\"be_write|be_read\"} == 0 unless haproxy_backend_backup_servers > 0"
@@ -553,8 +553,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "the load balancer has no node for {{ $labels.proxy }}"
-          description: "No node answers 200 on `/lbz`: all are down, draining, or not ready."
+          summary: "the load balancer has no healthy node in {{ $labels.proxy }}"
+          description: "No node returns 200 on `/lbz`. All nodes are down, draining or not ready."
           runbook: docs/runbooks/AndeLbNoServer.md
       - alert: AndeLbServerDown
         expr: "haproxy_server_status{proxy=\"be_write\", state=\"DOWN\"} == 1 or (haproxy_server_status{proxy=\"be_read\", state=\"DOWN\"} == 1 unless on (job, instance, server) haproxy_server_status{proxy=\"be_write\"})"
@@ -562,8 +562,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "the load balancer sends nothing to {{ $labels.server }}"
-          description: "The node does not answer 200 on `/lbz`. If AndeNodeDown does not fire for it, the node runs but is not ready, or the load balancer cannot reach it."
+          summary: "the load balancer has marked {{ $labels.server }} as down"
+          description: "The node does not return 200 on `/lbz`. Unless AndeNodeDown fires for it too, the node is running but not ready, or the load balancer cannot reach it."
           runbook: docs/runbooks/AndeLbServerDown.md
       - alert: AndeLbErrors
         expr: "ande:lb_errors:ratio2m > 0.01 and sum(increase(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\", code=\"5xx\"}[2m])) > 5"
@@ -571,8 +571,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "more than one in a hundred requests through the load balancer fails"
-          description: "Clients get 5xx although failed requests are retried on other nodes."
+          summary: "more than 1 % of the requests through the load balancer fail"
+          description: "Clients get 5xx responses although HAProxy retries failed requests on other nodes."
           runbook: docs/runbooks/AndeLbErrors.md
       - alert: AndeLbRetries
         expr: "sum by (job, instance) (rate(haproxy_backend_retry_warnings_total[5m])) > 1"
@@ -580,8 +580,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "the load balancer repeats more than one request per second"
-          description: "Requests fail at a node and succeed at another. Clients see no error, but latency."
+          summary: "the load balancer retries more than one request per second"
+          description: "Requests fail on one node and succeed on another. Clients see higher latency but no errors."
           runbook: docs/runbooks/AndeLbRetries.md
       - alert: AndeLbSaturated
         expr: "haproxy_process_current_connections / haproxy_process_max_connections > 0.8"
@@ -589,8 +589,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "the load balancer uses four fifths of its connections"
-          description: "At `maxconn` further clients wait in the queue of the operating system."
+          summary: "the load balancer uses more than 80 % of its connection limit"
+          description: "Once HAProxy reaches `maxconn`, new clients wait in the operating system's accept queue."
           runbook: docs/runbooks/AndeLbSaturated.md
       - alert: AndeLbRefusals
         expr: "sum(rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\", code=\"4xx\"}[5m])) / sum(rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\"}[5m]) > 0) > 0.5"
@@ -598,6 +598,6 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "the load balancer refuses more than half of the requests"
-          description: "Clients exceed the rate limits (429) or ask for what is not public (403, 404, 405)."
+          summary: "the load balancer rejects more than half of the requests"
+          description: "Clients exceed the rate limits (429) or request methods and paths that are not public (403, 404, 405)."
           runbook: docs/runbooks/AndeLbRefusals.md

@@ -1,5 +1,5 @@
 # Written by `cargo xtask gen` from crates/ande-monitoring. Do not edit.
-# Alertmanager of a local network (`cargo xtask devnet`). Elsewhere, put your own here.
+# Alertmanager on a local devnet (`cargo xtask devnet`). List your own targets here.
 - targets: ["127.0.0.1:9095"]
   labels:
     instance: alertmanager

@@ -1,5 +1,5 @@
 # Written by `cargo xtask gen` from crates/ande-monitoring. Do not edit.
-# Prometheus itself of a local network (`cargo xtask devnet`). Elsewhere, put your own here.
+# Prometheus itself on a local devnet (`cargo xtask devnet`). List your own targets here.
 - targets: ["127.0.0.1:9093"]
   labels:
     instance: prometheus

@@ -174,8 +174,8 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "The bridge may pay for something that never happened: wake the guardian"
-              description: "An accepted batch or a recorded root is not of this chain, a block has a deposit that nobody made, or none of these nodes has the block of a recorded root. That is a forgery by two thirds of the stake, or a bug. The bridge pays when its delay is over."
+              summary: "the bridge may pay out a forged withdrawal, so alert the guardian"
+              description: "An accepted batch or a recorded withdrawal root does not match this chain, a block contains a deposit that was never made on L1, or no monitored node has the block of a recorded root. The cause is a forgery by two thirds of the stake, or a bug. The bridge pays out when the withdrawal delay ends."
               runbook: docs/runbooks/AndeBridgeForged.md
   - name: AndeWithdrawalsWait
     interval: 15s
@@ -352,6 +352,6 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "No root was recorded for three hours, and withdrawals wait for one"
-              description: "Their delay has not begun: batches are not accepted, the bridge is paused, or no validator can pay for `record`."
+              summary: "withdrawals have waited three hours for a root to be recorded on L1"
+              description: "The withdrawal delay starts only when a root is recorded. Batches are not being accepted, the bridge is paused, or no validator can pay for the `record` transaction."
               runbook: docs/runbooks/AndeWithdrawalsWait.md

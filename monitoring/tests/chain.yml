@@ -111,8 +111,8 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "too few validators work: no block can be certified"
-              description: "More validators are down, halted or outside the committee than the set survives. The chain stands still until enough of them are back. Says nothing where not all validators are scraped by this Prometheus."
+              summary: "too few validators are online to certify a block"
+              description: "More validators are down, halted or outside the validator set than the set tolerates. The chain stalls until a quorum is back. This alert works only if this Prometheus scrapes every validator."
               runbook: docs/runbooks/AndeQuorumLost.md
   - name: AndeQuorumAtRisk
     interval: 15s
@@ -285,8 +285,8 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "one more missing validator stops the chain"
-              description: "As many validators are missing as the set survives."
+              summary: "the loss of one more validator will stall the chain"
+              description: "The number of missing validators equals the number that the validator set tolerates."
               runbook: docs/runbooks/AndeQuorumAtRisk.md
   - name: AndeChainStalled
     interval: 15s
@@ -458,8 +458,8 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "no block for a minute although enough validators run"
-              description: "Even an idle chain makes a block every `heartbeat_ms` (10 s by default). Enough validators answer Prometheus, but they do not agree on a block: they cannot reach each other, their clocks differ, or they judge blocks differently."
+              summary: "the chain has produced no block for a minute although enough validators are up"
+              description: "Even an idle chain produces a block every `chain.heartbeat_ms` (10 s by default). Prometheus can scrape enough validators, but they do not reach consensus. They cannot reach each other, their clocks differ, or they disagree on the validity of blocks."
               runbook: docs/runbooks/AndeChainStalled.md
   - name: AndePaused
     interval: 15s
@@ -635,7 +635,7 @@ tests:
               instance: "node-3"
             exp_annotations:
               summary: "node-3 is paused"
-              description: "An operator paused the node with `ande pause`, or the node could not read whether one did. It makes no blocks and votes for none; the chain stands when too few others are left."
+              description: "An operator paused the node with `ande pause`, or the node could not read its pause state. A paused node neither proposes nor votes. The chain stalls if the remaining validators have no quorum."
               runbook: docs/runbooks/AndePaused.md
           - exp_labels:
               severity: ticket
@@ -643,7 +643,7 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "node-4 is paused"
-              description: "An operator paused the node with `ande pause`, or the node could not read whether one did. It makes no blocks and votes for none; the chain stands when too few others are left."
+              description: "An operator paused the node with `ande pause`, or the node could not read its pause state. A paused node neither proposes nor votes. The chain stalls if the remaining validators have no quorum."
               runbook: docs/runbooks/AndePaused.md
   - name: AndeNodeStuck
     interval: 15s
@@ -817,8 +817,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 no longer follows the chain"
-              description: "Other nodes make blocks, this one stays at its height. It counts as missing for the quorum."
+              summary: "node-4 has stopped following the chain"
+              description: "The chain is advancing, but this node's height is not. The node does not count toward the quorum."
               runbook: docs/runbooks/AndeNodeStuck.md
   - name: AndeNodeBehind
     interval: 15s
@@ -998,7 +998,7 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "node-4 is more than ten blocks behind"
-              description: "The node catches up too slowly, or not at all. While it is behind it is not ready and gets no clients."
+              description: "The node is catching up too slowly or not at all. While it is behind it reports itself as not ready, and the load balancer sends it no requests."
               runbook: docs/runbooks/AndeNodeBehind.md
   - name: AndeRoundChurn
     interval: 15s
@@ -1175,8 +1175,8 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "proposers are passed over more than five times a minute"
-              description: "Rounds end without a decision. One dead proposer costs one round per window; this is more: proposals or votes arrive too late, or several proposers fail."
+              summary: "more than five consensus rounds timed out in a minute"
+              description: "Rounds are ending without a decision. One offline proposer costs only one round per proposer window, so either proposals and votes arrive too late or several proposers are failing."
               runbook: docs/runbooks/AndeRoundChurn.md
   - name: AndeLeaderChurn
     interval: 15s
@@ -1354,7 +1354,7 @@ tests:
               severity: ticket
             exp_annotations:
               summary: "leaders failed more than five times in ten minutes"
-              description: "Leaders are replaced in their turn: they bring no block in time, or their connections close. Clients wait a little longer each time. Turns that end by schedule or by `ande transfer` do not count."
+              description: "Leaders are being replaced during their turn because they propose no block in time or their connections close. Each failover delays clients briefly. Turns that end on schedule or through `ande transfer` do not count."
               runbook: docs/runbooks/AndeLeaderChurn.md
   - name: AndeRoundStuck
     interval: 15s
@@ -1534,7 +1534,7 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "node-4 is in round 4 or later of one height"
-              description: "Four proposers in a row did not get a block decided."
+              description: "Four proposers in a row failed to get a block certified at this height."
               runbook: docs/runbooks/AndeRoundStuck.md
   - name: AndeEquivocation
     interval: 15s
@@ -1708,8 +1708,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 holds proof that a validator contradicted itself"
-              description: "A validator signed two different messages for one slot. Two processes run with the same key, a sign guard was restored from a backup, or the validator is malicious. The chain goes on safely while fewer than a third of the weight does this."
+              summary: "node-4 has evidence that a validator equivocated"
+              description: "A validator signed two conflicting messages for the same height, round and step. Either two processes run with the same key, a slashing protection file was restored from a backup, or the validator is malicious. The chain stays safe while less than a third of the voting weight equivocates."
               runbook: docs/runbooks/AndeEquivocation.md
   - name: AndeNodeIsolated
     interval: 15s
@@ -1883,8 +1883,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 has no peer"
-              description: "The node has no open consensus connection. It cannot vote and does not get blocks."
+              summary: "node-4 has no peers"
+              description: "The node has no open consensus connection, so it can neither vote nor receive blocks."
               runbook: docs/runbooks/AndeNodeIsolated.md
   - name: AndeBlocksRefused
     interval: 15s
@@ -2058,8 +2058,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 votes for less than half of the blocks"
-              description: "The chain goes on and the node follows it, but it finds most proposed blocks invalid or cannot judge them in time. It looks healthy and counts as missing for the quorum."
+              summary: "node-4 votes for fewer than half of the blocks"
+              description: "The chain is advancing and the node follows it, but the node finds most proposed blocks invalid or cannot validate them in time. It looks healthy but does not count toward the quorum."
               runbook: docs/runbooks/AndeBlocksRefused.md
   - name: AndeFewPeers
     interval: 15s
@@ -2234,8 +2234,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 lacks connections to more than a tenth of the validators"
-              description: "Votes still arrive over others, but later, and each further fault weighs more."
+              summary: "node-4 is disconnected from more than 10 % of the validators"
+              description: "Other peers still relay the missing validators' votes, but with added latency, and each further failure has a larger effect."
               runbook: docs/runbooks/AndeFewPeers.md
   - name: AndeNoFaultTolerance
     interval: 15s
@@ -2408,8 +2408,8 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "the validator set survives no fault"
-              description: "With fewer than four equal validators, or with one that holds a third of the weight, the loss of a single node stops the chain."
+              summary: "the validator set has no fault tolerance"
+              description: "The loss of a single node stalls the chain. This happens with fewer than four validators of equal weight, or when one validator holds a third of the voting weight."
               runbook: docs/runbooks/AndeNoFaultTolerance.md
   - name: AndeCommitteeShrank
     interval: 15s
@@ -2582,8 +2582,8 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "the committee has fewer members than ten minutes ago"
-              description: "At an epoch boundary validators left the set: they exited, stayed in jail for too long, or were slashed."
+              summary: "the validator set is smaller than ten minutes ago"
+              description: "Validators left the set at an epoch boundary because they exited, stayed in jail for too long, or were slashed."
               runbook: docs/runbooks/AndeCommitteeShrank.md
   - name: AndeLeftCommittee
     interval: 15s
@@ -2758,8 +2758,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 was in the committee and no longer is"
-              description: "The node still follows the chain but has no vote any more."
+              summary: "node-4 has left the validator set"
+              description: "The node still follows the chain but does not vote."
               runbook: docs/runbooks/AndeLeftCommittee.md
   - name: AndeTransactionsStuck
     interval: 15s
@@ -2942,6 +2942,6 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 has executable transactions that no block takes"
-              description: "Blocks are made, but empty, although the pool has transactions that could be in them."
+              summary: "node-4 has pending transactions that no block includes"
+              description: "The chain produces empty blocks although this node's mempool has executable transactions."
               runbook: docs/runbooks/AndeTransactionsStuck.md

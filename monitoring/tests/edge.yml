@@ -185,8 +185,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "a fifth of the calls to node-4 end in errors"
-              description: "Errors of the caller count too: reverts, refused transactions, unknown methods."
+              summary: "more than 20 % of the JSON-RPC calls to node-4 fail"
+              description: "The error rate includes errors that clients cause, such as reverts, rejected transactions and unknown methods."
               runbook: docs/runbooks/AndeRpcErrors.md
   - name: AndeRpcSlow
     interval: 15s
@@ -373,8 +373,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "one in a hundred calls to node-4 takes more than 2 s"
-              description: "Calls are slow. `eth_sendRawTransactionSync` waits for a block by design and counts here."
+              summary: "the p99 JSON-RPC latency of node-4 is above 2 s"
+              description: "More than 1 % of the calls take longer than 2 s. This includes `eth_sendRawTransactionSync`, which waits for a block by design."
               runbook: docs/runbooks/AndeRpcSlow.md
   - name: AndePoolNearlyFull
     interval: 15s
@@ -557,8 +557,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "the pool of node-4 is nine tenths full"
-              description: "More transactions come than blocks take. When it is full, cheap ones are evicted."
+              summary: "the mempool of node-4 is more than 90 % full"
+              description: "Transactions arrive faster than blocks include them. A full mempool evicts the cheapest transactions."
               runbook: docs/runbooks/AndePoolNearlyFull.md
   - name: AndePeerRequestsFail
     interval: 15s
@@ -739,8 +739,8 @@ tests:
               instance: "node-4"
               route: "transactions"
             exp_annotations:
-              summary: "node-4 refuses or fails requests of other nodes (transactions)"
-              description: "Gossip of transactions or collection of checkpoint signatures does not work with some peer."
+              summary: "node-4 rejects or fails peer requests (transactions)"
+              description: "Transaction gossip or the collection of checkpoint signatures is not working with at least one peer."
               runbook: docs/runbooks/AndePeerRequestsFail.md
   - name: AndeLbDown
     interval: 15s
@@ -914,8 +914,8 @@ tests:
               job: "haproxy"
               instance: "lb"
             exp_annotations:
-              summary: "the load balancer lb does not answer"
-              description: "Its statistics listener does not answer; most likely clients get no answer either."
+              summary: "the load balancer lb is down or unreachable"
+              description: "HAProxy's statistics listener does not respond, so clients most likely get no responses either."
               runbook: docs/runbooks/AndeLbDown.md
   - name: AndeLbNoServer
     interval: 15s
@@ -1090,8 +1090,8 @@ tests:
               instance: "lb"
               proxy: "be_write"
             exp_annotations:
-              summary: "the load balancer has no node for be_write"
-              description: "No node answers 200 on `/lbz`: all are down, draining, or not ready."
+              summary: "the load balancer has no healthy node in be_write"
+              description: "No node returns 200 on `/lbz`. All nodes are down, draining or not ready."
               runbook: docs/runbooks/AndeLbNoServer.md
   - name: AndeLbServerDown
     interval: 15s
@@ -1277,8 +1277,8 @@ tests:
               server: "node-4"
               state: "DOWN"
             exp_annotations:
-              summary: "the load balancer sends nothing to node-4"
-              description: "The node does not answer 200 on `/lbz`. If AndeNodeDown does not fire for it, the node runs but is not ready, or the load balancer cannot reach it."
+              summary: "the load balancer has marked node-4 as down"
+              description: "The node does not return 200 on `/lbz`. Unless AndeNodeDown fires for it too, the node is running but not ready, or the load balancer cannot reach it."
               runbook: docs/runbooks/AndeLbServerDown.md
   - name: AndeLbErrors
     interval: 15s
@@ -1450,8 +1450,8 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "more than one in a hundred requests through the load balancer fails"
-              description: "Clients get 5xx although failed requests are retried on other nodes."
+              summary: "more than 1 % of the requests through the load balancer fail"
+              description: "Clients get 5xx responses although HAProxy retries failed requests on other nodes."
               runbook: docs/runbooks/AndeLbErrors.md
   - name: AndeLbRetries
     interval: 15s
@@ -1627,8 +1627,8 @@ tests:
               job: "haproxy"
               instance: "lb"
             exp_annotations:
-              summary: "the load balancer repeats more than one request per second"
-              description: "Requests fail at a node and succeed at another. Clients see no error, but latency."
+              summary: "the load balancer retries more than one request per second"
+              description: "Requests fail on one node and succeed on another. Clients see higher latency but no errors."
               runbook: docs/runbooks/AndeLbRetries.md
   - name: AndeLbSaturated
     interval: 15s
@@ -1805,8 +1805,8 @@ tests:
               job: "haproxy"
               instance: "lb"
             exp_annotations:
-              summary: "the load balancer uses four fifths of its connections"
-              description: "At `maxconn` further clients wait in the queue of the operating system."
+              summary: "the load balancer uses more than 80 % of its connection limit"
+              description: "Once HAProxy reaches `maxconn`, new clients wait in the operating system's accept queue."
               runbook: docs/runbooks/AndeLbSaturated.md
   - name: AndeLbRefusals
     interval: 15s
@@ -1979,6 +1979,6 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "the load balancer refuses more than half of the requests"
-              description: "Clients exceed the rate limits (429) or ask for what is not public (403, 404, 405)."
+              summary: "the load balancer rejects more than half of the requests"
+              description: "Clients exceed the rate limits (429) or request methods and paths that are not public (403, 404, 405)."
               runbook: docs/runbooks/AndeLbRefusals.md

@@ -177,8 +177,8 @@ tests:
               severity: ticket
               validator: "node-4"
             exp_annotations:
-              summary: "node-4 would not follow a fork that begins within a week"
-              description: "Its program does not know the fork, or its genesis file has no time or another one for it. It stops voting at the fork, and counts as one of those that may fail."
+              summary: "node-4 is not ready for a hard fork that activates within a week"
+              description: "The validator's version does not support the fork, or its genesis file has a different activation time or none. The validator will stop voting at the fork, which reduces fault tolerance."
               runbook: docs/runbooks/AndeForkNotReady.md
   - name: AndeStopsAtFork
     interval: 15s
@@ -352,6 +352,6 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 stops voting at a fork within a day, or has stopped"
-              description: "Its program does not know the fork, or too few validators have the same rules as it from then on. It takes no block of that time, and loses nothing."
+              summary: "node-4 will stop voting at a hard fork within a day, or has already stopped"
+              description: "The node's version does not support the fork, or too few validators share the node's rules after the fork. The node accepts no block from the activation time on. It loses no data."
               runbook: docs/runbooks/AndeStopsAtFork.md

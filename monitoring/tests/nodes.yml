@@ -145,8 +145,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 does not answer"
-              description: "Prometheus cannot read the node's metrics: the process is gone, frozen, or its ops port is not reachable. Each missing validator uses up fault tolerance; the others go on as long as more than two thirds of the weight is there."
+              summary: "node-4 is down or unreachable"
+              description: "Prometheus cannot scrape the node. The process has exited or is frozen, or its ops port is unreachable. Each missing validator reduces fault tolerance. The chain continues while validators with more than two thirds of the voting weight are online."
               runbook: docs/runbooks/AndeNodeDown.md
   - name: AndeExecutionClientDown
     interval: 15s
@@ -320,8 +320,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 does not vote: its execution client gives no verdicts"
-              description: "The external execution client of this node is down, slow, or judges a block otherwise than the embedded EVM. The node follows the chain, and counts as a missing validator."
+              summary: "node-4 is not voting because its execution client is not validating blocks"
+              description: "The node's external execution client is down or slow, or it disagrees with the embedded EVM about a block. The node still follows the chain but counts as a missing validator."
               runbook: docs/runbooks/AndeExecutionClientDown.md
   - name: AndeNoNodes
     interval: 15s
@@ -490,8 +490,8 @@ tests:
               severity: page
               job: "sequencer"
             exp_annotations:
-              summary: "Prometheus has no node to watch"
-              description: "The target file of the job `sequencer` is missing, empty or malformed, so no other alert about nodes can fire."
+              summary: "Prometheus has no nodes to scrape"
+              description: "The target file of the job `sequencer` is missing, empty or malformed, so no other node alert can fire."
               runbook: docs/runbooks/AndeNoNodes.md
   - name: AndeNodeRestarts
     interval: 15s
@@ -670,8 +670,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 started three times in a quarter of an hour"
-              description: "The node ends and is started again by its supervisor. A restart does not cure what makes it end."
+              summary: "node-4 restarted at least three times in 15 minutes"
+              description: "The node is in a crash loop: it exits, its supervisor restarts it, and the restart does not fix the cause."
               runbook: docs/runbooks/AndeNodeRestarts.md
   - name: AndeEngineHalted
     interval: 15s
@@ -845,8 +845,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "the engine of node-4 refuses to go on"
-              description: "The engine found its own state doubtful, for example a log that cannot be written or a sign guard that failed. It stopped voting so that it cannot contradict itself, and the process ends a few seconds later."
+              summary: "the consensus engine of node-4 has halted"
+              description: "The consensus engine cannot trust its own state, for example because it cannot write the consensus WAL or the slashing protection file. It stopped voting to avoid equivocation. The process exits a few seconds later."
               runbook: docs/runbooks/AndeEngineHalted.md
   - name: AndeSafetyFailure
     interval: 15s
@@ -1021,8 +1021,8 @@ tests:
               instance: "node-4"
               moniker: "node-4"
             exp_annotations:
-              summary: "node-4 cannot write its consensus log"
-              description: "The engine library could not store or read what it had signed, and stopped for safety. It will not vote again until the process is restarted."
+              summary: "node-4 cannot write its consensus WAL"
+              description: "Malachite, the consensus library, could not write or read the write-ahead log (WAL) of the messages that it signed, and stopped for safety. The node does not vote until it is restarted."
               runbook: docs/runbooks/AndeSafetyFailure.md
   - name: AndeClockSkew
     interval: 15s
@@ -1196,8 +1196,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "the clock of node-4 is more than 2 s off"
-              description: "The node's clock differs from that of Prometheus. Beyond 5 s its blocks are not voted for, or it does not vote for those of others. If all nodes seem to be off, the clock of Prometheus is wrong."
+              summary: "the clock of node-4 is off by more than 2 s"
+              description: "The node's clock differs from the clock of Prometheus. Beyond 5 s, other validators do not vote for the node's blocks, or the node does not vote for theirs. If all nodes appear to be off, the clock of Prometheus is wrong."
               runbook: docs/runbooks/AndeClockSkew.md
   - name: AndeDiskNearlyFull
     interval: 15s
@@ -1371,8 +1371,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "less than a tenth of the disk of node-4 is free"
-              description: "The file system with the data directory is nearly full. A node that cannot write stops voting."
+              summary: "less than 10 % of the disk of node-4 is free"
+              description: "The file system that holds the data directory is nearly full. A node that cannot write stops voting."
               runbook: docs/runbooks/AndeDiskNearlyFull.md
   - name: AndeDiskFillsUp
     interval: 15s
@@ -1547,8 +1547,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "the disk of node-4 is full within a day"
-              description: "At the pace of the last half hour the file system with the data directory is full within a day."
+              summary: "the disk of node-4 will be full within a day"
+              description: "At the growth rate of the last 30 minutes, the file system that holds the data directory will be full within a day."
               runbook: docs/runbooks/AndeDiskFillsUp.md
   - name: AndeNodeDraining
     interval: 15s
@@ -1728,7 +1728,7 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "node-4 has been draining for five minutes"
-              description: "The node is out of the load balancer: it got SIGTERM and did not end, since open requests keep it, or somebody took it out with `ande drain`."
+              description: "The node has taken itself out of the load balancer. Either it received SIGTERM and open requests keep it from exiting, or an operator ran `ande drain`."
               runbook: docs/runbooks/AndeNodeDraining.md
   - name: AndeVersionsDiffer
     interval: 15s
@@ -1906,7 +1906,7 @@ tests:
               severity: ticket
             exp_annotations:
               summary: "the nodes run different versions"
-              description: "A rolling upgrade was not finished, or a node was left out."
+              description: "A rolling upgrade is unfinished or has skipped a node."
               runbook: docs/runbooks/AndeVersionsDiffer.md
   - name: AndeHeartbeat
     interval: 15s
@@ -2079,8 +2079,8 @@ tests:
           - exp_labels:
               severity: heartbeat
             exp_annotations:
-              summary: "alerting works"
-              description: "Always fires. Send it to a service that raises an alarm when it stops coming: then Prometheus, Alertmanager or the way to you is broken."
+              summary: "the alerting pipeline works"
+              description: "This alert always fires, as a dead man's switch. Route it to a service that raises an alarm when the alert stops arriving, which means that Prometheus, Alertmanager or the notification channel is broken."
               runbook: docs/runbooks/AndeHeartbeat.md
   - name: AndeRulesFail
     interval: 15s
@@ -2258,7 +2258,7 @@ tests:
               rule_group: "g"
             exp_annotations:
               summary: "Prometheus cannot evaluate a rule"
-              description: "Some recording rules or alerts are not evaluated, so faults may go unseen."
+              description: "Some recording rules or alerts are not being evaluated, so failures may go unnoticed."
               runbook: docs/runbooks/AndeRulesFail.md
   - name: AndeMonitoringStale
     interval: 15s
@@ -2434,8 +2434,8 @@ tests:
               job: "prometheus"
               instance: "prometheus"
             exp_annotations:
-              summary: "Prometheus refused its configuration"
-              description: "The last reload failed; the old configuration goes on."
+              summary: "Prometheus rejected its configuration"
+              description: "The last reload failed, so Prometheus is still running with its previous configuration."
               runbook: docs/runbooks/AndeMonitoringStale.md
   - name: AndeNoAlertmanager
     interval: 15s
@@ -2611,6 +2611,6 @@ tests:
               job: "prometheus"
               instance: "prometheus"
             exp_annotations:
-              summary: "Prometheus knows no Alertmanager"
-              description: "Alerts fire, but nobody is told. Only those who look at Prometheus see this one."
+              summary: "Prometheus has no Alertmanager"
+              description: "Alerts fire, but no notifications are sent. This alert is visible only in Prometheus itself."
               runbook: docs/runbooks/AndeNoAlertmanager.md

@@ -176,7 +176,7 @@ tests:
               job: "sequencer"
               instance: "node-2"
             exp_annotations:
-              summary: "The optimized cryptography of node-2 gave a wrong result"
+              summary: "the optimized cryptography of node-2 gave a wrong result"
               description: "A known-answer test failed, or a reference library disagreed with the node's own code for signature recovery, Keccak or KZG proofs. The node has switched to the reference libraries until it restarts. The cause is a bug or a faulty CPU. Signers are only sampled, so the node may have accepted wrong ones before it noticed."
               runbook: docs/runbooks/AndeCryptoMismatch.md
   - name: AndePeerBanned

@@ -176,8 +176,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 cannot read the settlement chain"
-              description: "None of the node's endpoints of the settlement chain answers correctly. Blocks go on until the end of the epoch, whose successor must be read there; batches wait. Of several endpoints more than half must answer the same: two that contradict each other, or one of two that is down, look like this too."
+              summary: "node-4 cannot read L1"
+              description: "The node gets no valid response from a majority of its L1 endpoints. More than half of the configured endpoints must agree, so the alert also fires if one of two endpoints is down or if two disagree. Batches are not posted. Blocks continue until the node needs the next epoch's validator set from L1."
               runbook: docs/runbooks/AndeSettlementDown.md
   - name: AndeSettlementStale
     interval: 15s
@@ -352,8 +352,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 has not read the settlement chain for a minute"
-              description: "What the node knows of the contracts is old: endpoints answer slowly or wrongly."
+              summary: "node-4 has not read L1 successfully for a minute"
+              description: "The node's view of the contracts is stale because its L1 endpoints respond slowly or incorrectly."
               runbook: docs/runbooks/AndeSettlementStale.md
   - name: AndeSettlementEndpoints
     interval: 15s
@@ -532,8 +532,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4: an endpoint of the settlement chain fails or contradicts the others"
-              description: "One of the node's endpoints is down, far behind, or serves another chain than the majority. The node does without it as long as more than half of them agree."
+              summary: "an L1 endpoint of node-4 is failing or disagrees with the others"
+              description: "One of the node's L1 endpoints is down, is far behind, or serves a different chain than the majority. The node works without it as long as more than half of the endpoints agree."
               runbook: docs/runbooks/AndeSettlementEndpoints.md
   - name: AndeSettlementNotFinal
     interval: 15s
@@ -707,8 +707,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 sees no new final settlement block"
-              description: "The settlement chain answers but finalises nothing. Sets of later epochs cannot be read: at the end of the epoch the chain stops."
+              summary: "node-4 sees no new finalized L1 block"
+              description: "L1 responds, but its finalized block is not advancing. The node cannot read the validator sets of later epochs, so the chain will stall at the end of the epoch."
               runbook: docs/runbooks/AndeSettlementNotFinal.md
   - name: AndeWaitingForSet
     interval: 15s
@@ -880,8 +880,8 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "the chain waits for the validator set of the next epoch"
-              description: "The epoch is over and the set of the next one is not final on the settlement chain, so nobody may propose. The chain stops here rather than guess and goes on by itself as soon as the set is final."
+              summary: "the chain is waiting for the validator set of the next epoch"
+              description: "The epoch has ended and the next validator set is not final on L1, so no validator may propose. The chain resumes automatically once the set is final."
               runbook: docs/runbooks/AndeWaitingForSet.md
   - name: AndeEpochNotFrozen
     interval: 15s
@@ -1054,7 +1054,7 @@ tests:
               severity: page
             exp_annotations:
               summary: "the next epoch has no final validator set yet"
-              description: "The chain runs in the last epoch whose set is known. If the next set does not become final before the epoch ends, the chain stops there."
+              description: "The chain is in the last epoch whose validator set is known. It will stall at the end of this epoch unless the next set becomes final on L1 before then."
               runbook: docs/runbooks/AndeEpochNotFrozen.md
   - name: AndeForcedLate
     interval: 15s
@@ -1226,8 +1226,8 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "a forced transaction is in no batch, and due within twenty minutes"
-              description: "It is due an hour after it was queued, or later when many came together. Then the contract refuses batches that leave it out, unless posting catches up after an outage, and a day later anybody may force it, which makes all blocks after the last batch void."
+              summary: "a forced transaction is due within 20 minutes and is not in an accepted batch"
+              description: "A forced transaction is due one hour after it was queued on L1, or later if many were queued together. After that the contract rejects batches that omit it, except while posting catches up after an outage. One day later anyone can force its inclusion, which reorgs out all blocks after the last batch."
               runbook: docs/runbooks/AndeForcedLate.md
   - name: AndeBatchLag
     interval: 15s
@@ -1399,8 +1399,8 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "a batch waits for three times as long as one takes"
-              description: "Batches are cut, the settlement chain can be read, and the contract takes none for three times `batcher.interval_ms` and `batcher.takeover_ms` together. `safe` and `finalized` stand still; after two epochs the chain stops for want of a validator set."
+              summary: "a batch has waited three times as long as expected to be accepted on L1"
+              description: "The nodes create batches and can read L1, but the contract has accepted no batch for three times the sum of `batcher.interval_ms` and `batcher.takeover_ms`. The `safe` and `finalized` heads do not advance. After two epochs the chain stalls because it has no next validator set."
               runbook: docs/runbooks/AndeBatchLag.md
   - name: AndeBatchesNotCut
     interval: 15s
@@ -1574,8 +1574,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 cannot cut batches"
-              description: "The node has blocks and fails to make the next batch of them, so it neither posts nor signs one. If a third of the validators fail so, nothing is posted, and after two epochs the chain stops."
+              summary: "node-4 cannot create batches"
+              description: "The node fails to build the next batch from its blocks, so it neither posts nor signs that batch. If this affects a third of the validators, nothing is posted and the chain stalls after two epochs."
               runbook: docs/runbooks/AndeBatchesNotCut.md
   - name: AndeBatchesPile
     interval: 15s
@@ -1752,8 +1752,8 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "more than ten batches wait to be posted"
-              description: "Batches are cut faster than the settlement chain takes them."
+              summary: "more than ten batches are waiting to be posted"
+              description: "The nodes create batches faster than L1 accepts them."
               runbook: docs/runbooks/AndeBatchesPile.md
   - name: AndePostFailures
     interval: 15s
@@ -1933,7 +1933,7 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "node-4 fails to post batches"
-              description: "Attempts of this node to post a batch fail. Others take over after `batcher.takeover_ms`."
+              description: "This node's attempts to post a batch are failing. Another validator takes over after `batcher.takeover_ms`."
               runbook: docs/runbooks/AndePostFailures.md
   - name: AndeBatchRefused
     interval: 15s
@@ -2112,8 +2112,8 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "the contract refused a batch of node-4"
-              description: "Not because another validator was faster, but by a rule of the contract. The node tries again; a certificate that is not believed is collected anew."
+              summary: "the contract rejected a batch from node-4"
+              description: "The batch broke a rule of the contract. Losing a race against another validator does not raise this alert. The node retries, and collects new signatures if the contract rejected the certificate."
               runbook: docs/runbooks/AndeBatchRefused.md
   - name: AndeBatchesTakenOver
     interval: 15s
@@ -2290,8 +2290,8 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "validators post in place of others"
-              description: "A validator whose turn it was did not post in `batcher.takeover_ms`, several times within an hour."
+              summary: "validators are posting batches in place of others"
+              description: "More than three times in an hour, the scheduled validator did not post its batch within `batcher.takeover_ms`, and another validator took over."
               runbook: docs/runbooks/AndeBatchesTakenOver.md
   - name: AndeSignerBalanceLow
     interval: 15s
@@ -2466,7 +2466,7 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "the posting key of node-4 has less than 0.05 ether"
-              description: "The key that pays for batches runs dry. Without funds this node posts nothing."
+              description: "The account that pays for batches on L1 is running out of funds. Without funds the node cannot post batches."
               runbook: docs/runbooks/AndeSignerBalanceLow.md
   - name: AndeSafeHeadStuck
     interval: 15s
@@ -2662,8 +2662,8 @@ tests:
               instance: "node-4"
               head: "safe"
             exp_annotations:
-              summary: "`safe` of node-4 has not moved for a quarter of an hour"
-              description: "Blocks are certified, but this node sees none of them posted."
+              summary: "the `safe` head of node-4 has not advanced for 15 minutes"
+              description: "New blocks are certified, but this node does not see any of them posted to L1."
               runbook: docs/runbooks/AndeSafeHeadStuck.md
   - name: AndeValidatorJailed
     interval: 15s
@@ -2850,5 +2850,5 @@ tests:
               status: "jailed"
             exp_annotations:
               summary: "the contract lists a new jailed validator"
-              description: "A validator is in jail for downtime and has no turns to propose, or it is out of the sets for ever because it contradicted itself."
+              description: "A jailed validator gets no turns to propose because of its downtime. A tombstoned validator is permanently excluded from the validator set because it equivocated."
               runbook: docs/runbooks/AndeValidatorJailed.md

@@ -1,41 +1,36 @@
-//! `cargo xtask test` and `cargo xtask ci`: every check, cheapest first.
+//! `cargo xtask test`: every check, cheapest first.
 
-use std::{fs, process::Command, time::Instant};
+use std::{fs, process::Command, thread::available_parallelism, time::Instant};
 
 use eyre::Result;
 
 use crate::{
-    dist, floors, generate, links, rules, setup,
-    steps::{self, both, cargo, patient, root, seconds, step, step_beside, target_dir, timed},
-    testnet, unit,
+    dist, docs, floors, generate, links, rules, setup,
+    soak::CAMPAIGNS,
+    steps::{
+        self, both, cargo, forge, patient, root, seconds, step, step_beside, target_dir, timed,
+    },
+    terms, testnet, unit,
 };
 
-/// How thorough the checks are.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Profile {
-    /// On a developer's machine.
-    Local,
-    /// Before something lands.
-    Ci,
-}
-
-/// Everything but the tasks, whose dependencies would switch on features that the product does not have.
+/// All crates except the tasks, whose dependencies would enable features that the product does not have.
 pub(crate) const PRODUCT: [&str; 5] =
     ["--workspace", "--exclude", "xtask", "--exclude", "ande-generate"];
-/// Builds programs as `cargo test` builds what it runs.
+/// Builds binaries with the profile of the tests, so that both share their dependencies.
 pub(crate) const AS_TESTS: [&str; 2] = ["--profile", "test"];
-/// The same random tests in every run of the checks; a plain `forge test` tries others.
+/// Every run of the checks uses the same seed. `cargo xtask soak` tries others, with more runs.
 const FUZZ_SEED: &str = "0x1";
 /// Lets the cluster tests stop the node at the steps of posting a batch, and post to Celestia.
 pub(crate) const FEATURES: [&str; 2] = ["--features", "ande-node/failpoints,ande-node/celestia"];
 
-pub(crate) fn run(profile: Profile) -> Result<()> {
+pub(crate) fn run() -> Result<()> {
     let start = Instant::now();
     setup::checks()?;
     step("format (Rust)", cargo().args(["fmt", "--all", "--check"]))?;
-    step("format (contracts)", forge(profile).args(["fmt", "--check"]))?;
+    step("format (contracts)", forge().args(["fmt", "--check"]))?;
     timed("crates use what is on floors below them", floors::check)?;
     timed("links between pages", links::check)?;
+    timed("pages use the standard terms", terms::check)?;
     timed("rules of the contracts have tests", rules::check)?;
     timed("systemd unit", unit::check)?;
     generate::build()?;
@@ -43,7 +38,8 @@ pub(crate) fn run(profile: Profile) -> Result<()> {
         "monitoring and load balancer are current",
         &mut generate::command(&["operations", "--check"]),
     )?;
-    // The compilers of contracts and programs both leave cores idle now and then.
+    docs::build(true)?;
+    // The Solidity and Rust compilers both leave cores idle at times.
     both(
         || {
             step_beside(
@@ -54,13 +50,11 @@ pub(crate) fn run(profile: Profile) -> Result<()> {
                 "bindings of the contracts are current",
                 &mut generate::command(&["contracts", "--check"]),
             )?;
-            step_beside("build the contracts", forge(profile).args(["build", "--sizes"]))?;
+            step_beside("build the contracts", forge().args(["build", "--sizes"]))?;
             // Otherwise three tests of the documents compile them, at the same time and beside clusters.
             step_beside(
                 "build the contracts from their own directory",
-                steps::forge()
-                    .args(["build", "src", "script"])
-                    .current_dir(root().join("contracts")),
+                forge().args(["build", "src", "script"]).current_dir(root().join("contracts")),
             )
         },
         || {
@@ -73,17 +67,17 @@ pub(crate) fn run(profile: Profile) -> Result<()> {
             build()
         },
     )?;
-    // Clusters of nodes wait most of the time. They measure time, so nothing else may come before them.
+    // Cluster tests are mostly idle but sensitive to delays, so the contract tests run at low priority.
     both(
         || {
-            let mut test = forge(profile);
+            let mut test = forge();
             test.args(["test", "--fuzz-seed", FUZZ_SEED]);
             step_beside("test the contracts", &mut patient(&test))
         },
         || {
             testnet::check()?;
             dist::check()?;
-            tests(profile)
+            tests()
         },
     )?;
     let times = steps::times();
@@ -98,14 +92,6 @@ pub(crate) fn run(profile: Profile) -> Result<()> {
         );
     }
     Ok(())
-}
-
-fn forge(profile: Profile) -> Command {
-    let mut command = steps::forge();
-    if profile == Profile::Ci {
-        command.env("FOUNDRY_PROFILE", "ci");
-    }
-    command
 }
 
 /// Clippy looks at each crate of the repository as this cargo compiles it, and any warning is an error.
@@ -142,13 +128,16 @@ fn build() -> Result<()> {
     step("lint and build", &mut build)
 }
 
-fn tests(profile: Profile) -> Result<()> {
+fn tests() -> Result<()> {
+    let campaigns = CAMPAIGNS.into_iter().flat_map(|name| ["--skip", name]);
     if setup::has_nextest() {
         let mut nextest = linting(cargo());
         nextest.args(["nextest", "run", "--locked"]).args(PRODUCT).args(FEATURES);
-        if profile == Profile::Ci {
-            nextest.args(["--profile", "ci"]);
-        }
+        // Most tests wait more than they compute.
+        let threads = available_parallelism()?.get() + 2;
+        nextest
+            .args(["--no-fail-fast", "--test-threads", &threads.to_string(), "--"])
+            .args(campaigns);
         return step("test (unit, component, cluster)", &mut nextest);
     }
     println!("    cargo-nextest is not installed: the same tests run with cargo test, more slowly");
@@ -166,6 +155,7 @@ fn tests(profile: Profile) -> Result<()> {
             .args(["test", "--locked", "--test", "cluster"])
             .args(PRODUCT)
             .args(FEATURES)
-            .args(["--", "--test-threads", "1"]),
+            .args(["--", "--test-threads", "1"])
+            .args(campaigns),
     )
 }

@@ -34,12 +34,8 @@ pub(crate) fn run_instead(program: &str, args: &[OsString]) -> Result<ExitCode> 
 pub(crate) fn build() -> Result<()> {
     let mut build = cargo();
     build.arg("build");
-    if !target_dir().join("debug/ande-node").exists() {
-        // What a first build would keep for later ones makes it slower.
-        build.env("CARGO_INCREMENTAL", "0");
-    }
     for package in PACKAGES {
         build.args(["--package", package]);
     }
-    step("build the node and the tool (a first build takes several minutes)", &mut build)
+    step("build ande-node and ande (a first build takes several minutes)", &mut build)
 }

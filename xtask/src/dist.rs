@@ -8,7 +8,10 @@ use std::{
 
 use eyre::{Context as _, Result, ensure, eyre};
 
-use crate::steps::{cargo, leave_out, root, step, succeeds, target_dir, timed};
+use crate::{
+    links,
+    steps::{cargo, leave_out, root, step, succeeds, target_dir, timed},
+};
 
 const UNIT: &str = "deploy/systemd/ande-node.service";
 const PROGRAMS: [&str; 2] = ["ande-node", "ande"];
@@ -20,8 +23,8 @@ const COMPLETIONS: [(&str, &str); 3] = [
 ];
 const DESCRIPTION: &str = "validator-set sequencer for EVM rollups
  Nodes that order the transactions of a rollup, certify every block with a
- quorum of staked validators and post batches to a settlement chain, or that
- keep a chain of one operator highly available. With the tool of operators.";
+ quorum of staked validators and post batches to L1, or that keep the chain of
+ one operator highly available. Includes the command line tool for operators.";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
@@ -134,10 +137,11 @@ fn collect(programs: &Path, tree: &Path) -> Result<()> {
         ("deploy/systemd/follower.conf", "usr/share/doc/ande/follower.conf"),
         ("LICENSE-MIT", "usr/share/doc/ande/LICENSE-MIT"),
         ("LICENSE-APACHE", "usr/share/doc/ande/LICENSE-APACHE"),
-        ("README.md", "usr/share/doc/ande/README.md"),
-        ("docs/operator-guide.md", "usr/share/doc/ande/operator-guide.md"),
     ] {
         fs::copy(from.join(file), place(tree, to)?).wrap_err_with(|| file.to_owned())?;
+    }
+    for (page, text) in links::pages()? {
+        fs::write(place(tree, &format!("usr/share/doc/ande/{page}"))?, text)?;
     }
     let licence = "ANDE is licensed under the MIT licence or the Apache License 2.0, at your choice.\n\
                    Both texts are beside this file.\n";

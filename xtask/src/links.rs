@@ -11,24 +11,34 @@ use crate::steps::root;
 /// # Errors
 /// Lists the links that lead nowhere.
 pub(crate) fn check() -> Result<()> {
-    let root = root();
-    let output = Command::new("git")
-        .args(["ls-files", "*.md"])
-        .current_dir(&root)
-        .output()
-        .wrap_err("git")?;
-    ensure!(output.status.success(), "git: {}", String::from_utf8_lossy(&output.stderr));
     let mut broken = Vec::new();
-    for page in String::from_utf8_lossy(&output.stdout).lines() {
-        let text = fs::read_to_string(root.join(page)).wrap_err_with(|| page.to_owned())?;
+    for (page, text) in pages()? {
         for target in targets(&text) {
-            if !leads_somewhere(&root, page, &text, target) {
+            if !leads_somewhere(&root(), &page, &text, target) {
                 broken.push(format!("{page}: {target}"));
             }
         }
     }
     ensure!(broken.is_empty(), "links that lead nowhere:\n  {}", broken.join("\n  "));
     Ok(())
+}
+
+/// Path and text of every Markdown file in the repository.
+///
+/// # Errors
+/// Git fails, or a file cannot be read.
+pub(crate) fn pages() -> Result<Vec<(String, String)>> {
+    let output = Command::new("git")
+        .args(["ls-files", "*.md"])
+        .current_dir(root())
+        .output()
+        .wrap_err("git")?;
+    ensure!(output.status.success(), "git: {}", String::from_utf8_lossy(&output.stderr));
+    let read = |page: &str| {
+        let text = fs::read_to_string(root().join(page)).wrap_err_with(|| page.to_owned())?;
+        Ok((page.to_owned(), text))
+    };
+    String::from_utf8_lossy(&output.stdout).lines().map(read).collect()
 }
 
 /// Targets of `[text](target)` outside of blocks of code, without those of other sites.

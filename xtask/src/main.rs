@@ -5,6 +5,7 @@ mod check;
 mod coverage;
 mod devnet;
 mod dist;
+mod docs;
 mod floors;
 mod fuzz;
 mod generate;
@@ -14,7 +15,9 @@ mod prove;
 mod reference;
 mod rules;
 mod setup;
+mod soak;
 mod steps;
+mod terms;
 mod testnet;
 mod twins;
 mod unit;
@@ -35,7 +38,7 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Task {
-    /// Build and run a local cluster: settlement chain, contracts, validators, load balancer.
+    /// Build and run a local network: L1, contracts, validators, load balancer.
     #[command(disable_help_flag = true)]
     Devnet {
         /// Options of the devnet; `cargo xtask devnet --help` lists them.
@@ -49,12 +52,19 @@ enum Task {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         args: Vec<std::ffi::OsString>,
     },
-    /// Make an archive and a Debian package of the programs.
+    /// Make an archive and a Debian package of the binaries.
     Dist(dist::Options),
-    /// Run every check: generated files, contracts, format, lints, unit and cluster tests.
+    /// Run every check: generated files, documentation, contracts, lints, unit and cluster tests.
+    #[command(alias = "ci")]
     Test,
-    /// The same checks with the settings of continuous integration.
-    Ci,
+    /// Build the documentation site, and print its address.
+    Docs {
+        /// Also check the results of common searches in a browser.
+        #[arg(long)]
+        check: bool,
+    },
+    /// Run long fault campaigns on clusters, and fuzz the contracts longer, with a new seed.
+    Soak(soak::Options),
     /// Build the released node, and replace it by this one in a cluster under load.
     Upgrade,
     /// Fuzz the decoders with libFuzzer; needs a C++ compiler.
@@ -114,8 +124,11 @@ fn main() -> ExitCode {
     let done = match Cli::parse().task {
         Task::Devnet { args } => devnet::run(&args),
         Task::Bench { args } => bench::run(&args),
-        Task::Test => check::run(check::Profile::Local).map(|()| ExitCode::SUCCESS),
-        Task::Ci => check::run(check::Profile::Ci).map(|()| ExitCode::SUCCESS),
+        Task::Test => check::run().map(|()| ExitCode::SUCCESS),
+        Task::Docs { check } => {
+            generate::build().and_then(|()| docs::build(check)).map(|()| ExitCode::SUCCESS)
+        }
+        Task::Soak(options) => soak::run(&options).map(|()| ExitCode::SUCCESS),
         Task::Upgrade => upgrade::run().map(|()| ExitCode::SUCCESS),
         Task::Mutants { what: _, filters } => {
             setup::contracts().and_then(|()| mutants::run(&filters)).map(|()| ExitCode::SUCCESS)

@@ -9,6 +9,9 @@ use crate::steps::{root, step, succeeds};
 /// Oldest Node.js that the contract tools run on.
 const NODE_MAJOR: u32 = 20;
 
+/// The browser that tests the status page and the documentation site.
+pub(crate) const BROWSER: &str = "chromium-headless-shell";
+
 /// A program that some task runs, and Debian's package of it.
 type Tool = (&'static str, &'static str);
 
@@ -23,7 +26,7 @@ const CHECKS: [Tool; 14] = [
     ("openssl", "openssl"),
     ("promtool", "prometheus"),
     ("prometheus-alertmanager", "prometheus-alertmanager"),
-    ("chromium-headless-shell", "chromium-headless-shell"),
+    (BROWSER, "chromium-headless-shell"),
     ("dockerd", "docker.io"),
     ("docker-compose", "docker-compose"),
     ("busybox", "busybox-static"),
@@ -103,7 +106,7 @@ fn install(tools: &[Tool]) -> Result<()> {
 }
 
 /// Whether a program is in `PATH` or where Debian keeps those of administrators.
-fn installed(program: &str) -> bool {
+pub(crate) fn installed(program: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path)
         .chain(["/usr/sbin".into(), "/sbin".into()])

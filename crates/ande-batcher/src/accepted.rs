@@ -1,4 +1,4 @@
-//! Batches that the contract accepted, read back from the settlement chain.
+//! Reads accepted batches back from L1.
 
 use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc};
 
@@ -9,33 +9,34 @@ use alloy::{
     rpc::types::{Filter, Log, Transaction},
     sol_types::SolEvent,
 };
-use ande_batch::TRANSACTION_BLOBS;
+use ande_batch_codec::TRANSACTION_BLOBS;
 use ande_clock::now_ms;
-use ande_consensus::DataLayer;
+use ande_consensus_api::DataLayer;
 use ande_contracts::{AndeSequencerCoordinator as Coordinator, batch_header_from_sol};
 use ande_l1::{BlobSource, Coordinators, L1Block, L1Client, LogSpan, find_staging, inner_calls};
 use ande_primitives::{DaKind, DaPointer};
 use ande_store::{BatchRow, BatchState, Store};
 
 use crate::{
-    BatcherError, HistorySource,
+    BatcherError, DerivationSource,
     blobs::read_blobs,
     submission::{Submission, SubmittedData},
 };
 
-/// Where a batch was accepted.
+/// The L1 block and transaction in which a batch was accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Acceptance {
-    /// Whether anybody could have made it: it is not certified and has no blocks.
+    /// Whether this is an escape batch, which anybody can create and which has no certificate and
+    /// no blocks.
     pub(crate) is_escape: bool,
     pub(crate) content: B256,
     pub(crate) block: u64,
     pub(crate) transaction: B256,
-    /// Of the transaction in its block.
+    /// Index of the transaction in its block.
     position: u64,
 }
 
-/// The number of the batch that an event is of, and its acceptance.
+/// Decodes an event into a batch number and its acceptance.
 fn acceptance(log: &Log) -> Option<(u64, Acceptance)> {
     let (block, transaction) = (log.block_number?, log.transaction_hash?);
     let (index, content, is_escape) = accepted_in(log)?;
@@ -55,16 +56,16 @@ pub(crate) struct Accepted {
 /// A batch as it was accepted.
 #[derive(Clone, Debug)]
 pub(crate) struct AcceptedBatch {
-    /// With its data, if that can still be read.
+    /// The batch, with its data if that is still available.
     pub(crate) row: BatchRow,
-    /// Why it is without.
+    /// Why the data is missing, if it is.
     pub(crate) missing: Option<String>,
 }
 
 impl Accepted {
-    /// Reads what most endpoints of a source say.
+    /// Creates a reader that uses quorum reads on the source's endpoints.
     pub(crate) async fn of(
-        source: &HistorySource,
+        source: &DerivationSource,
         store: &Store,
         until: &L1Block,
     ) -> Result<Self, BatcherError> {
@@ -74,8 +75,9 @@ impl Accepted {
         Ok(Self { client, coordinators, blobs: source.blobs.clone(), layer: source.layer.clone() })
     }
 
-    /// Acceptances in these blocks, from that of batch `first` on, as far as their events are kept. It searches backwards: the settlement chain may be much
-    /// older than the contracts, and endpoints drop old logs.
+    /// Finds the acceptances of batch `first` and later batches in a block range, as far as the
+    /// endpoints keep their events. The search runs backwards, because L1 may be much older than
+    /// the contracts and endpoints prune old logs.
     pub(crate) async fn since(
         &self,
         first: u64,
@@ -98,7 +100,7 @@ impl Accepted {
         ])
     }
 
-    /// Content hash of an accepted batch; zero when there is none.
+    /// Content hash of an accepted batch, or zero if there is none.
     pub(crate) async fn hash_of(&self, index: u64) -> Result<B256, BatcherError> {
         let call = Coordinator::batchHashCall { batchIndex: index };
         for coordinator in self.coordinators.all() {
@@ -110,10 +112,10 @@ impl Accepted {
         Ok(B256::ZERO)
     }
 
-    /// The batch as its posting transaction carried it. Nothing of it is believed but what hashes
-    /// to the accepted content. Without the data of blobs that nobody offers any more, or that the
-    /// data layer does not give: header and certificate are in the transaction, and the blocks come
-    /// from other nodes.
+    /// Reads a batch from the transaction that posted it, and verifies it against the accepted
+    /// content hash. The data is missing if its blobs have expired or the DA layer does not serve
+    /// it. The header and certificate are still in the transaction, and the blocks can come from
+    /// other nodes.
     pub(crate) async fn read(
         &self,
         index: u64,
@@ -128,7 +130,7 @@ impl Accepted {
             .client
             .mined_transaction(acceptance.transaction, acceptance.block, acceptance.position)
             .await?
-            .ok_or_else(|| unreadable("its transaction is not known".to_owned()))?;
+            .ok_or_else(|| unreadable("its L1 transaction was not found".to_owned()))?;
         let Submission { header, da, qc, skips, data } =
             self.submission(index, acceptance, &transaction).await?;
         let read = match data {
@@ -138,11 +140,20 @@ impl Accepted {
                 let staged = hashes.strip_suffix(carried);
                 let staged = staged
                     .filter(|_| da == DaPointer::blobs(&hashes, da.size))
-                    .ok_or_else(|| unreadable("its transaction carries other blobs".to_owned()))?;
+                    .ok_or_else(|| {
+                        unreadable(
+                            "the blobs of its L1 transaction do not match its data pointer"
+                                .to_owned(),
+                        )
+                    })?;
                 self.read_blobs(index, acceptance, (staged, carried), &da).await?
             }
             SubmittedData::Layer if da.kind == DaKind::Celestia => self.read_layer(&da).await,
-            SubmittedData::Layer => return Err(unreadable("its data is nowhere".to_owned())),
+            SubmittedData::Layer => {
+                return Err(unreadable(
+                    "its L1 transaction has no data and no pointer to a DA layer".to_owned(),
+                ));
+            }
         };
         let (data, missing) = match read {
             Ok(data) => (data, None),
@@ -166,8 +177,9 @@ impl Accepted {
         Ok(AcceptedBatch { row, missing })
     }
 
-    /// What the contract was called with. Anybody may submit a batch through a contract of their own. Then the
-    /// coordinator has the input in an event; with one of the first releases only a trace shows it.
+    /// Recovers the arguments of the submitting call. Anybody may submit a batch through another
+    /// contract. The coordinator then emits the input in an event; early coordinator versions do
+    /// not, so a trace is needed.
     async fn submission(
         &self,
         index: u64,
@@ -186,7 +198,7 @@ impl Accepted {
         {
             let submission = of_batch(transaction.input());
             return submission
-                .ok_or_else(|| unreadable("its transaction carries another batch".to_owned()));
+                .ok_or_else(|| unreadable("its L1 transaction carries another batch".to_owned()));
         }
         let events = self.events::<Coordinator::BatchRelayed>(index, acceptance).await?;
         if let Some(submission) = events.iter().find_map(|event| of_batch(&event.input)) {
@@ -195,12 +207,12 @@ impl Accepted {
         let traced = inner_calls(&self.client, acceptance.transaction, &coordinators).await;
         let inputs = traced.map_err(|error| {
             unreadable(format!(
-                "it was submitted through a contract; add an endpoint to l1.rpc_urls that answers debug_traceTransaction for settlement block {}: {error}",
+                "it was submitted through a contract; add an endpoint to l1.rpc_urls that supports debug_traceTransaction for L1 block {}: {error}",
                 acceptance.block
             ))
         })?;
         let found = inputs.iter().find_map(of_batch);
-        found.ok_or_else(|| unreadable("its transaction does not submit it".to_owned()))
+        found.ok_or_else(|| unreadable("its L1 transaction does not submit it".to_owned()))
     }
 
     /// Events about a batch in the block that accepted it.
@@ -219,7 +231,7 @@ impl Accepted {
         Ok(logs.iter().filter_map(|log| Some(E::decode_log(&log.inner).ok()?.data)).collect())
     }
 
-    /// An escape batch, which is its header alone.
+    /// Reads an escape batch, which has only a header.
     async fn read_escape(
         &self,
         index: u64,
@@ -227,11 +239,11 @@ impl Accepted {
     ) -> Result<BatchRow, BatcherError> {
         let unreadable = |reason: &str| BatcherError::Unreadable { index, reason: reason.into() };
         let events = self.events::<Coordinator::EscapeBatch>(index, acceptance).await?;
-        let event = events.first().ok_or_else(|| unreadable("its event is not known"))?;
+        let event = events.first().ok_or_else(|| unreadable("its L1 event was not found"))?;
         let header =
             batch_header_from_sol(&event.header).map_err(|error| unreadable(&error.to_string()))?;
         if header.content_hash() != acceptance.content || header.batch_index != index {
-            return Err(unreadable("its event is of another batch"));
+            return Err(unreadable("its L1 event belongs to another batch"));
         }
         let now = now_ms();
         Ok(BatchRow {
@@ -250,7 +262,8 @@ impl Accepted {
         })
     }
 
-    /// Data in the blobs that were staged and those that the accepting transaction carried, or why they cannot be read.
+    /// Reads the data in the staged blobs and the blobs of the accepting transaction, or returns
+    /// why it is unavailable.
     async fn read_blobs(
         &self,
         index: u64,
@@ -263,7 +276,7 @@ impl Accepted {
         for group in staged.chunks(TRANSACTION_BLOBS) {
             let found = find_staging(&self.client, &self.coordinators, group, acceptance.block);
             let Some(place) = found.await? else {
-                return Ok(Err("no event says where its first blobs are".to_owned()));
+                return Ok(Err("the L1 event for its staged blobs was not found".to_owned()));
             };
             places.push((place, group));
         }
@@ -279,7 +292,7 @@ impl Accepted {
         Ok(Ok(data.into()))
     }
 
-    /// Data on the data layer, or why it cannot be read.
+    /// Reads the data from the DA layer, or returns why it is unavailable.
     async fn read_layer(&self, da: &DaPointer) -> Result<Bytes, String> {
         let Some(layer) = &self.layer else {
             return Err("it is on Celestia; add [celestia] to the configuration".to_owned());

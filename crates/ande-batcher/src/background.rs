@@ -2,7 +2,7 @@
 
 use std::{io, thread};
 
-use ande_cores::Priority;
+use ande_parallel::Priority;
 use tokio::sync::oneshot;
 
 /// Says whether the result of the work still has a receiver.

@@ -1,4 +1,4 @@
-//! The service.
+//! The batcher service and its three loops.
 
 use std::{
     collections::BTreeSet,
@@ -8,7 +8,7 @@ use std::{
 
 use alloy_primitives::Address;
 use ande_clock::now_ms;
-use ande_consensus::{ConsensusSigner, DataLayer};
+use ande_consensus_api::{ConsensusSigner, DataLayer};
 use ande_l1::{BlobSource, Coordinators, L1View, Pace, TxManager};
 use ande_peer::PeerClient;
 use ande_primitives::Height;
@@ -20,8 +20,8 @@ use tracing::{error, info, warn};
 use crate::{
     BatcherConfig, BatcherError, CheckpointService, Ledger,
     accepted::Accepted,
+    batch_tracker::BatchTracker,
     equivocation::EquivocationDetector,
-    follower::Follower,
     keeper::{Keeper, Turns},
     poster::Poster,
     prepare::Preparer,
@@ -29,37 +29,36 @@ use crate::{
     turn::{Pause, Waiting, step},
 };
 
-/// Longest time between two looks when nothing changes.
-const TICK: Duration = Duration::from_secs(1);
-/// Time between two looks at the poster's balance and open transactions.
-const HOUSEKEEPING: Duration = Duration::from_secs(30);
-/// How long signatures of checkpoints are remembered: longer than the production profile takes
-/// evidence about an epoch after its end.
-const SIGNATURES_KEPT: Duration = Duration::from_secs(16 * 24 * 3_600);
+/// Maximum interval between two iterations of a loop when nothing changes.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Interval between checks of the posting key's balance and pending transactions.
+const HOUSEKEEPING_INTERVAL: Duration = Duration::from_secs(30);
+/// Retention of checkpoint signatures. It exceeds the time for which the production profile accepts
+/// evidence after an epoch has ended.
+const SIGNATURE_RETENTION: Duration = Duration::from_secs(16 * 24 * 3_600);
 
-/// What a batcher works with.
+/// The dependencies of a [`Batcher`].
 #[derive(Clone)]
 pub struct BatcherParts {
     /// The batches of the chain.
     pub ledger: Ledger,
-    /// Signs and answers for checkpoints.
+    /// Signs checkpoints and serves the checkpoint requests of peers.
     pub service: CheckpointService,
-    /// The validator's guarded key.
+    /// The validator key, behind slashing protection.
     pub signer: Arc<dyn ConsensusSigner>,
-    /// Asks the other validators.
+    /// Client for requests to the other validators.
     pub peers: PeerClient,
-    /// Sends settlement transactions with the poster's key.
+    /// Sends L1 transactions with the posting key.
     pub transactions: TxManager,
     /// Reads the blobs of accepted batches.
     pub blobs: BlobSource,
-    /// Told whether a batch waits to be accepted.
+    /// Makes the L1 reader poll faster while a batch is waiting to be accepted.
     pub pace: Pace,
-    /// Where data is put and read that is not on the settlement chain, if this node knows such a
-    /// place.
+    /// The DA layer, if one is configured.
     pub layer: Option<Arc<dyn DataLayer>>,
     /// The consensus contract.
     pub consensus: Address,
-    /// What is known of the settlement chain.
+    /// The node's view of L1.
     pub view: watch::Receiver<L1View>,
     /// Metrics.
     pub metrics: Metrics,
@@ -71,12 +70,12 @@ impl core::fmt::Debug for BatcherParts {
     }
 }
 
-/// Cuts, certifies, posts and follows batches.
+/// Cuts, certifies, posts and tracks batches.
 ///
-/// Three loops: one cuts batches from the chain and keeps their rows equal to the settlement chain,
-/// on every node; one posts the next batch when it is this node's turn; one does what else the
-/// contract needs. They share nothing but the rows and the key, so a slow settlement transaction
-/// holds up nothing but the next one.
+/// The batcher runs three loops. The tracking loop runs on every node: it cuts batches and
+/// reconciles their rows with L1. The posting loop posts the next batch when it is this node's
+/// turn. The keeper loop sends the other calls that the contracts need. The loops share only the
+/// rows and the key, so a slow L1 transaction delays nothing but the next transaction.
 #[derive(Debug)]
 pub struct Batcher {
     config: BatcherConfig,
@@ -84,7 +83,7 @@ pub struct Batcher {
 }
 
 impl Batcher {
-    /// A batcher, not started.
+    /// Creates a batcher, which does nothing until [`run`](Self::run).
     #[must_use]
     pub const fn new(config: BatcherConfig, parts: BatcherParts) -> Self {
         Self { config, parts }
@@ -93,8 +92,8 @@ impl Batcher {
     /// Runs until `shutdown`.
     ///
     /// # Errors
-    /// Only what makes the local state doubtful: the store failed, or the settlement chain holds a
-    /// certified batch that contradicts this node's chain. The process must exit.
+    /// The store failed, or L1 holds a certified batch that contradicts this node's chain. The
+    /// local state is then in doubt, and the process must exit.
     pub async fn run(self, shutdown: CancellationToken) -> Result<(), BatcherError> {
         info!(
             posting = self.config.enabled,
@@ -104,28 +103,28 @@ impl Batcher {
             "batcher started"
         );
         let Self { config, parts } = self;
-        // Nothing to warn of before it is read, or where no key pays.
+        // NaN prevents a low-balance alert before the first read, and on nodes that do not post.
         parts.metrics.l1_signer_balance.set(f64::NAN);
-        let followed = until_shutdown(&shutdown, follow(config, parts.clone()));
+        let tracked = until_shutdown(&shutdown, track(config, parts.clone()));
         if !config.enabled {
-            followed.await?;
+            tracked.await?;
             shutdown.cancelled().await;
             return Ok(());
         }
         let kept = keep(config, parts.clone(), shutdown.clone());
         let posted = post(config, parts, shutdown.clone());
-        tokio::try_join!(followed, posted, kept).map(|_| ())
+        tokio::try_join!(tracked, posted, kept).map(|_| ())
     }
 }
 
 /// Cuts batches and keeps rows and settled heads up to date.
-async fn follow(config: BatcherConfig, parts: BatcherParts) -> Result<(), BatcherError> {
+async fn track(config: BatcherConfig, parts: BatcherParts) -> Result<(), BatcherError> {
     let equivocations = equivocations(&parts);
     let BatcherParts { ledger, transactions, blobs, pace, layer, mut view, metrics, .. } = parts;
-    // What counts as accepted is not left to one endpoint.
+    // A majority of the endpoints must agree on which batches are accepted.
     let client = transactions.client().by_majority();
     let accepted = Accepted { client, coordinators: Coordinators::default(), blobs, layer };
-    let mut follower = Follower::start(ledger.clone(), accepted, equivocations).await?;
+    let mut tracker = BatchTracker::start(ledger.clone(), accepted, equivocations).await?;
     let mut heads = ledger.store().heads();
     let mut housekeeping: Option<Instant> = None;
     let mut reported = None;
@@ -145,24 +144,24 @@ async fn follow(config: BatcherConfig, parts: BatcherParts) -> Result<(), Batche
         let seen = view.borrow_and_update().clone();
         let takeover = step(config.takeover, &seen) * config.transactions(config.max_data_bytes);
         metrics.batcher_interval.set((config.interval + takeover).as_secs_f64());
-        let complete = match follower.follow(&seen).await {
+        let complete = match tracker.update(&seen).await {
             Ok(complete) => {
                 reported = None;
                 complete
             }
             Err(error) if error.is_fatal() => {
-                error!(%error, "batches of the settlement chain cannot be followed");
+                error!(%error, "cannot track the batches on L1");
                 return Err(error);
             }
             Err(error) => {
-                report(&mut reported, &error, "accepted batches cannot be followed, trying again");
+                report(&mut reported, &error, "cannot track the accepted batches, trying again");
                 true
             }
         };
-        if housekeeping.is_none_or(|at| at.elapsed() >= HOUSEKEEPING) && seen.is_up() {
+        if housekeeping.is_none_or(|at| at.elapsed() >= HOUSEKEEPING_INTERVAL) && seen.is_up() {
             housekeeping = Some(Instant::now());
             keep_house(&transactions, config.enabled, &seen, &metrics).await?;
-            let kept = u64::try_from(SIGNATURES_KEPT.as_millis()).unwrap_or(u64::MAX);
+            let kept = u64::try_from(SIGNATURE_RETENTION.as_millis()).unwrap_or(u64::MAX);
             ledger.store().forget_checkpoints(now_ms().saturating_sub(kept)).await?;
             ledger.store().forget_ended_l1_txs().await?;
         }
@@ -182,7 +181,7 @@ async fn follow(config: BatcherConfig, parts: BatcherParts) -> Result<(), Batche
         tokio::select! {
             changed = heads.changed() => if changed.is_err() { return Ok(()) },
             changed = view.changed() => if changed.is_err() { return Ok(()) },
-            () = tokio::time::sleep(TICK) => {}
+            () = tokio::time::sleep(POLL_INTERVAL) => {}
         }
     }
 }
@@ -242,7 +241,7 @@ async fn post(
     until_shutdown(&shutdown, work).await
 }
 
-/// Does what the contract leaves to its users.
+/// Runs the keeper, which sends the permissionless maintenance calls of the contracts.
 async fn keep(
     config: BatcherConfig,
     parts: BatcherParts,
@@ -277,7 +276,7 @@ fn equivocations(parts: &BatcherParts) -> EquivocationDetector {
     }
 }
 
-/// Works until it ends by itself or the node does.
+/// Runs `work` until it ends or the node shuts down.
 async fn until_shutdown(
     shutdown: &CancellationToken,
     work: impl Future<Output = Result<(), BatcherError>>,
@@ -285,9 +284,9 @@ async fn until_shutdown(
     shutdown.run_until_cancelled(work).await.unwrap_or(Ok(()))
 }
 
-/// Shorter than the takeover time, which is measured with it.
+/// The polling interval, which must be shorter than the takeover time that it measures.
 fn tick(config: &BatcherConfig) -> Duration {
-    TICK.min(config.takeover.max(Duration::from_millis(50)) / 2)
+    POLL_INTERVAL.min(config.takeover.max(Duration::from_millis(50)) / 2)
 }
 
 async fn keep_house(
@@ -299,25 +298,25 @@ async fn keep_house(
     match transactions.reconcile(view.final_block).await {
         Ok(()) => metrics.last_reconcile.set(now_ms()),
         Err(ande_l1::TxError::Journal(error)) => return Err(error.into()),
-        Err(error) => warn!(%error, "open settlement transactions cannot be looked at"),
+        Err(error) => warn!(%error, "cannot check the pending L1 transactions"),
     }
     if !pays {
         return Ok(());
     }
     match transactions.client().balance(transactions.address()).await {
         Ok(balance) => metrics.l1_signer_balance.set(f64::from(balance)),
-        Err(error) => warn!(%error, "balance of the posting key cannot be read"),
+        Err(error) => warn!(%error, "cannot read the balance of the posting key"),
     }
     Ok(())
 }
 
-/// Whether the chain is in the last epoch whose set is known, and so soon waits for the next one.
+/// Whether the chain is in the last epoch with a known validator set, and soon needs the next set.
 fn needs_set(view: &L1View, head: Height) -> bool {
     let known = view.config.zip(view.last_frozen_epoch);
     known.is_none_or(|(config, last)| config.rules.epoch_of(head.next()) >= last)
 }
 
-/// Shows how far batches are; returns how many are not accepted yet, if that is known.
+/// Updates the batch metrics. Returns the number of batches that are not accepted yet, if known.
 async fn show(
     ledger: &Ledger,
     view: &L1View,
@@ -355,7 +354,7 @@ async fn show(
     Ok(Some(pending))
 }
 
-/// Logs an error once until another one or none occurs.
+/// Logs an error unless it repeats the previous one.
 fn report(reported: &mut Option<String>, error: &BatcherError, what: &'static str) {
     let text = error.to_string();
     if reported.as_ref() != Some(&text) {

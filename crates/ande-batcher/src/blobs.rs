@@ -1,9 +1,10 @@
-//! The data of batches in blobs: computed by the poster, checked by who signs, read back by all.
+//! Batch data in blobs: the poster computes the commitments, signers verify them, and every node
+//! reads the data back.
 
 use std::{collections::VecDeque, io, sync::Arc};
 
 use alloy_primitives::{B256, Bytes};
-use ande_batch::{from_blobs, to_blobs};
+use ande_batch_codec::{from_blobs, to_blobs};
 use ande_l1::{BlobBundle, BlobForm, CommitmentAndProof, KzgError};
 use ande_primitives::DaPointer;
 use tokio::sync::oneshot;
@@ -12,7 +13,7 @@ use crate::{BatcherError, MAX_IN_FLIGHT, background};
 
 type Computed = Result<BlobBundle, String>;
 
-/// A computation, which ends with its next blob when this is dropped.
+/// A running computation. Dropping it stops the work at the next blob.
 #[derive(Debug)]
 struct Running {
     index: u64,
@@ -22,7 +23,8 @@ struct Running {
 
 impl Running {
     fn start(index: u64, data: &Bytes, form: BlobForm) -> io::Result<Self> {
-        // Seconds of a core, which a busy machine would not leave over for minutes.
+        // The precomputation takes seconds of CPU time, for which a busy machine would make a
+        // low-priority thread wait minutes.
         let (set_up, input) = (move || form.make_tables(), data.clone());
         let result = background::start(set_up, move |is_wanted| {
             let blobs = to_blobs(&input).map_err(|error| error.to_string())?;
@@ -32,8 +34,9 @@ impl Running {
     }
 }
 
-/// The blobs of the batches under way, and those being computed, which takes up to seconds. A
-/// computation goes on when nobody waits for it, until another begins or its batch is accepted.
+/// The blob bundles of the batches in flight, and the bundle being computed, which can take
+/// seconds. A computation continues without a waiter, until another one begins or its batch is
+/// accepted.
 #[derive(Debug, Default)]
 pub(crate) struct BlobBundles {
     last: VecDeque<(u64, Bytes, Arc<BlobBundle>)>,
@@ -41,7 +44,7 @@ pub(crate) struct BlobBundles {
 }
 
 impl BlobBundles {
-    /// The blobs of data with commitments and proofs.
+    /// Returns the blobs of `data` with their commitments and proofs.
     pub(crate) async fn of(
         &mut self,
         index: u64,
@@ -55,7 +58,7 @@ impl BlobBundles {
         let running = match self.running.take().filter(|it| it.data == *data) {
             Some(running) => running,
             None => Running::start(index, data, form)
-                .map_err(|error| failed(format!("no thread for them: {error}")))?,
+                .map_err(|error| failed(format!("cannot start a worker thread: {error}")))?,
         };
         let computed = (&mut self.running.insert(running).result).await;
         self.running = None;
@@ -78,25 +81,26 @@ pub(crate) fn pointer(bundle: &BlobBundle, bytes: usize) -> DaPointer {
     DaPointer::blobs(&bundle.versioned_hashes(), u32::try_from(bytes).unwrap_or(u32::MAX))
 }
 
-/// What a checkpoint request carries so that others need not compute the commitments.
+/// Encodes the commitments and proofs for a checkpoint request, so that signers need not compute
+/// them.
 pub(crate) fn proofs(bundle: &BlobBundle) -> Bytes {
     bundle.proofs().iter().flat_map(CommitmentAndProof::to_bytes).collect::<Vec<u8>>().into()
 }
 
-/// Why data is not in the blobs of a pointer.
+/// Why data does not match a blob pointer.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum WrongBlobs {
     #[error("the data does not fit into blobs: {0}")]
-    Data(#[from] ande_batch::BlobError),
+    Data(#[from] ande_batch_codec::BlobError),
     #[error("the commitments are not 96 bytes each")]
     Proofs,
-    #[error("the data pointer is not that of the commitments")]
+    #[error("the data pointer does not match the commitments")]
     Pointer,
     #[error(transparent)]
     Kzg(#[from] KzgError),
 }
 
-/// Checks that a pointer to blobs is the one of the data. Blocks for 2 ms a blob.
+/// Checks that a blob pointer matches the data. Blocks the thread for 2 ms per blob.
 pub(crate) fn check_blobs(
     pointer: &DaPointer,
     data: &[u8],
@@ -113,11 +117,11 @@ pub(crate) fn check_blobs(
     Ok(BlobBundle::verify(&blobs, &proofs)?)
 }
 
-/// Data out of blobs of an accepted batch.
+/// Reads the data of an accepted batch from its blobs.
 pub(crate) fn read_blobs(
     blobs: &[ande_l1::Blob],
     pointer: &DaPointer,
-) -> Result<Vec<u8>, ande_batch::BlobError> {
+) -> Result<Vec<u8>, ande_batch_codec::BlobError> {
     from_blobs(blobs, pointer.size as usize)
 }
 

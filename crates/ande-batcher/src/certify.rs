@@ -1,13 +1,14 @@
-//! Collects the committee's signatures over a batch.
+//! Collects a quorum of checkpoint signatures for a batch.
 //!
-//! A validator signs one content for each batch number. So nobody is asked to sign before a quorum has said that it has
-//! this batch: validators with different settings would otherwise bind themselves to different ones, for ever.
+//! A validator signs only one content per batch number. So the poster requests signatures only
+//! after a quorum has confirmed that it cut the same batch. Otherwise validators with different
+//! settings would permanently lock themselves to different batches.
 
 use std::{collections::BTreeMap, fmt::Write as _, sync::Arc};
 
 use alloy_primitives::{Address, B256, Bytes};
-use ande_batch::compact::beginning;
-use ande_consensus::ConsensusSigner;
+use ande_batch_codec::compact::beginning;
+use ande_consensus_api::ConsensusSigner;
 use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, PeerClient, PeerError, PeerRefusal, PeerTarget};
 use ande_primitives::{BatchHeader, EpochSet, Member, QuorumCertificate, Signature};
@@ -17,26 +18,26 @@ use tracing::debug;
 
 use crate::{BatcherError, CheckpointService, equivocation::EquivocationDetector};
 
-/// Longest list of refusals in an error.
+/// Size in bytes at which the list of rejections in an error stops growing.
 const MAX_REFUSALS: usize = 600;
 
-/// A quorum, or the reason why there is none.
+/// The result of collecting signatures for one attempt.
 #[derive(Debug)]
 pub(crate) enum Certified {
-    /// More than the quorum signed.
+    /// A quorum signed.
     Quorum(QuorumCertificate),
-    /// A validator signed this attempt with other data: the next attempt may do.
+    /// A validator has signed this attempt with different data. The next attempt may succeed.
     OtherAttempt(String),
 }
 
-/// What members have given, and why others have not.
+/// The responses of the validators that agreed, and the reasons of those that did not.
 struct Answers<T> {
     given: BTreeMap<Address, T>,
     refusals: String,
     conflict: Option<String>,
 }
 
-/// Asks this node first, then all other members at once, until they are a quorum.
+/// Asks this node first, then all other validators concurrently, until a quorum has agreed.
 pub(crate) struct Collector<'a> {
     pub(crate) service: &'a CheckpointService,
     pub(crate) signer: &'a Arc<dyn ConsensusSigner>,
@@ -47,7 +48,7 @@ pub(crate) struct Collector<'a> {
 }
 
 impl Collector<'_> {
-    /// `proofs` are those of the blobs that the data is in; empty for calldata.
+    /// `proofs` holds the KZG proofs of the batch's blobs, and is empty for calldata.
     pub(crate) async fn collect(
         &self,
         row: &BatchRow,
@@ -142,7 +143,8 @@ impl Collector<'_> {
         digest: B256,
     ) -> Result<Signature, NoAnswer> {
         let target = self.target(&member)?;
-        // It has the rest already, unless it took the batch without data or compresses otherwise.
+        // The peer already has the rest of the data, unless it adopted the batch without data or
+        // compresses differently.
         let short = beginning(&request.data, self.set)
             .map(|data| CheckpointRequest { data, ..request.clone() });
         let signature =
@@ -152,7 +154,7 @@ impl Collector<'_> {
                 }
                 answer => answer?,
             };
-        // The peer proved its node key; the certificate needs the validator's.
+        // The response proves only the node key, but the certificate needs the validator key.
         match signature.recover(digest) {
             Ok(signer) if signer == member.signer => Ok(signature),
             _ => Err(NoAnswer::WrongSigner),
@@ -182,13 +184,13 @@ impl Collector<'_> {
 enum NoAnswer {
     #[error("not among the registered validators")]
     NotRegistered,
-    #[error("the signature is not this validator's")]
+    #[error("the signature is not from this validator")]
     WrongSigner,
     #[error(transparent)]
     Peer(#[from] PeerError),
 }
 
-/// What validators are asked to sign for a stored batch.
+/// Builds the checkpoint request for a stored batch.
 fn request_of(row: &BatchRow, proofs: Bytes) -> CheckpointRequest {
     CheckpointRequest {
         checkpoint: row.checkpoint(),

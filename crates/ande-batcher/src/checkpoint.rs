@@ -3,11 +3,11 @@
 use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::Bytes;
-use ande_batch::{
+use ande_batch_codec::{
     Claim,
     compact::{OutlinedBatch, complete},
 };
-use ande_consensus::{ConsensusSigner, DataLayer, DataLayerError, SignError};
+use ande_consensus_api::{ConsensusSigner, DataLayer, DataLayerError, SignError};
 use ande_l1::{BlobBundle, L1View};
 use ande_peer::{CheckpointRequest, PeerRefusal};
 use ande_primitives::{BatchHeader, DaKind, DaPointer, EpochSet, NodeId, Signature};
@@ -16,22 +16,23 @@ use tracing::{debug, warn};
 
 use crate::{BatcherError, Ledger, attempt, background, blobs::check_blobs, ledger::blocks_of};
 
-/// Batches after the accepted one that are signed for others. A sign guard has room for all attempts of so many; with
-/// more, a hostile poster could make it close the batch that is due.
+/// Maximum number of batches beyond the last accepted one that this node signs for peers. Slashing
+/// protection remembers all attempts of this many batches. With more, a malicious poster could make
+/// it close the batch that is due.
 const MAX_AHEAD: u64 = ande_store::GUARDED_BATCHES as u64;
 /// How long a request waits for this node's chain to complete the batch.
-const PATIENCE: Duration = Duration::from_secs(3);
-/// Longest wait for the data layer; the one who asks waits for 15 s.
-const LAYER_LIMIT: Duration = Duration::from_secs(10);
-/// Time between two looks for data that is not seen there yet.
-const LOOK_AGAIN: Duration = Duration::from_millis(250);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(3);
+/// Timeout for the DA layer. The requesting poster waits for 15 s.
+const LAYER_TIMEOUT: Duration = Duration::from_secs(10);
+/// Interval between reads of data that the DA layer does not serve yet.
+const LAYER_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Answers peers, and this node's own poster, that ask for the signature of a checkpoint.
+/// Signs checkpoints for peers and for this node's own poster.
 ///
-/// A signature says: this batch is exactly the one that the chain here gives, its data is complete
-/// and decodes to it, and the batch before it is known. Of data on a data layer it says that this
-/// node read it there, for the contract cannot. The guard behind the signer adds that no
-/// other content was ever signed for this number and parent.
+/// A signature attests that this node cut exactly this batch from its own chain, that the data is
+/// complete and decodes to the batch, and that the previous batch is known. For data on a DA layer
+/// it also attests that this node read the data there, because the contract cannot. Slashing
+/// protection ensures that no other content is ever signed for this number and parent.
 #[derive(Clone)]
 pub struct CheckpointService {
     ledger: Ledger,
@@ -49,8 +50,8 @@ impl core::fmt::Debug for CheckpointService {
 }
 
 impl CheckpointService {
-    /// A service over the node's batches. `view` tells which validator a peer is; without `layer`
-    /// no pointer to one is signed.
+    /// Creates the service. `view` maps peers to validators. Without `layer` the service signs no
+    /// pointer to a DA layer.
     #[must_use]
     pub fn new(
         ledger: Ledger,
@@ -64,7 +65,7 @@ impl CheckpointService {
     /// Tells a peer whether this node would sign a batch with this header.
     ///
     /// # Errors
-    /// As [`checkpoint`](Self::checkpoint).
+    /// The same errors as [`checkpoint`](Self::checkpoint).
     pub async fn compare_batch(
         &self,
         from: NodeId,
@@ -77,11 +78,12 @@ impl CheckpointService {
         answer.inspect_err(|refusal| log_refusal(header.batch_index, from, refusal))
     }
 
-    /// Answers a peer that asks for a signature.
+    /// Handles a peer's request for a signature.
     ///
     /// # Errors
-    /// [`PeerRefusal::Invalid`] for a batch that is not this chain's, [`PeerRefusal::Conflict`]
-    /// when the guard forbids it, [`PeerRefusal::Unavailable`] when this node is behind.
+    /// [`PeerRefusal::Invalid`] for a batch that does not match this chain,
+    /// [`PeerRefusal::Conflict`] if slashing protection forbids the signature, and
+    /// [`PeerRefusal::Unavailable`] if this node is behind.
     pub async fn checkpoint(
         &self,
         from: NodeId,
@@ -110,7 +112,8 @@ impl CheckpointService {
         request: &CheckpointRequest,
     ) -> Result<(), PeerRefusal> {
         check_distance(&self.view, &request.header)?;
-        // A new guard does not know with which data the key has signed this attempt, and the poster does.
+        // A new slashing protection file does not know which data the key signed for this attempt,
+        // but the poster does and could provoke an equivocation.
         if self.is_settled(&request.header) {
             return Err(PeerRefusal::Unavailable("this batch is settled".to_owned()));
         }
@@ -153,46 +156,53 @@ impl CheckpointService {
         })
     }
 
-    /// The data of a request that has only its beginning. Whether the pointer names it is still open.
+    /// Completes a request that carries only the beginning of the data from this node's own batch.
+    /// The result is not yet checked against the pointer.
     async fn whole_data(&self, request: &CheckpointRequest) -> Result<Bytes, PeerRefusal> {
         let own = self.ledger.store().batch(request.header.batch_index).await;
         let own = own.map_err(|error| PeerRefusal::Unavailable(error.to_string()))?;
-        own.and_then(|own| complete(&request.data, request.da.size as usize, &own.data))
-            .ok_or_else(|| PeerRefusal::Invalid("the rest of the data is not here".to_owned()))
+        own.and_then(|own| complete(&request.data, request.da.size as usize, &own.data)).ok_or_else(
+            || {
+                PeerRefusal::Invalid(
+                    "this node does not have the rest of the batch data".to_owned(),
+                )
+            },
+        )
     }
 
-    /// Whether this is the own batch of its number, and this node can sign it.
+    /// Checks that this node cut the same batch and can sign it.
     pub(crate) async fn compare(&self, header: &BatchHeader) -> Result<(), PeerRefusal> {
         self.set_to_sign_in(header).await?;
         let signed = self.signer.signed_checkpoints(header).await;
         let signed = signed.map_err(|error| PeerRefusal::Unavailable(error.to_string()))?;
         match signed.first().filter(|it| it.content_hash != header.content_hash()) {
             Some(other) => Err(PeerRefusal::Conflict(format!(
-                "another content, {}, was signed for this batch and parent",
+                "different content, {}, was already signed for this batch and parent",
                 other.content_hash
             ))),
             None => Ok(()),
         }
     }
 
-    /// The set of a batch, if this node has cut the same and is a member.
+    /// Returns the validator set of a batch, if this node cut the same batch and is in that set.
     async fn set_to_sign_in(&self, header: &BatchHeader) -> Result<Arc<EpochSet>, PeerRefusal> {
         self.compare_with_own(header).await?;
         let (set, me) = (self.set(header).await?, self.signer.address());
         if set.committee.index_of(me).is_none() {
-            let reason = format!("{me} is not in the committee of epoch {}", set.epoch);
+            let reason = format!("{me} is not in the validator set of epoch {}", set.epoch);
             return Err(PeerRefusal::Invalid(reason));
         }
         Ok(set)
     }
 
-    /// The own batch is cut now if the chain completes it.
+    /// Compares a header with this node's batch, cutting that batch first if the chain completes
+    /// it.
     async fn compare_with_own(&self, theirs: &BatchHeader) -> Result<(), PeerRefusal> {
         let index = theirs.batch_index;
         let unavailable = |error: BatcherError| PeerRefusal::Unavailable(error.to_string());
         let store = self.ledger.store();
         let mut heads = store.heads();
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + CATCH_UP_TIMEOUT;
         let own = loop {
             heads.mark_unchanged();
             if let Some(own) =
@@ -224,16 +234,17 @@ impl CheckpointService {
         }
         Err(PeerRefusal::Invalid(if theirs.parent_batch_hash != ours.parent_batch_hash {
             format!(
-                "batch {index} extends {} there and {} here",
+                "batch {index} extends {} in the request and {} on this node",
                 theirs.parent_batch_hash, ours.parent_batch_hash
             )
         } else if theirs.end_height != ours.end_height {
             format!(
-                "batch {index} ends at height {} there and {} here: batcher.interval_ms, batcher.idle_interval_ms and batcher.max_data_bytes must be equal on all validators",
+                "batch {index} ends at height {} in the request and {} on this node: batcher.interval_ms, \
+                     batcher.idle_interval_ms and batcher.max_data_bytes must be equal on all validators",
                 theirs.end_height, ours.end_height
             )
         } else {
-            format!("the header of batch {index} is not what this node's chain gives")
+            format!("the header of batch {index} does not match this node's chain")
         }))
     }
 
@@ -241,15 +252,15 @@ impl CheckpointService {
         match self.ledger.store().set_in(header.era, header.epoch).await {
             Ok(Some(set)) => Ok(set),
             Ok(None) => Err(PeerRefusal::Unavailable(format!(
-                "the validator set of epoch {} is not stored here",
+                "the validator set of epoch {} is not stored on this node",
                 header.epoch
             ))),
             Err(error) => Err(PeerRefusal::Unavailable(error.to_string())),
         }
     }
 
-    /// The data must decode to the header: otherwise the batch on the settlement chain would be
-    /// one whose data nobody can read.
+    /// Checks that the data decodes to the header. Otherwise L1 could accept a batch that nobody
+    /// can read.
     async fn check_data(
         &self,
         request: CheckpointRequest,
@@ -260,11 +271,17 @@ impl CheckpointService {
             .tip_at(request.header.batch_index.saturating_sub(1))
             .await
             .map_err(|error| PeerRefusal::Unavailable(error.to_string()))?
-            .ok_or_else(|| PeerRefusal::Unavailable("the batch before is not here".to_owned()))?;
+            .ok_or_else(|| {
+                PeerRefusal::Unavailable("this node does not have the previous batch".to_owned())
+            })?;
         let blocks = blocks_of(self.ledger.store(), &request.header)
             .await
             .map_err(|error| PeerRefusal::Unavailable(error.to_string()))?
-            .ok_or_else(|| PeerRefusal::Unavailable("its blocks are not here yet".to_owned()))?;
+            .ok_or_else(|| {
+                PeerRefusal::Unavailable(
+                    "this node does not have the blocks of the batch yet".to_owned(),
+                )
+            })?;
         let (set, domain) = (Arc::clone(set), self.signer.domain().clone());
         let (da, data) = (request.da, request.data.clone());
         let set_up = move || {
@@ -287,7 +304,7 @@ impl CheckpointService {
             let verified =
                 OutlinedBatch::read(&claim, &previous, &set, &domain).and_then(|read| match read {
                     Some(outlined) => outlined.check(&claim, blocks),
-                    None => ande_batch::verify(&claim, &previous, &set, &domain).map(drop),
+                    None => ande_batch_codec::verify(&claim, &previous, &set, &domain).map(drop),
                 });
             verified.map_err(|error| error.to_string())
         });
@@ -299,34 +316,35 @@ impl CheckpointService {
         }
     }
 
-    /// The data must be on the data layer at exactly this place. What cannot be read is not signed.
+    /// Checks that the DA layer has the data at exactly this pointer. A validator signs only data
+    /// that it has read.
     async fn check_layer(&self, da: &DaPointer, data: &Bytes) -> Result<(), PeerRefusal> {
         let layer = self.layer.as_ref().ok_or_else(|| {
             PeerRefusal::Unavailable(
-                "this node reads no data layer: add [celestia] to its configuration".to_owned(),
+                "this node has no DA layer: add [celestia] to its configuration".to_owned(),
             )
         })?;
         let started = Instant::now();
         let read = async {
             loop {
                 match layer.get(da).await {
-                    // The poster's view of the layer may be a moment ahead of this one.
-                    Err(DataLayerError::Absent(_)) if started.elapsed() < PATIENCE => {
-                        tokio::time::sleep(LOOK_AGAIN).await;
+                    // The poster's DA node may be a moment ahead of this node's.
+                    Err(DataLayerError::Absent(_)) if started.elapsed() < CATCH_UP_TIMEOUT => {
+                        tokio::time::sleep(LAYER_POLL_INTERVAL).await;
                     }
                     answer => return answer,
                 }
             }
         };
-        match tokio::time::timeout(LAYER_LIMIT, read).await {
+        match tokio::time::timeout(LAYER_TIMEOUT, read).await {
             Ok(Ok(there)) if there == *data => Ok(()),
-            Ok(Ok(_)) => Err(PeerRefusal::Invalid("the data layer has other data".to_owned())),
+            Ok(Ok(_)) => Err(PeerRefusal::Invalid("the data on the DA layer differs".to_owned())),
             Ok(Err(error @ DataLayerError::Wrong(_))) => {
                 Err(PeerRefusal::Invalid(error.to_string()))
             }
             Ok(Err(error)) => Err(PeerRefusal::Unavailable(error.to_string())),
             Err(_) => Err(PeerRefusal::Unavailable(format!(
-                "the data layer did not answer in {LAYER_LIMIT:?}"
+                "the DA layer did not respond within {LAYER_TIMEOUT:?}"
             ))),
         }
     }
@@ -336,7 +354,7 @@ fn check_distance(view: &watch::Receiver<L1View>, header: &BatchHeader) -> Resul
     let (index, accepted) = (header.batch_index, view.borrow().tip.map_or(0, |tip| tip.index));
     if index > accepted.saturating_add(MAX_AHEAD) {
         return Err(PeerRefusal::Unavailable(format!(
-            "batch {index} is more than {MAX_AHEAD} after {accepted}, the last that this node saw accepted"
+            "batch {index} is more than {MAX_AHEAD} after {accepted}, the last batch that this node saw accepted"
         )));
     }
     Ok(())
@@ -347,6 +365,6 @@ fn log_refusal(batch: u64, from: NodeId, refusal: &PeerRefusal) {
         PeerRefusal::Unavailable(reason) => {
             debug!(batch, %from, reason, "checkpoint not signed yet")
         }
-        _ => warn!(batch, %from, reason = %refusal, "checkpoint refused"),
+        _ => warn!(batch, %from, reason = %refusal, "checkpoint rejected"),
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ande_batch::{BatchLimits, TRANSACTION_BLOBS, TRANSACTION_DATA_BYTES};
+use ande_batch_codec::{BatchLimits, TRANSACTION_BLOBS, TRANSACTION_DATA_BYTES};
 use ande_l1::BlobForm;
 use ande_primitives::{DaKind, Signature};
 

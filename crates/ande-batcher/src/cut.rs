@@ -7,7 +7,7 @@ use std::collections::HashMap;
 
 use alloy_primitives::Address;
 use alloy_rlp::Encodable as _;
-use ande_batch::{
+use ande_batch_codec::{
     BatchError, BatchLimits, BatchTip, Built, MAX_DATA_BYTES, Outline,
     compact::{Columns, MAX_BLOCKS_BYTES},
 };
@@ -147,7 +147,7 @@ impl OpenBatch {
         let max_data_bytes =
             Outline::of(&commits[0].block).map_or(MAX_DATA_BYTES, |_| rules.max_data_bytes);
         let limits = BatchLimits { max_data_bytes, max_blocks: MAX_BATCH_BLOCKS };
-        ande_batch::build_on(columns, commits, set, fee_recipient(commits), &limits).map(Some)
+        ande_batch_codec::build_on(columns, commits, set, fee_recipient(commits), &limits).map(Some)
     }
 }
 
@@ -163,7 +163,7 @@ fn fee_recipient(commits: &[Commit]) -> Address {
 #[cfg(test)]
 mod tests {
     use alloy_primitives::{Address, B256, Bytes};
-    use ande_batch::TRANSACTION_DATA_BYTES;
+    use ande_batch_codec::TRANSACTION_DATA_BYTES;
     use ande_primitives::{
         Block, Certificate, Committee, Epoch, Era, Header, Height, Member, QuorumFraction, Round,
         ScheduleMode, ScheduleRules, Skip,

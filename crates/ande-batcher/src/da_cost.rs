@@ -1,6 +1,6 @@
 //! What it costs to post the data of a batch in calldata, and in blobs.
 
-use ande_batch::blobs_for;
+use ande_batch_codec::blobs_for;
 use ande_l1::Prices;
 use ande_primitives::{DaKind, Signature};
 

@@ -1,9 +1,10 @@
-//! Data of batches on the data layer: what was begun is looked for there before it is put again.
+//! Submits batch data to the DA layer. After an interrupted submission it searches for the data
+//! before it pays again.
 
 use std::sync::Arc;
 
 use alloy_primitives::{B256, Bytes, keccak256};
-use ande_consensus::{DataLayer, DataLayerError};
+use ande_consensus_api::{DataLayer, DataLayerError};
 use ande_failpoint::failpoint;
 use ande_primitives::DaPointer;
 use ande_store::Store;
@@ -12,20 +13,20 @@ use tracing::info;
 
 use crate::BatcherError;
 
-/// Key of what was begun last: the hash of the data and the layer's height before.
+/// Metadata key of the last submission: the hash of the data and the DA layer's height before it.
 const BEGUN: &str = "batcher/layer_put";
 
 type Put = Result<DaPointer, BatcherError>;
 
-/// What is being put, which takes some blocks of the layer. It goes on when nobody waits for it any
-/// more: who stops waiting for an answer would not know whether the data gets into a block.
+/// The running submission, which takes several DA blocks. It continues without a waiter, because a
+/// cancelled request would leave it unknown whether the data is included.
 #[derive(Debug, Default)]
 pub(crate) struct Puts {
     running: Option<(B256, AbortOnDropHandle<Put>)>,
 }
 
 impl Puts {
-    /// Pointer to data that the layer has.
+    /// Returns a pointer to `data` once the DA layer has it.
     pub(crate) async fn of(
         &mut self,
         index: u64,
@@ -53,7 +54,8 @@ fn interrupted(index: u64) -> BatcherError {
     BatcherError::Layer { index, source }
 }
 
-/// Puts data unless the layer has it: an attempt before may have lost no more than its answer.
+/// Submits data unless the DA layer has it already: an earlier attempt may have lost only its
+/// response.
 async fn put(index: u64, key: B256, data: &Bytes, layer: &dyn DataLayer, store: &Store) -> Put {
     let failed = |source| BatcherError::Layer { index, source };
     let head = layer.height().await.map_err(failed)?;
@@ -67,14 +69,18 @@ async fn put(index: u64, key: B256, data: &Bytes, layer: &dyn DataLayer, store: 
                 info!(
                     batch = index,
                     height = found.height,
-                    "data was put on the data layer before"
+                    "batch data is already on the DA layer"
                 );
                 return Ok(found);
             }
             Ok(None) => {}
-            // It may never tell of those heights again. To pay twice is better than not to post.
+            // The DA node may never serve those heights again. Paying twice is better than not
+            // posting.
             Err(DataLayerError::Refused(reason)) => {
-                info!(batch = index, reason, "data that may have been put before is put again");
+                info!(
+                    batch = index,
+                    reason, "resubmitting batch data that may already be on the DA layer"
+                );
             }
             Err(error) => return Err(failed(error)),
         }
@@ -87,17 +93,22 @@ async fn put(index: u64, key: B256, data: &Bytes, layer: &dyn DataLayer, store: 
         store.put_meta(BEGUN, &begun.encode()).await?;
     }
     let pointer = pointer.map_err(failed)?;
-    info!(batch = index, height = pointer.height, bytes = data.len(), "data put on the data layer");
+    info!(
+        batch = index,
+        height = pointer.height,
+        bytes = data.len(),
+        "batch data submitted to the DA layer"
+    );
     failpoint("batcher-after-put").await;
     Ok(pointer)
 }
 
-/// What is durable before data is sent.
+/// The record that is stored durably before data is submitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Begun {
     data: B256,
     after: u64,
-    /// The layer has said that the next block has it.
+    /// Whether the DA layer has reported that the block after `after` contains the data.
     is_in_next: bool,
 }
 
@@ -125,7 +136,7 @@ mod tests {
 
     use super::*;
 
-    /// Takes everything, and gives this answer to who looks for it again.
+    /// A DA layer that accepts every submission and fails every search with this error.
     #[derive(Debug)]
     struct Forgetful(fn(String) -> DataLayerError);
 
@@ -153,7 +164,8 @@ mod tests {
         }
     }
 
-    /// Its node has read up to a height, and what is put gets into block 20.
+    /// A DA layer whose node has synced to a given height, and which includes submissions in block
+    /// 20.
     #[derive(Debug)]
     struct Lagging(u64, AtomicUsize);
 

@@ -1,8 +1,8 @@
-//! Remembers whose signatures of checkpoints this node saw: whoever signs two contents for one batch
-//! number and parent is caught when both pass here.
+//! Records the checkpoint signatures that this node sees, to detect a validator that signs two
+//! contents for one batch number and parent.
 
 use alloy_primitives::Address;
-use ande_consensus::SignedCheckpoint;
+use ande_consensus_api::SignedCheckpoint;
 use ande_primitives::{Checkpoint, Domain, Signature};
 use ande_store::{BatchRow, Store};
 use ande_telemetry::Metrics;
@@ -10,7 +10,7 @@ use tracing::warn;
 
 use crate::BatcherError;
 
-/// Finds validators that signed two checkpoints which contradict each other.
+/// Detects validators that signed two conflicting checkpoints.
 #[derive(Clone, Debug)]
 pub(crate) struct EquivocationDetector {
     pub(crate) store: Store,
@@ -19,7 +19,7 @@ pub(crate) struct EquivocationDetector {
 }
 
 impl EquivocationDetector {
-    /// Keeps verified signatures over one checkpoint.
+    /// Records verified signatures of one checkpoint.
     pub(crate) async fn saw(
         &self,
         checkpoint: Checkpoint,
@@ -35,13 +35,13 @@ impl EquivocationDetector {
                 batch = checkpoint.batch_index,
                 first = %evidence.first.checkpoint.content_hash,
                 second = %evidence.second.checkpoint.content_hash,
-                "a validator signed two contradicting checkpoints"
+                "equivocation: a validator signed two conflicting checkpoints"
             );
         }
         Ok(())
     }
 
-    /// Keeps those in the certificate of an accepted batch.
+    /// Records the signatures in the certificate of an accepted batch.
     pub(crate) async fn saw_accepted(&self, row: &BatchRow) -> Result<(), BatcherError> {
         let Some(certificate) = &row.qc else { return Ok(()) };
         let Some(set) = self.store.set_in(row.header.era, row.header.epoch).await? else {

@@ -1,22 +1,22 @@
-//! What goes wrong with batches.
+//! Errors of the batcher.
 
 use alloy_primitives::B256;
-use ande_batch::BatchError;
-use ande_consensus::{DataLayerError, SignError};
+use ande_batch_codec::BatchError;
+use ande_consensus_api::{DataLayerError, SignError};
 use ande_l1::{L1Error, TxError};
 use ande_primitives::{Epoch, Height, QuorumCertificateError};
 use ande_store::StoreError;
 
-/// Why a batch could not be cut, certified, posted or followed.
+/// Why a batch could not be cut, certified, posted or tracked.
 #[derive(Debug, thiserror::Error)]
 pub enum BatcherError {
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The settlement chain could not be asked.
+    /// An L1 request failed.
     #[error(transparent)]
     L1(#[from] L1Error),
-    /// The transaction has no outcome.
+    /// An L1 transaction failed or is still pending.
     #[error(transparent)]
     Transaction(#[from] TxError),
     /// Stored blocks do not form a batch.
@@ -24,53 +24,53 @@ pub enum BatcherError {
     Cut {
         /// Number of the batch.
         index: u64,
-        /// Why.
+        /// The cause.
         #[source]
         source: BatchError,
     },
-    /// There was no thread to make a batch on, or it died.
-    #[error("batch {index} cannot be made: {source}")]
+    /// The thread that builds the batch could not start, or panicked.
+    #[error("batch {index} cannot be built: {source}")]
     Thread {
         /// Number of the batch.
         index: u64,
-        /// Why.
+        /// The cause.
         #[source]
         source: std::io::Error,
     },
-    /// A batch on the settlement chain is none.
-    #[error("batch {index} on the settlement chain is wrong")]
+    /// A batch on L1 failed verification.
+    #[error("batch {index} on L1 is invalid")]
     Wrong {
         /// Number of the batch.
         index: u64,
-        /// What is wrong.
+        /// The failed check.
         #[source]
         source: Box<BatchError>,
     },
-    /// The set of a stored block is missing.
+    /// The validator set of a stored block is missing.
     #[error("the validator set of epoch {0} is not stored")]
     MissingSet(Epoch),
     /// A stored batch is missing.
     #[error("batch {0} is not stored, but a later one is")]
     MissingBatch(u64),
-    /// The own signature was refused.
-    #[error("batch {index} was not signed here: {reason}")]
+    /// This node declined to sign its own batch.
+    #[error("this node did not sign batch {index}: {reason}")]
     OwnSignature {
         /// Number of the batch.
         index: u64,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// The guard refused or failed.
+    /// Slashing protection rejected the signature, or signing failed.
     #[error(transparent)]
     Sign(#[from] SignError),
-    /// Nobody would sign another attempt of this node.
+    /// This node has used all its posting attempts for the batch.
     #[error(
-        "batch {index}: this node has no attempt left, so another one has to post it; {reason}"
+        "batch {index}: this node has no attempt left, so another validator has to post it; {reason}"
     )]
     NoAttempt {
         /// Number of the batch.
         index: u64,
-        /// Why the last one does not do.
+        /// Why the last attempt cannot be used.
         reason: String,
     },
     /// Too few validators have the same batch, or signed it.
@@ -78,73 +78,73 @@ pub enum BatcherError {
     NoQuorum {
         /// Number of the batch.
         index: u64,
-        /// Weight of those who did.
+        /// Weight of the validators that agree.
         weight: u64,
-        /// Weight of the committee.
+        /// Total weight of the validator set.
         total: u64,
-        /// Who did not, and why.
+        /// The validators that did not agree, with their reasons.
         answers: String,
     },
-    /// A collected certificate does not hold.
-    #[error("the certificate of batch {index} does not hold: {source}")]
+    /// A quorum certificate is invalid.
+    #[error("the certificate of batch {index} is invalid: {source}")]
     Certificate {
         /// Number of the batch.
         index: u64,
-        /// Why.
+        /// The cause.
         #[source]
         source: QuorumCertificateError,
     },
-    /// The contract refuses the batch.
-    #[error("the contract refuses batch {index}: {reason}")]
+    /// The contract rejected the batch.
+    #[error("the contract rejected batch {index}: {reason}")]
     Refused {
         /// Number of the batch.
         index: u64,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// The data has no blobs.
-    #[error("the blobs of batch {index} cannot be made: {reason}")]
+    /// The data could not be encoded as blobs.
+    #[error("the blobs of batch {index} cannot be computed: {reason}")]
     Blobs {
         /// Number of the batch.
         index: u64,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// The data is not on the data layer.
-    #[error("the data of batch {index} cannot be put: {source}")]
+    /// The data could not be submitted to the DA layer.
+    #[error("the data of batch {index} cannot be submitted to the DA layer: {source}")]
     Layer {
         /// Number of the batch.
         index: u64,
-        /// Why.
+        /// The cause.
         #[source]
         source: DataLayerError,
     },
-    /// The data is to be on a data layer that this node does not know.
+    /// The batch needs a DA layer, but none is configured.
     #[error(
-        "batch {0} is to be on a data layer, but this node has none; add [celestia] to its configuration"
+        "batch {0} needs a DA layer, but this node has none; add [celestia] to its configuration"
     )]
     NoLayer(u64),
     /// An accepted batch cannot be read back.
-    #[error("accepted batch {index} cannot be read from the settlement chain: {reason}")]
+    #[error("accepted batch {index} cannot be read from L1: {reason}")]
     Unreadable {
         /// Number of the batch.
         index: u64,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// The settlement chain has a certificate for another block than this node. Either more than a
-    /// third of the committee lied or this node's data is wrong: it must stop.
+    /// L1 has a certificate for a different block than this node has. Either more than a third of
+    /// the validator set is Byzantine or this node's data is wrong, so the node must stop.
     #[error(
-        "batch {index} on the settlement chain ends with block {accepted} at height {height}, this node has {own}; stop the node and compare its data with other validators"
+        "batch {index} on L1 ends with block {accepted} at height {height}, but this node has {own}; stop the node and compare its data with other validators"
     )]
     Diverged {
         /// Number of the batch.
         index: u64,
-        /// Its last height.
+        /// Last height of the batch.
         height: Height,
-        /// Hash of that block on the settlement chain.
+        /// Hash of that block according to L1.
         accepted: B256,
-        /// Hash of that block here.
+        /// Hash of that block on this node.
         own: B256,
     },
 }

@@ -1,5 +1,5 @@
-//! Duties on the contract that anyone may do and somebody must: proofs of misbehaviour brought,
-//! sets frozen, downtime judged, roots recorded, places in the sets kept and given up.
+//! The keeper sends the permissionless calls that the contracts depend on: it reports equivocation,
+//! freezes validator sets, settles downtime, records withdrawal roots, and maintains seats.
 
 mod advice;
 mod bridge;
@@ -26,22 +26,22 @@ use crate::{
     turn::{Pause, Waiting, keeper_rank, step},
 };
 
-/// Closed epochs whose downtime is looked at after a start.
-const LOOK_BACK: u64 = 16;
-const LOOK_EVERY: Duration = Duration::from_secs(30);
-/// The contract jails nobody for fewer windows.
+/// Number of ended epochs whose downtime is checked after startup.
+const DOWNTIME_LOOKBACK_EPOCHS: u64 = 16;
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
+/// The contract jails no validator that missed fewer windows than this.
 const MIN_SKIPPED: u32 = 2;
 
-/// Does what the contract leaves to its users.
+/// Sends maintenance calls when it is this validator's turn.
 pub(crate) struct Keeper {
     pub(crate) store: Store,
-    /// Key by which this node is a member.
+    /// This node's validator address.
     pub(crate) own: Address,
     pub(crate) transactions: TxManager,
     pub(crate) consensus: Address,
     pub(crate) view: watch::Receiver<L1View>,
     pub(crate) metrics: Metrics,
-    /// How long the members before this one in a task's order are waited for, each.
+    /// Time that each earlier validator in a task's order gets before this node takes over.
     pub(crate) takeover: Duration,
     pub(crate) turns: Turns,
 }
@@ -70,10 +70,10 @@ impl Duty {
     ];
 }
 
-/// What is waited for.
+/// The progress and timers of each duty.
 #[derive(Debug, Default)]
 pub(crate) struct Turns {
-    /// After failures of each duty.
+    /// Backoff after failures, for each duty.
     pauses: [Pause; Duty::ALL.len()],
     freezing: Waiting,
     /// Epoch that this node froze last.
@@ -82,28 +82,30 @@ pub(crate) struct Turns {
     accusing: Waiting,
     settling: Waiting,
     recording: Waiting,
-    /// Batch whose root was last brought to the bridge.
+    /// The last batch whose withdrawal root was sent to the bridge.
     recorded: Option<u64>,
-    /// When it was last asked whether an escape, a halt or a relaunch is possible, and what was said.
+    /// When the keeper last checked whether an escape, a halt or a relaunch is possible, and the
+    /// advice that it logged.
     standstill: Option<Instant>,
     advised: Option<(Era, u64, advice::Advice)>,
-    /// Epoch whose downtime is looked at next; none before the first look.
+    /// The next epoch whose downtime is checked. `None` before the first check.
     unsettled: Option<Epoch>,
-    /// Era of the halt after which this validator said that it is there, and in which its operator heard of a new key.
+    /// The halted era in which this validator confirmed its presence, and the era in which the
+    /// operator was warned about a new key.
     present: Option<Era>,
     rotated: Option<Era>,
-    /// When it was last asked who may leave jail or lose its place.
+    /// When the keeper last checked which validators may leave jail or lose their seat.
     jail: Option<Instant>,
     absent: Waiting,
-    /// Those in jail who have lost their place already.
+    /// Jailed validators that have already lost their seat.
     unseated: Vec<u32>,
 }
 
 impl Keeper {
-    /// Does what is due; returns whether something was done.
+    /// Performs the duties that are due, and returns whether it did anything.
     ///
     /// # Errors
-    /// Fatal errors only; others are logged and tried again after a pause.
+    /// Only fatal errors. Other errors are logged and retried after a backoff.
     pub(crate) async fn step(&mut self) -> Result<bool, BatcherError> {
         let view = self.view.borrow().clone();
         if !view.is_up() {
@@ -111,13 +113,13 @@ impl Keeper {
         }
         self.advise(&view).await;
         for duty in Duty::ALL {
-            // One that fails, perhaps for good, holds up no other.
+            // A duty that keeps failing must not block the others.
             if self.turns.pauses[duty as usize].is_on() {
                 continue;
             }
             let done = self.attend(duty, &view).await;
             let pause = &mut self.turns.pauses[duty as usize];
-            if pause.after(done, "a duty on the contract failed, trying again")? {
+            if pause.after(done, "a maintenance call to the contract failed, trying again")? {
                 return Ok(true);
             }
         }
@@ -136,9 +138,10 @@ impl Keeper {
         }
     }
 
-    /// Freezes the set of the epoch after the next, where the contract leaves that to its users: with
-    /// more than 16 candidates, whatever the size of the running set is. It does not wait until the epoch's first batch or the
-    /// set before is final: the set would need finality twice.
+    /// Freezes the validator set of the epoch after the next. The contract needs this separate call
+    /// with more than 16 candidates, whatever the size of the current set. The keeper does not wait
+    /// until the epoch's first batch or the previous set is final, because the new set would then
+    /// wait for finality twice.
     async fn freeze_next(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         let (Some(tip), Some(last), Some(config)) =
             (view.tip, view.latest_frozen_epoch, view.config)
@@ -152,7 +155,8 @@ impl Keeper {
         let set = self.set(open).await?;
         let Some(rank) = keeper_rank(&set.committee, last.0, self.own) else { return Ok(false) };
         let next = last.0 + 1;
-        // The view shows it a moment later. Should it get lost, the next member's turn comes.
+        // The view shows the freeze a moment later. If the call is lost, the next validator sends
+        // it.
         if self.turns.frozen == Some((view.era, next)) {
             return Ok(false);
         }
@@ -176,12 +180,13 @@ impl Keeper {
         }
     }
 
-    /// Has the contract judge the proposers that were skipped in a closed epoch. Epochs in which
-    /// nobody can be jailed are passed over, so that nobody pays for them.
+    /// Makes the contract settle the downtime of an ended epoch. Skips epochs in which no validator
+    /// can be jailed, to save gas.
     async fn settle_downtime(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         let (Some(tip), Some(config)) = (view.final_tip, view.config) else { return Ok(false) };
         let open = config.rules.epoch_of(tip.end_height);
-        let epoch = self.turns.unsettled.unwrap_or(Epoch(open.0.saturating_sub(LOOK_BACK)));
+        let epoch =
+            self.turns.unsettled.unwrap_or(Epoch(open.0.saturating_sub(DOWNTIME_LOOKBACK_EPOCHS)));
         self.turns.unsettled = Some(epoch);
         if epoch >= open {
             return Ok(false);
@@ -189,7 +194,7 @@ impl Keeper {
         let call = AndeConsensus::skippedWindowsCall { epoch: epoch.0 };
         let at = BlockId::number(view.final_block);
         let skipped = self.transactions.client().call(self.consensus, &call, at).await?;
-        // A node that began with a state may lack the older set.
+        // A node that started with state sync may lack the older validator set.
         let judged = if skipped >= MIN_SKIPPED { Some(self.store.set(epoch).await?) } else { None };
         if judged.is_some_and(|set| set.is_none_or(|set| set.rules.mode().has_turns())) {
             let set = self.set(open).await?;
@@ -199,10 +204,10 @@ impl Keeper {
             }
             let input = AndeConsensus::settleDowntimeCall { epoch: epoch.0 }.abi_encode();
             match self.send(&format!("downtime:{}", epoch.0), input.into()).await? {
-                Sent::Done => info!(epoch = epoch.0, skipped, "downtime of the epoch judged"),
+                Sent::Done => info!(epoch = epoch.0, skipped, "downtime of the epoch settled"),
                 // Somebody was faster, or it is too late.
                 Sent::Refused(reverted) => {
-                    debug!(epoch = epoch.0, %reverted, "downtime is not judged");
+                    debug!(epoch = epoch.0, %reverted, "downtime of the epoch was not settled");
                 }
             }
         }
@@ -239,7 +244,7 @@ impl Keeper {
     }
 }
 
-/// What became of a call.
+/// The outcome of a call.
 enum Sent {
     Done,
     Refused(Reverted),

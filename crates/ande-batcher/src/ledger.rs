@@ -1,4 +1,4 @@
-//! The batches of the chain as rows of the store, cut here or adopted from the settlement chain.
+//! The chain's batches as rows in the store, cut by this node or adopted from L1.
 
 use std::{
     sync::Arc,
@@ -6,9 +6,9 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256};
-use ande_batch::{BatchTip, Built, Claim};
+use ande_batch_codec::{BatchTip, Built, Claim};
 use ande_clock::now_ms;
-use ande_consensus::BatchRoom;
+use ande_consensus_api::BatchRoom;
 use ande_failpoint::failpoint;
 use ande_primitives::{BatchHeader, Block, EpochSet, Era, Header, Height, MAX_BATCH_BLOCKS};
 use ande_store::{BatchRow, BatchState, Store};
@@ -20,11 +20,12 @@ use crate::{BatcherError, CutRules, OpenBatch, attempt, background};
 /// Bytes of blocks that are read at once.
 const PAGE_BYTES: usize = 1 << 20;
 
-/// Batches that are cut, and as many that are followed, in one go. A long history must not hold up everything else, and
-/// what is cut after a batch that was accepted with another content is cut in vain.
+/// Maximum number of batches that one call cuts or tracks. A long backlog must not block other
+/// work, and batches cut after one that L1 accepted with different content are wasted.
 pub(crate) const MAX_STEPS: u64 = 64;
-/// Time after which no further batch is cut in that go. On a busy machine the chain completes them as fast as they are cut.
-const CUTTING_TIME: Duration = Duration::from_secs(1);
+/// Time limit for cutting batches in one call. On a busy machine the chain can complete batches as
+/// fast as they are cut.
+const CUTTING_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The batches of this node's chain. Clones share one lock: rows are written one at a time.
 #[derive(Clone, Debug)]
@@ -38,16 +39,16 @@ struct Inner {
     l2_chain_id: u64,
     l2_genesis_hash: B256,
     rules: CutRules,
-    /// Key whose place in the committee gives the number of the first attempt.
+    /// The key whose index in the validator set is the number of this node's first attempt.
     signer: Address,
-    /// With the blocks that were read for the next batch.
+    /// The write lock, which holds the blocks already read for the next batch.
     writing: Mutex<Option<OpenBatch>>,
     room: watch::Sender<Option<BatchRoom>>,
 }
 
 impl Ledger {
-    /// The ledger of a store. `signer` is this node's validator key, known to the store's chain or
-    /// not. `room` is told what the next batch holds, while batches get full.
+    /// Creates the ledger of a store. `signer` is this node's validator address, which need not be
+    /// in a validator set. `room` receives the capacity of the next batch while batches fill up.
     #[must_use]
     pub fn new(
         store: Store,
@@ -81,10 +82,10 @@ impl Ledger {
         before_first(&self.inner.store, self.inner.l2_chain_id, self.inner.l2_genesis_hash)
     }
 
-    /// What the batch after `index` extends; none when `index` is not stored.
+    /// Returns the tip that the batch after `index` extends, or `None` if `index` is not stored.
     ///
     /// # Errors
-    /// When the store fails.
+    /// The store fails.
     pub async fn tip_at(&self, index: u64) -> Result<Option<BatchTip>, BatcherError> {
         if index == 0 {
             return Ok(Some(self.genesis()));
@@ -103,14 +104,15 @@ impl Ledger {
         last_tip(&self.inner.store, &self.genesis()).await
     }
 
-    /// Cuts some of the next batches that the chain completes, and stores them as created; returns how many.
+    /// Cuts and stores some of the next complete batches, and returns how many.
     ///
     /// # Errors
-    /// When the store fails or stored blocks do not form a batch.
+    /// The store fails, or stored blocks do not form a batch.
     pub async fn extend(&self) -> Result<u64, BatcherError> {
         let (mut count, begun) = (0, Instant::now());
-        while count == 0 || count < MAX_STEPS && begun.elapsed() < CUTTING_TIME {
-            // For each batch anew: the poster needs the lock for those before.
+        while count == 0 || count < MAX_STEPS && begun.elapsed() < CUTTING_TIMEOUT {
+            // Lock for each batch separately, because the poster needs the lock for earlier
+            // batches.
             let mut open = self.inner.writing.lock().await;
             if !self.cut_one(&mut open).await? {
                 break;
@@ -151,7 +153,8 @@ impl Ledger {
         Ok(true)
     }
 
-    /// The batch that the stored blocks complete. Without one, what was read stays in `kept`.
+    /// Returns the next batch if the stored blocks complete it. Otherwise the blocks read so far
+    /// stay in `kept`.
     async fn next_batch(
         &self,
         kept: &mut Option<OpenBatch>,
@@ -174,7 +177,7 @@ impl Ledger {
             open.commits.extend(page);
             let Header { era, epoch, height, .. } = open.commits[0].block.header;
             if height != first || era < store.era_of(first) || era < self.last_era().await? {
-                debug!(height = %first, "blocks that are gone or of an ended era are in no batch");
+                debug!(height = %first, "not cutting a batch: its blocks are missing or belong to an ended era");
                 return Ok(None);
             }
             let set = store.set_in(era, epoch).await?.ok_or(BatcherError::MissingSet(epoch))?;
@@ -197,7 +200,8 @@ impl Ledger {
         }
     }
 
-    /// What follows the last stored batch; none while that was adopted and its blocks have not arrived.
+    /// Opens the batch after the last stored one. Returns `None` while that batch was adopted and
+    /// its blocks have not arrived.
     async fn reopen(&self, kept: Option<OpenBatch>) -> Result<Option<OpenBatch>, BatcherError> {
         let previous = self.tip().await?;
         if let Some(open) = kept.filter(|open| open.previous == previous) {
@@ -210,17 +214,17 @@ impl Ledger {
         Ok(last.map(|last| OpenBatch::after(previous, Some(last.block.header.timestamp_ms))))
     }
 
-    /// Era of the last stored batch: an escape batch begins one before that is final.
+    /// Era of the last stored batch. An escape batch begins an era before that era is final.
     async fn last_era(&self) -> Result<Era, BatcherError> {
         let last = self.inner.store.last_batch().await?;
         Ok(last.map_or(Era(0), |last| last.header.era))
     }
 
-    /// Changes a stored batch; nothing happens when its content is another by now or `change`
-    /// leaves it as it is. Returns the row as stored.
+    /// Changes a stored batch and returns the stored row. Writes nothing if the row has different
+    /// content by now, or if `change` leaves it unchanged.
     ///
     /// # Errors
-    /// When the store fails.
+    /// The store fails.
     pub async fn update(
         &self,
         index: u64,
@@ -241,26 +245,27 @@ impl Ledger {
         Ok(Some(row))
     }
 
-    /// Forgets an escape batch that a reorganisation took away, and what was cut after it.
+    /// Removes an escape batch that was reorged out of L1, and the batches cut after it.
     ///
     /// # Errors
-    /// When the store fails.
+    /// The store fails.
     pub async fn forget(&self, index: u64) -> Result<(), BatcherError> {
         let _writing = self.inner.writing.lock().await;
         Ok(self.inner.store.drop_batches(index).await?)
     }
 
-    /// Stores an accepted batch in place of whatever is there; batches after another content go.
+    /// Stores an accepted batch in place of any stored one. If the content differs, later batches
+    /// are removed.
     ///
     /// # Errors
-    /// When the store fails.
+    /// The store fails.
     pub async fn adopt(&self, row: &BatchRow) -> Result<(), BatcherError> {
         let _writing = self.inner.writing.lock().await;
         Ok(self.inner.store.put_batch(row).await?)
     }
 }
 
-/// What batch 1 extends: the genesis, or the last block that was made without the contract.
+/// The tip that batch 1 extends: the genesis, or the last block that was made without the contract.
 pub(crate) fn before_first(store: &Store, l2_chain_id: u64, l2_genesis_hash: B256) -> BatchTip {
     let genesis = BatchTip::genesis(l2_chain_id, l2_genesis_hash);
     let Some(start) = store.contract_start() else { return genesis };
@@ -280,8 +285,8 @@ pub(crate) async fn last_tip(store: &Store, genesis: &BatchTip) -> Result<BatchT
     }
 }
 
-/// A stored batch as the one before. An escape batch has no blocks: what the next one extends is
-/// the last block before it.
+/// Returns a stored batch as the tip for the next one. An escape batch has no blocks, so the next
+/// batch extends the last block before it.
 async fn tip_of(
     store: &Store,
     genesis: &BatchTip,
@@ -298,17 +303,17 @@ async fn tip_of(
     Ok(BatchTip { last_block_hash: last.last_block_hash, ..tip })
 }
 
-/// Whether a batch is one of the contract's own, without certificate and blocks.
+/// Whether this is an escape batch, which the contract creates without certificate and blocks.
 pub(crate) fn is_escape(header: &BatchHeader) -> bool {
     header.start_height > header.end_height
 }
 
-/// What a stored batch says of itself.
+/// A stored batch as a [`Claim`] to verify.
 pub(crate) fn claim_of(row: &BatchRow) -> Claim<'_> {
     Claim { header: &row.header, da: &row.da, skips: &row.skips, data: &row.data }
 }
 
-/// The stored blocks at the heights of a batch; none while one is missing.
+/// Returns the stored blocks of a batch, or `None` while any is missing.
 pub(crate) async fn blocks_of(
     store: &Store,
     header: &BatchHeader,

@@ -1,4 +1,5 @@
-//! Posts batches in order: it watches the next one, and queues its own that follow behind it.
+//! Posts batches in order. The poster watches the next batch and queues its own later batches
+//! behind it.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -19,15 +20,15 @@ use crate::{
     turn::{Pause, TakenOver, Waiting, posting_rank, step},
 };
 
-/// Pause before a batch is tried again whose turn has not come.
-const AFTER_FAILURE: Duration = Duration::from_secs(5);
+/// Delay before queueing a batch is retried after a failure.
+const QUEUE_RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// Posts batches when it is this node's turn.
 pub(crate) struct Poster {
     pub(crate) preparer: Preparer,
     pub(crate) submitter: Submitter,
     pub(crate) ledger: Ledger,
-    /// Key by which this node is a member.
+    /// This node's validator address.
     pub(crate) own: Address,
     pub(crate) takeover: Duration,
     pub(crate) view: watch::Receiver<L1View>,
@@ -40,10 +41,10 @@ pub(crate) struct Poster {
 }
 
 impl Poster {
-    /// Does what is due; returns whether something was done.
+    /// Posts what is due, and returns whether it did anything.
     ///
     /// # Errors
-    /// Fatal errors only; others are logged and tried again after a pause.
+    /// Only fatal errors. Other errors are logged and retried after a backoff.
     pub(crate) async fn step(&mut self) -> Result<bool, BatcherError> {
         if self.pause.is_on() {
             return Ok(false);
@@ -54,7 +55,8 @@ impl Poster {
         {
             self.metrics.post_failures.inc();
             self.queued.clear();
-            // Those whose turn it is come first when the layer is back.
+            // Restart the takeover timer, so that the scheduled poster goes first when the DA layer
+            // is back.
             if matches!(error, BatcherError::Layer { .. }) {
                 self.waiting.again();
                 self.taken_over = None;
@@ -77,7 +79,7 @@ impl Poster {
         else {
             return Ok(false);
         };
-        // Until the follower replaced what extends another batch there is nothing to post.
+        // Nothing can be posted until the tracker has replaced a row with the wrong parent.
         if header.parent_batch_hash != tip.hash {
             return Ok(false);
         }
@@ -102,17 +104,19 @@ impl Poster {
         }
         let placed = tokio::select! {
             placed = self.preparer.placed(row, &set) => placed?,
-            // Blobs can take longer than another poster needs, and the next batch may be this node's.
+            // Blobs can take longer than another poster needs, and the next batch may be this
+            // node's.
             () = self.submitter.until_accepted(index) => {
                 if !self.queued.contains(&index) {
-                    info!(batch = index, "batch is accepted, its data is not needed from here");
+                    info!(batch = index, "batch is already accepted, no need to prepare its data");
                     self.metrics.contract_already_known.inc();
                 }
                 return Ok(false);
             }
         };
         let Some((row, bundle)) = placed else { return Ok(false) };
-        // Not given up like the data: signatures that have come must reach the search for equivocations.
+        // Unlike the data, this is not cancelled: received signatures must reach the equivocation
+        // detector.
         let row = self.preparer.certified(row, &set, &view, bundle.as_deref()).await?;
         let Some(row) = row else { return Ok(true) };
         let posted = self.post(&row, bundle.as_ref()).await.inspect_err(|_| {
@@ -155,8 +159,8 @@ impl Poster {
                     if error.is_fatal() {
                         return error;
                     }
-                    debug!(%error, "a batch cannot be sent behind the one before, trying again");
-                    tokio::time::sleep(AFTER_FAILURE).await;
+                    debug!(%error, "cannot queue a batch behind the previous one, trying again");
+                    tokio::time::sleep(QUEUE_RETRY_DELAY).await;
                 }
                 std::future::pending().await
             };
@@ -169,18 +173,18 @@ impl Poster {
     }
 }
 
-/// The transactions of this node that wait for a settlement block.
+/// This node's transactions that wait for an L1 block.
 struct Queue<'a> {
     preparer: &'a Preparer,
     submitter: &'a Submitter,
     turn: &'a TxTurn<'a>,
-    /// Their purposes.
+    /// The journal purposes of those transactions.
     before: Vec<String>,
 }
 
 impl Queue<'_> {
-    /// Sends behind `sent` the `rest` of its batch, then the next batches as they are cut, and gets the one ready that
-    /// has to wait.
+    /// Queues the `rest` of a batch's transactions behind `sent`, then the next batches as they are
+    /// cut. Prepares the first batch that cannot be queued.
     async fn fill(
         &mut self,
         first: &BatchRow,
@@ -225,7 +229,8 @@ impl Queue<'_> {
     }
 }
 
-/// To open an epoch or to judge skipped proposers takes gas that has to be estimated.
+/// Whether a batch can be queued with a fixed gas limit. A batch that opens an epoch or reports
+/// skipped proposers needs an estimate.
 async fn is_plain(store: &Store, row: &BatchRow) -> Result<bool, BatcherError> {
     let BatchHeader { era, epoch, batch_index, .. } = row.header;
     let before = store.batch_summary(batch_index.saturating_sub(1)).await?;

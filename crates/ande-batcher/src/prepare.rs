@@ -1,8 +1,8 @@
-//! Gets a batch ready to be posted: its data where it belongs, and a certificate.
+//! Prepares a batch for posting: chooses its data availability and collects its certificate.
 
 use std::{sync::Arc, time::Duration};
 
-use ande_consensus::{ConsensusSigner, DataLayer};
+use ande_consensus_api::{ConsensusSigner, DataLayer};
 use ande_failpoint::failpoint;
 use ande_l1::{BlobBundle, L1View, TxManager};
 use ande_peer::PeerClient;
@@ -21,8 +21,8 @@ use crate::{
     turn::posting_rank,
 };
 
-/// Time between two looks for a batch that is not cut yet.
-const LOOK_AGAIN: Duration = Duration::from_millis(500);
+/// Interval between checks for a batch that is not cut yet.
+const CUT_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Prepares batches, one at a time.
 pub(crate) struct Preparer {
@@ -46,8 +46,8 @@ impl Preparer {
         set.ok_or(BatcherError::MissingSet(header.epoch))
     }
 
-    /// The row with its place decided, its data on the data layer or its blobs if that is its place.
-    /// None when the data is not here: it was adopted without, and others have it.
+    /// Chooses calldata, blobs or the DA layer for a batch, and computes the blobs or submits the
+    /// data. Returns `None` if this node adopted the batch without its data.
     pub(crate) async fn placed(
         &self,
         row: BatchRow,
@@ -55,12 +55,12 @@ impl Preparer {
     ) -> Result<Option<(BatchRow, Option<Arc<BlobBundle>>)>, BatcherError> {
         let index = row.header.batch_index;
         if row.data.is_empty() {
-            debug!(batch = index, "batch cannot be posted here without its data");
+            debug!(batch = index, "cannot post a batch whose data this node does not have");
             return Ok(None);
         }
         let validators = set.committee.size();
         let Some(row) = self.with_own_attempt(row, set).await? else { return Ok(None) };
-        // Other data under the attempt of a certificate would be slashed.
+        // Signing different data under the attempt of an existing certificate is slashable.
         let attempt = match row.qc {
             Some(_) => attempt::next(&set.committee, row.attempt),
             None => Some(row.attempt),
@@ -68,7 +68,7 @@ impl Preparer {
         let moves = attempt.is_some() && self.config.must_leave(row.da.kind, row.data.len());
         let kind = match (&row.qc, self.config.fixed_place_among(row.data.len(), validators)) {
             (Some(_), Some(fixed)) if moves => fixed,
-            // What is certified stays where it is.
+            // A certified batch keeps its data availability.
             (Some(_), _) => row.da.kind,
             (None, Some(fixed)) => fixed,
             // Prices may change more often than a poster has attempts.
@@ -103,7 +103,8 @@ impl Preparer {
         Ok(row.map(|row| (row, bundle)))
     }
 
-    /// A batch that was cut while the node had another key has an attempt for which nobody answers this one.
+    /// Gives the row an attempt number of this node. A batch that was cut under a previous key has
+    /// an attempt that peers would not sign for this node.
     async fn with_own_attempt(
         &self,
         row: BatchRow,
@@ -123,14 +124,14 @@ impl Preparer {
         self.ledger.update(row.header.batch_index, row.header.content_hash(), change).await
     }
 
-    /// Whether this node has signed the row's attempt with its place.
+    /// Whether this node has signed the row's attempt with the row's data pointer.
     async fn has_signed(&self, row: &BatchRow) -> Result<bool, BatcherError> {
         Ok(self.signer.signed_checkpoints(&row.header).await?.contains(&row.checkpoint()))
     }
 
-    /// Pointer to the data on the data layer, which has it when this returns.
+    /// Submits the data to the DA layer if needed, and returns its pointer.
     async fn put(&self, row: &BatchRow) -> Result<DaPointer, BatcherError> {
-        // Stored only after it was read back.
+        // A stored pointer means that the data has already been read back.
         if row.da.kind == DaKind::Celestia {
             return Ok(row.da);
         }
@@ -176,7 +177,9 @@ impl Preparer {
                 };
                 warn!(
                     batch = index,
-                    attempt, reason, "attempt is used by other data, taking the next one"
+                    attempt,
+                    reason,
+                    "this attempt was already signed with different data, using the next attempt"
                 );
                 self.ledger.update(index, content, |row| row.attempt = attempt).await?;
                 Ok(None)
@@ -184,7 +187,8 @@ impl Preparer {
         }
     }
 
-    /// Waits until a batch is cut, and gets place and certificate ready. None when another node is the first to post it.
+    /// Waits until a batch is cut, and prepares its data and certificate. Returns `None` if another
+    /// node is first in the posting order.
     pub(crate) async fn ahead(
         &self,
         index: u64,
@@ -195,8 +199,9 @@ impl Preparer {
             if let Some(row) = self.ledger.store().batch(index).await? {
                 break row;
             }
-            // Cut a moment after the block that completes it.
-            if matches!(tokio::time::timeout(LOOK_AGAIN, heads.changed()).await, Ok(Err(_))) {
+            // A batch is cut a moment after the block that completes it.
+            if matches!(tokio::time::timeout(CUT_POLL_INTERVAL, heads.changed()).await, Ok(Err(_)))
+            {
                 return Ok(None);
             }
         };

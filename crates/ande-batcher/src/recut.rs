@@ -1,22 +1,22 @@
-//! What becomes of waiting batches when an operator changes where batches end.
+//! Cuts pending batches again after an operator changes the cut rules.
 //!
-//! Validators get new settings one after the other. If each kept the batches that it had cut before, there might never be
-//! a quorum for any.
+//! Validators get new settings one after the other. If each kept the batches that it had cut
+//! before, no batch might ever reach a quorum.
 
-use ande_consensus::ConsensusSigner;
+use ande_consensus_api::ConsensusSigner;
 use ande_store::{BatchState, Store};
 use tracing::info;
 
 use crate::{BatcherError, CutRules};
 
-/// Key of the rules by which the waiting batches were cut. The first release did not store them.
+/// Metadata key of the rules by which the pending batches were cut. v0.1.0 did not store them.
 const RULES: &str = "batcher/cut_rules";
 
-/// At a start with other rules than the last, drops the waiting batches after the last that this node has signed. They
-/// are cut again.
+/// If the cut rules changed since the last start, drops the pending batches after the last one that
+/// this node signed, so that they are cut again.
 ///
 /// # Errors
-/// When store or sign guard fail.
+/// The store or slashing protection fails.
 pub async fn follow_cut_rules(
     store: &Store,
     rules: &CutRules,
@@ -41,7 +41,7 @@ async fn drop_unsigned(store: &Store, signer: &dyn ConsensusSigner) -> Result<()
         last = store.batch_summary(row.header.batch_index.saturating_sub(1)).await?;
     }
     if let Some(batch) = first_dropped {
-        info!(batch, "waiting batches are cut again, by the present settings");
+        info!(batch, "cutting the pending batches again with the current settings");
         store.drop_batches(batch).await?;
     }
     Ok(())

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alloy::{primitives::Address, sol_types::SolCall as _};
-use ande_batch::TRANSACTION_BLOBS;
+use ande_batch_codec::TRANSACTION_BLOBS;
 use ande_contracts::AndeSequencerCoordinator::stageBlobsCall;
 use ande_l1::{BlobBundle, L1Client, L1Error, TxRequest, staged_until};
 use ande_primitives::blob_commitment;

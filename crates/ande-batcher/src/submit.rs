@@ -20,14 +20,16 @@ use crate::{
     steps::{Role, Step},
 };
 
-/// How long the own receipt is waited for after the batch is seen to be accepted, beyond the next look for it.
-const OWN_RECEIPT: Duration = Duration::from_secs(1);
-/// Longest time that the reader is given to see a posting.
-const MAX_UNSEEN: Duration = Duration::from_secs(20);
-/// Time between two looks whether a pool has taken the batch before.
-const QUEUE_AGAIN: Duration = Duration::from_secs(1);
-/// Gas limit of a batch whose parent the contract does not know yet, so that nobody can estimate it. It is above that
-/// of 256 validators in `contracts/GAS.md`, with the dearest calldata. Gas that is not used costs nothing.
+/// Extra time, beyond the next poll, to wait for this node's receipt after the batch is seen
+/// accepted.
+const OWN_RECEIPT_TIMEOUT: Duration = Duration::from_secs(1);
+/// Timeout for the L1 reader to see a posted batch.
+const VIEW_TIMEOUT: Duration = Duration::from_secs(20);
+/// Interval between checks of whether a mempool has accepted the previous batch.
+const QUEUE_POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Gas limit of a batch whose parent the contract does not know yet, so that its gas cannot be
+/// estimated. It exceeds the cost for 256 validators in `contracts/GAS.md` with the most expensive
+/// calldata. Unused gas costs nothing.
 const QUEUED_GAS: u64 = 1_000_000;
 const QUEUED_GAS_PER_BYTE: u64 = 64;
 
@@ -39,11 +41,11 @@ pub(crate) struct Submitter {
     pub(crate) metrics: Metrics,
 }
 
-/// What has become of a batch after one of its transactions.
+/// The state of a batch after one of its transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Posted {
     Not,
-    /// The own transaction has no receipt yet.
+    /// The batch is accepted, but this node's transaction has no receipt yet.
     BySomebody,
     ByThisNode,
 }
@@ -53,7 +55,8 @@ impl Submitter {
         self.view.borrow().coordinators.present()
     }
 
-    /// Asks the contract whether it would accept the batch, before anything is paid. False when it has the batch.
+    /// Simulates the submission before any fee is paid. Returns false if the contract already has
+    /// the batch.
     pub(crate) async fn is_wanted(&self, row: &BatchRow) -> Result<bool, BatcherError> {
         let Some(certificate) = &row.qc else { return Ok(true) };
         let call = Coordinator::checkBatchCall {
@@ -78,8 +81,8 @@ impl Submitter {
         }
     }
 
-    /// Notes why the contract refuses. That another validator was faster is no error. A certificate that the contract
-    /// does not believe is collected anew.
+    /// Records why the contract rejects a batch. Losing the race to another validator is not an
+    /// error. A rejected certificate is collected again.
     async fn refused(&self, row: &BatchRow, reverted: &Reverted) -> Result<(), BatcherError> {
         let index = row.header.batch_index;
         let reason = reverted.to_string();
@@ -90,7 +93,8 @@ impl Submitter {
                 self.wait_for_view(index).await;
                 return Ok(());
             }
-            // The batch is not at fault: the one before it is gone, or another than this node has.
+            // This batch is not at fault: the previous batch was reorged out or differs from this
+            // node's.
             Some(ContractError::NotContiguous(_) | ContractError::WrongParent(_)) => {
                 return Err(BatcherError::Refused { index, reason });
             }
@@ -150,7 +154,8 @@ impl Submitter {
         Ok(())
     }
 
-    /// Sends a transaction of a batch behind those of these purposes; returns whether that could be done.
+    /// Queues a batch transaction behind the transactions with these purposes. Returns whether it
+    /// was queued.
     pub(crate) async fn queue(
         &self,
         turn: &TxTurn<'_>,
@@ -163,14 +168,14 @@ impl Submitter {
         loop {
             match turn.queue(before, &step.purpose, &request).await? {
                 Queued::Yes => return self.note_submitted(row).await.map(|()| true),
-                Queued::NotYet => tokio::time::sleep(QUEUE_AGAIN).await,
+                Queued::NotYet => tokio::time::sleep(QUEUE_POLL_INTERVAL).await,
                 Queued::No => return Ok(false),
             }
         }
     }
 
-    /// Sends a transaction of the batch and waits for its block, or until somebody else's posting is accepted.
-    /// `meanwhile` runs while the transaction is on its way, and ends only with a fatal error.
+    /// Sends a batch transaction and waits until it is mined or another poster's is accepted.
+    /// `meanwhile` runs while the transaction is pending, and ends only with a fatal error.
     pub(crate) async fn submit(
         &self,
         turn: &TxTurn<'_>,
@@ -183,8 +188,8 @@ impl Submitter {
         self.note_submitted(row).await?;
         let accepted = async {
             self.until_accepted(index).await;
-            // Mostly it is the own one, whose receipt comes at any moment.
-            tokio::time::sleep(self.transactions.poll_interval() + OWN_RECEIPT).await;
+            // Usually the accepted transaction is this node's, and its receipt is about to arrive.
+            tokio::time::sleep(self.transactions.poll_interval() + OWN_RECEIPT_TIMEOUT).await;
         };
         let outcome = tokio::select! {
             outcome = turn.send(purpose, request) => match outcome {
@@ -195,9 +200,10 @@ impl Submitter {
                 }
                 Err(error) => return Err(error.into()),
             },
-            // The open transaction is replaced by the next one or refused by the contract.
+            // The pending transaction will be replaced by the next one, or rejected by the
+            // contract.
             () = accepted => {
-                info!(batch = index, "batch is accepted, own transaction is not waited for");
+                info!(batch = index, "batch is already accepted, not waiting for this node's transaction");
                 return Ok(Posted::BySomebody);
             }
             fatal = meanwhile => return Err(fatal),
@@ -233,7 +239,7 @@ impl Submitter {
 
     /// The reader sees the block a moment later; until then the batch would look unposted.
     async fn wait_for_view(&self, index: u64) {
-        let _ = tokio::time::timeout(MAX_UNSEEN, self.until_accepted(index)).await;
+        let _ = tokio::time::timeout(VIEW_TIMEOUT, self.until_accepted(index)).await;
     }
 
     /// Resolves when the reader sees a batch accepted.

@@ -7,7 +7,7 @@ use alloy::{
     providers::{DynProvider, Provider as _},
     sol_types::SolCall as _,
 };
-use ande_batch::BLOB_DATA_BYTES;
+use ande_batch_codec::BLOB_DATA_BYTES;
 use ande_contracts::AndeSequencerCoordinator::{self, submitBatchWithBlobsCall};
 use ande_devnet::{Account, L2_CHAIN_ID};
 use eyre::{ContextCompat as _, Result, bail, ensure};
@@ -103,7 +103,7 @@ async fn measure(
     };
     let plan = options.drive(target, 100, Some(options.rate))?;
     let (outcome, minutes) = tokio::try_join!(drive(&plan, Arc::new(signed)), watch)?;
-    ensure!(outcome.refused == 0, "the nodes refused transactions: name a lower --rate");
+    ensure!(outcome.refused == 0, "the nodes rejected transactions: use a lower --rate");
     Ok(Report {
         minutes,
         p50_ms: outcome.latency(0.5).as_millis(),

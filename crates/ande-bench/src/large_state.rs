@@ -5,11 +5,11 @@ use std::{fs, ops::Range, path::Path};
 use alloy_consensus::{EMPTY_ROOT_HASH, Header as ExecutionHeader};
 use alloy_primitives::{Address, B256, Bloom, Bytes, U256, keccak256};
 use alloy_rlp::Encodable as _;
+use ande_config::{ExecutorConfig, Overrides};
 use ande_execution::{
     EvmGenesis,
     state::{Account, AccountChange, BlockChanges, BlockMeta, StateOptions, StateStore},
 };
-use ande_node::config::{self, ExecutorConfig, Overrides};
 use ande_primitives::{Block, Certificate, Commit, Header, Skip};
 use ande_store::{ChainIdentity, Store};
 use eyre::{ContextCompat as _, Result, bail};
@@ -57,7 +57,7 @@ fn in_order(numbers: Range<u64>, key: impl Fn(u64) -> B256) -> Vec<u64> {
 /// # Errors
 /// The node has no block yet, or its data cannot be written.
 pub(crate) async fn fill(config_file: &Path, size: Size) -> Result<()> {
-    let config = config::load(config_file, &Overrides::default())?;
+    let config = ande_config::load(config_file, &Overrides::default())?;
     let ExecutorConfig::Evm { genesis, .. } = &config.chain.executor else { bail!("no EVM") };
     let genesis = EvmGenesis::from_json(&fs::read_to_string(genesis)?)?;
     let identity = ChainIdentity {

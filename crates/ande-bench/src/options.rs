@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::{drive::Drive, target::Target};
 
-/// Most connections that send batches: a node counts 32 calls of each, and has places for 8,192.
+/// Maximum number of connections that send batches. A node counts each as 32 calls, and allows 8,192.
 const BATCH_CONNECTIONS: usize = 64;
 
 /// Measures one node, a cluster of four validators, and anvil beside them.
@@ -38,28 +38,28 @@ pub(crate) struct Options {
     /// Time between blocks, milliseconds.
     #[arg(long, default_value_t = 500)]
     pub(crate) block_time_ms: u64,
-    /// Most blobs of a batch, which give the largest block; as nodes have it unless given.
-    #[arg(long, value_parser = clap::value_parser!(u8).range(0..=ande_batch::MAX_BLOBS as i64), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs"])]
+    /// Maximum blobs per batch, which determines the maximum block size [default: that of the nodes].
+    #[arg(long, value_parser = clap::value_parser!(u8).range(0..=ande_batch_codec::MAX_BLOBS as i64), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs"])]
     max_blobs: Option<u8>,
     /// A key of the nodes' configuration, such as `evm.proof_blocks=1`; may be repeated.
     #[arg(long = "node-config", value_name = "KEY=VALUE", value_parser = variable, conflicts_with_all = ["failover", "data", "virtual_time"])]
     settings: Vec<(String, String)>,
-    /// Settlement blocks after which one is final. 900 is like Ethereum; with --blobs, whose blocks are slower, 180.
+    /// L1 blocks until finality. 900 matches Ethereum, or 180 with --blobs, whose L1 blocks are slower.
     #[arg(long, value_name = "BLOCKS", default_value_t = L1_FINAL_AFTER, value_parser = clap::value_parser!(u16).range(i64::from(L1_FINAL_AFTER)..=1_000), conflicts_with_all = ["start", "failover", "data", "virtual_time"])]
     pub(crate) final_after: u16,
-    /// Seconds of steady load on the cluster; 0 leaves it out.
+    /// Seconds of steady load on the cluster; 0 skips it.
     #[arg(long, default_value_t = 60)]
     pub(crate) sustained: u64,
     /// Transactions per second of the steady load.
     #[arg(long, default_value_t = 5_000)]
     pub(crate) rate: u32,
-    /// In place of --rate: so many percent of the transfers per second that the cluster took in its last burst.
+    /// Instead of --rate: this percentage of the cluster's throughput in its last burst.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=100), conflicts_with_all = ["rate", "soak", "blobs"])]
     pub(crate) percent: Option<u16>,
-    /// In place of --rate: so many percent of the transfers per second that anvil took in its last burst.
+    /// Instead of --rate: this percentage of anvil's throughput in its last burst.
     #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["rate", "percent", "without_anvil", "soak", "blobs"])]
     pub(crate) percent_of_anvil: Option<u16>,
-    /// Accounts that send.
+    /// Number of sender accounts.
     #[arg(long, default_value_t = 1_000)]
     pub(crate) senders: usize,
     /// Transactions per request, each number in turn; the steady load uses the last, --soak the first.
@@ -68,56 +68,56 @@ pub(crate) struct Options {
     /// Open connections; batches of requests use at most 64.
     #[arg(long, default_value_t = 1_000)]
     pub(crate) connections: usize,
-    /// No yardstick.
+    /// Do not measure anvil for comparison.
     #[arg(long)]
     pub(crate) without_anvil: bool,
-    /// Only transfers.
+    /// Send only ETH transfers, no token transfers.
     #[arg(long)]
     pub(crate) transfers_only: bool,
-    /// Only this: so many minutes of steady load on the cluster, with its memory and disk at intervals.
+    /// Run only the soak test: steady load for this many minutes, with memory and disk use at intervals.
     #[arg(long, value_name = "MINUTES", conflicts_with = "start")]
     pub(crate) soak: Option<u64>,
-    /// With --soak: the nodes keep only so many of their newest blocks.
+    /// With --soak: the nodes prune all but this many blocks.
     #[arg(long, value_name = "BLOCKS", requires = "soak")]
     history: Option<u64>,
-    /// Only this: what a large state costs beside a small one: start, memory, speed, and joining.
+    /// Run only the large-state benchmark: start time, memory, throughput and state sync.
     #[arg(long)]
     pub(crate) start: bool,
-    /// Only this: how long an honest client waits while one sender, and then many, send ten times
-    /// what fits.
+    /// Run only the overload benchmark: an honest client's latency while others send ten times the
+    /// chain's capacity.
     #[arg(long, conflicts_with_all = ["start", "soak"])]
     pub(crate) overload: bool,
-    /// Only this: what so many nodes without a vote cost the validators, and how late they are.
+    /// Run only the follower benchmark: the validators' CPU time and the lag with this many followers.
     #[arg(long, value_name = "NUMBERS", value_delimiter = ',', conflicts_with_all = ["start", "soak", "overload"])]
     pub(crate) followers: Vec<usize>,
-    /// Only this: how long three nodes make no block when their leader is killed, frozen, cut off, asked
-    /// to hand over or stopped, so many times each, and how long etcd takes no write, if it is installed;
-    /// and how long when links between the nodes fail.
+    /// Run only the failover benchmark: the longest time without a block when the leader of three nodes
+    /// is killed, stopped, frozen, partitioned or hands over, this many times each. Also measures etcd
+    /// if it is installed.
     #[arg(long, value_name = "TIMES", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers"])]
     pub(crate) failover: Option<u16>,
-    /// Only this: the same blocks as a batch and as a span batch of the OP Stack: bytes, blobs, fee, time.
+    /// Run only the batch size benchmark: bytes, blobs, fees and time, beside OP Stack span batches.
     #[arg(long, conflicts_with_all = ["start", "soak", "overload", "followers", "failover"])]
     pub(crate) data: bool,
-    /// Only this: what a block costs each validator in sets of so many.
+    /// Run only the validator set benchmark: the cost of a block per validator, for these set sizes.
     #[arg(long, value_name = "NUMBERS", value_delimiter = ',', value_parser = clap::value_parser!(u16).range(4..=256), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data"])]
     pub(crate) sets: Vec<u16>,
-    /// With --sets: no processes, but their consensus code over modelled links.
+    /// With --sets: run the consensus code on a simulated network instead of real processes.
     #[arg(long, requires = "sets")]
     pub(crate) virtual_time: bool,
     /// With --virtual-time: cores of each validator.
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..), requires = "virtual_time")]
     pub(crate) cores: u8,
-    /// Only this: so many minutes of steady load, posted to a settlement chain with as many blobs as Ethereum.
+    /// Run only the blob benchmark: steady load for this many minutes, on an L1 with Ethereum's blob capacity.
     #[arg(long, value_name = "MINUTES", value_parser = clap::value_parser!(u16).range(1..=60), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets"])]
     pub(crate) blobs: Option<u16>,
-    /// Only this: so many seconds of steady load, and the serial part of a block on one validator that gets the cores
-    /// before all others.
+    /// Run only the serial-time benchmark: steady load for this many seconds, measured on one validator
+    /// that has CPU priority over all other processes.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "percent", "percent_of_anvil"])]
     pub(crate) serial: Option<u16>,
     /// Accounts of the large state; it has twice as many slots.
     #[arg(long, default_value_t = 1_000_000)]
     pub(crate) accounts: usize,
-    /// With --start: compare chains of so many blocks, each with the large state.
+    /// With --start: compare chains of these lengths, each with the large state.
     #[arg(long, value_name = "NUMBERS", value_delimiter = ',', requires = "start")]
     pub(crate) blocks: Vec<u64>,
     /// Print one JSON document instead of tables.
@@ -125,7 +125,7 @@ pub(crate) struct Options {
     pub(crate) json: bool,
 }
 
-/// The variable of the environment that sets a key of a node.
+/// The environment variable that sets a configuration key.
 fn variable(setting: &str) -> Result<(String, String), &'static str> {
     let (key, value) = setting.split_once('=').ok_or("write it like evm.proof_blocks=1")?;
     Ok((variable_name(key.trim()), value.trim().to_owned()))
@@ -141,7 +141,7 @@ impl Options {
         Duration::from_millis(self.block_time_ms)
     }
 
-    /// What the options set in the environment of nodes. Of two equal names the later counts.
+    /// The nodes' environment variables. If a name occurs twice, the later value wins.
     pub(crate) fn node_env(&self) -> impl Iterator<Item = (String, String)> {
         [("batcher.max_blobs", self.max_blobs.map(u64::from)), ("evm.history", self.history)]
             .into_iter()

@@ -57,7 +57,7 @@ pub(crate) async fn run(
     let mut cluster = Cluster::start(config, &|_| ()).await?;
     cluster.wait_healthy(&|_| ()).await?;
     let signer = cluster.nodes()[0].address();
-    let anvil = cluster.anvil().process().wrap_err("no settlement chain")?.pid();
+    let anvil = cluster.anvil().process().wrap_err("the cluster has no L1")?.pid();
     let target = Target::Cluster(Box::new(cluster));
     let steps = async {
         let others = target.pids().into_iter().skip(1);

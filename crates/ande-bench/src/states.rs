@@ -8,11 +8,9 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ande_config::Overrides;
 use ande_devnet::{Cluster, L2_CHAIN_ID, Mode, Rpc, wait_until};
-use ande_node::{
-    config::{self, Overrides},
-    fetch_snapshot,
-};
+use ande_sync::fetch_snapshot;
 use eyre::{Result, ensure};
 use serde::Serialize;
 
@@ -137,7 +135,8 @@ async fn measure(options: &Options, mut target: Target, size: Size) -> Result<Co
     let Target::Cluster(cluster) = &mut target else { eyre::bail!("anvil has no such state") };
     let source = cluster.nodes()[0].rpc_url();
     let follower = cluster.add_follower(std::slice::from_ref(&source))?;
-    let joining = config::load(&cluster.nodes()[follower].config_file(), &Overrides::default())?;
+    let joining =
+        ande_config::load(&cluster.nodes()[follower].config_file(), &Overrides::default())?;
     let begun = Instant::now();
     fetch_snapshot(&joining, &source.parse()?, |_| ()).await?;
     let join_ms = begun.elapsed().as_millis();

@@ -154,7 +154,7 @@ impl Target {
     /// # Errors
     /// When it does not start.
     pub(crate) async fn anvil(dir: &Path, genesis: &Path) -> Result<Self> {
-        let port = ande_ports::reserve()?;
+        let port = ande_test_ports::reserve()?;
         let mut process = Process::spawn(&Launch {
             name: "anvil".into(),
             program: foundry_binary("anvil")?,

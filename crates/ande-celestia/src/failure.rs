@@ -1,6 +1,6 @@
 //! What an error of a Celestia node means. Its nodes have no codes: the text decides.
 
-use ande_consensus::DataLayerError;
+use ande_consensus_api::DataLayerError;
 use jsonrpsee::core::client::Error;
 
 /// Texts of a submission that may be, or get, into a block: nobody waited long enough, or it is in

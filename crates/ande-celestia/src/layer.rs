@@ -1,10 +1,10 @@
-//! Celestia as a data layer.
+//! The [`DataLayer`] implementation for Celestia.
 
 use std::time::{Duration, Instant};
 
 use alloy_primitives::{B256, Bytes};
-use ande_batch::MAX_DATA_BYTES;
-use ande_consensus::{DataLayer, DataLayerError};
+use ande_batch_codec::MAX_DATA_BYTES;
+use ande_consensus_api::{DataLayer, DataLayerError};
 use ande_primitives::{DaKind, DaPointer};
 use async_trait::async_trait;
 use celestia_rpc::{BlobClient as _, HeaderClient as _, TxConfig};
@@ -20,34 +20,34 @@ use zeroize::Zeroizing;
 
 use crate::{BlobNamespace, failure};
 
-/// Largest answer: a header of some hundred validators, or the largest data in base64 with room for
-/// the rest of its blob.
+/// Maximum response size: a header with a few hundred validators, or the largest batch data in
+/// base64 plus the rest of its blob.
 const MAX_ANSWER: u32 = (MAX_DATA_BYTES / 3 * 4 + (1 << 20)) as u32;
-/// Blocks searched for what was put at a height. Celestia's mempools drop a transaction sooner.
-const SEARCHED: u64 = 64;
-/// Time between two looks at a chain whose blocks come every few seconds.
-const LOOK_AGAIN: Duration = Duration::from_millis(500);
+/// Number of blocks searched for a submission. Celestia's mempools drop a transaction sooner.
+const SEARCH_BLOCKS: u64 = 64;
+/// Polling interval. Celestia makes a block every few seconds.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// How a Celestia node is reached.
 #[derive(Clone)]
 pub struct CelestiaOptions {
-    /// Its JSON-RPC, over HTTP or HTTPS.
+    /// The node's JSON-RPC endpoint, over HTTP or HTTPS.
     pub url: Url,
-    /// What it gives permission by.
+    /// The node's authorization token.
     pub token: Option<Zeroizing<String>>,
     /// Namespace of the blobs.
     pub namespace: BlobNamespace,
-    /// Price of gas in utia; what the node estimates when absent.
+    /// Gas price in utia. If absent, the node estimates it.
     pub gas_price: Option<f64>,
-    /// Longest wait for an answer, and for a block that has what was put without an answer.
+    /// Timeout of a request, and of the search for a submission that got no response.
     pub request_timeout: Duration,
-    /// Longest wait for the answer to a submission, which comes when it is in a block.
+    /// Timeout of a submission, whose response arrives once the data is in a block.
     pub submit_timeout: Duration,
 }
 
 impl core::fmt::Debug for CelestiaOptions {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        // Paths of endpoints may be secrets as tokens are.
+        // The path of an endpoint may be as secret as a token.
         f.debug_struct("CelestiaOptions")
             .field("host", &self.url.host_str())
             .field("namespace", &self.namespace)
@@ -55,14 +55,14 @@ impl core::fmt::Debug for CelestiaOptions {
     }
 }
 
-/// A node that cannot be asked with these options.
+/// Invalid [`CelestiaOptions`].
 #[derive(Debug, thiserror::Error)]
 pub enum CelestiaError {
-    /// The token is no text for a header.
-    #[error("the token of the Celestia node has characters that no token has")]
+    /// The token is not a valid header value.
+    #[error("the token of the Celestia node contains invalid characters")]
     Token,
     /// The address cannot be used.
-    #[error("the Celestia node cannot be asked")]
+    #[error("cannot create a client for the Celestia node")]
     Client(#[source] Error),
 }
 
@@ -95,10 +95,10 @@ fn client(options: &CelestiaOptions) -> Result<HttpClient, CelestiaError> {
 }
 
 impl CelestiaLayer {
-    /// A layer that asks this node; it need not answer yet.
+    /// Creates a layer for this node, which need not be reachable yet.
     ///
     /// # Errors
-    /// A token or an address that cannot be used.
+    /// The token or the address is invalid.
     pub fn new(options: CelestiaOptions) -> Result<Self, CelestiaError> {
         Ok(Self { client: Mutex::new(client(&options)?), options })
     }
@@ -107,7 +107,7 @@ impl CelestiaLayer {
         self.client.lock().clone()
     }
 
-    /// Waits for an answer other than that to a submission.
+    /// Applies the request timeout to a call other than a submission.
     async fn within<T>(
         &self,
         answer: impl Future<Output = Result<T, Error>> + Send,
@@ -115,7 +115,7 @@ impl CelestiaLayer {
         let limit = self.options.request_timeout;
         let answer =
             tokio::time::timeout(limit, answer).await.unwrap_or(Err(Error::RequestTimeout));
-        // Over HTTP/2 the client would use a dead connection until the system gives that up.
+        // Over HTTP/2 the client would keep using a dead connection until the kernel closes it.
         if matches!(answer, Err(Error::RequestTimeout))
             && let Ok(new) = client(&self.options)
         {
@@ -124,7 +124,7 @@ impl CelestiaLayer {
         answer
     }
 
-    /// The blob of data. Its commitment takes 30 ms of a core for 500 kB.
+    /// Builds the blob for `data`. Its commitment takes 30 ms of CPU time for 500 kB.
     async fn blob(&self, data: &Bytes) -> Result<Blob, DataLayerError> {
         let (namespace, data) = (self.options.namespace.get(), data.clone());
         let made = tokio::task::spawn_blocking(move || Blob::new(namespace, data.into(), None));
@@ -138,15 +138,15 @@ impl CelestiaLayer {
         let named = Commitment::new(commitment.0);
         let answer = self.within(self.client().blob_get(height, namespace, named)).await;
         let blob = answer.map_err(|error| failure::of_reading(&error, height))?;
-        // Only the data is taken; a blob of it as this layer makes them must have the commitment.
+        // Trust only the data: rebuild the blob from it and compare the commitment.
         let data = Bytes::from(blob.data);
         if self.blob(&data).await?.commitment != named {
-            return Err(DataLayerError::Wrong("it has another commitment"));
+            return Err(DataLayerError::Wrong("the commitment differs"));
         }
         Ok(data)
     }
 
-    /// Where a blob is among the blocks after one height up to another.
+    /// Searches a range of blocks for a blob.
     async fn search(
         &self,
         blob: &Blob,
@@ -154,7 +154,7 @@ impl CelestiaLayer {
         up_to: u64,
     ) -> Result<Option<DaPointer>, DataLayerError> {
         let commitment = B256::from(*blob.commitment.hash());
-        for height in after.saturating_add(1)..=up_to.min(after.saturating_add(SEARCHED)) {
+        for height in after.saturating_add(1)..=up_to.min(after.saturating_add(SEARCH_BLOCKS)) {
             match self.read(height, commitment).await {
                 Ok(data) => return Ok(Some(pointer(height, commitment, data.len()))),
                 Err(DataLayerError::Absent(_)) => {}
@@ -164,7 +164,7 @@ impl CelestiaLayer {
         Ok(None)
     }
 
-    /// Where a blob is once a block has it.
+    /// Waits until a block contains a blob, and returns its location.
     async fn wait_for(
         &self,
         blob: &Blob,
@@ -181,7 +181,7 @@ impl CelestiaLayer {
             if Instant::now() >= deadline {
                 return Err(failed);
             }
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 }
@@ -214,8 +214,8 @@ impl DataLayer for CelestiaLayer {
         let submitted = self.client().blob_submit(std::slice::from_ref(&blob), transaction).await;
         match submitted {
             Ok(height) => {
-                debug!(height, bytes = data.len(), "data is in a block of Celestia");
-                // The node may have read less of the chain than the one that it submitted to.
+                debug!(height, bytes = data.len(), "batch data is included in a Celestia block");
+                // The node may be behind the consensus node to which it submitted the data.
                 let unread = DataLayerError::Unread(height);
                 let read = self.wait_for(&blob, height.saturating_sub(1), unread.clone()).await;
                 read.map_err(|error| match error {
@@ -225,7 +225,7 @@ impl DataLayer for CelestiaLayer {
             }
             Err(error) => match failure::of_submission(&error, data.len()) {
                 failed @ (DataLayerError::Pending(_) | DataLayerError::Unreachable(_)) => {
-                    info!(error = %failed, "looking for data that was put on Celestia");
+                    info!(error = %failed, "searching Celestia for previously submitted data");
                     self.wait_for(&blob, after, failed).await
                 }
                 failed => Err(failed),
@@ -235,11 +235,11 @@ impl DataLayer for CelestiaLayer {
 
     async fn get(&self, pointer: &DaPointer) -> Result<Bytes, DataLayerError> {
         if pointer.kind != DaKind::Celestia {
-            return Err(DataLayerError::Wrong("the pointer is not to Celestia"));
+            return Err(DataLayerError::Wrong("the pointer does not refer to Celestia"));
         }
         let data = self.read(pointer.height, pointer.commitment).await?;
         if data.len() != pointer.size as usize {
-            return Err(DataLayerError::Wrong("it has another size"));
+            return Err(DataLayerError::Wrong("the size differs"));
         }
         Ok(data)
     }

@@ -1,9 +1,14 @@
-//! Data of batches on Celestia, over the JSON-RPC of a Celestia node.
+//! Celestia as a data availability (DA) layer for batches.
 //!
-//! The node is the operator's own: that a block has the data is what it says, checked against the
-//! commitment here and against the header of the block there. Celestia nodes answer a submission
-//! when it is in a block, and what went wrong is known only by text and not for certain, so nothing
-//! is put again before it was looked for ([`CelestiaLayer`]).
+//! [`CelestiaLayer`] implements [`DataLayer`](ande_consensus_api::DataLayer) over the JSON-RPC of a
+//! Celestia node, given by [`CelestiaOptions`]. All of a chain's data is in one [`BlobNamespace`].
+//!
+//! The Celestia node must be the operator's own. This crate checks the data that it reads against
+//! the commitment, but trusts the node to check inclusion against the Celestia block header.
+//!
+//! A Celestia node responds to a submission once the data is in a block. Its errors have no codes,
+//! so a failed submission may still be included. The data is therefore always searched for before
+//! it is submitted again.
 
 mod failure;
 mod layer;

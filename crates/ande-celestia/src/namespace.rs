@@ -13,7 +13,7 @@ pub enum NamespaceError {
     #[error("expected {} hexadecimal digits", 2 * NS_ID_V0_SIZE)]
     Form,
     /// Celestia's own.
-    #[error("Celestia keeps this namespace for itself")]
+    #[error("this namespace is reserved by Celestia")]
     Reserved,
 }
 

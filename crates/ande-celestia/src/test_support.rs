@@ -92,7 +92,7 @@ impl LocalNode {
             submissions: 0,
             authorization: None,
         };
-        let port = ande_ports::reserve().expect("a free port");
+        let port = ande_test_ports::reserve().expect("a free port");
         let mut node = Self { chain: Arc::new(Mutex::new(chain)), port, server: None };
         node.up().await;
         node

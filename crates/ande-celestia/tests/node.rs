@@ -9,7 +9,7 @@ use ande_celestia::{
     BlobNamespace, CelestiaError, CelestiaLayer, CelestiaOptions,
     test_support::{Fault, LocalNode},
 };
-use ande_consensus::{DataLayer as _, DataLayerError};
+use ande_consensus_api::{DataLayer as _, DataLayerError};
 use ande_primitives::{DaKind, DaPointer};
 
 fn options(node: &LocalNode) -> CelestiaOptions {

@@ -1,12 +1,15 @@
-//! Addresses that people type, and that get money or rights.
+//! Parses addresses that receive funds or permissions.
 
 use alloy::primitives::Address;
-use ande_node::config::has_wrong_checksum;
+use ande_config::has_wrong_checksum;
 use eyre::{Result, ensure};
 
-/// An address with the right checksum, or with none.
+/// Parses an address, and verifies its EIP-55 checksum if it has one.
 pub(crate) fn parse_address(text: &str) -> Result<Address> {
     let address = text.parse()?;
-    ensure!(!has_wrong_checksum(address, text), "its checksum is wrong; is a digit mistyped?");
+    ensure!(
+        !has_wrong_checksum(address, text),
+        "the address checksum is wrong; check for a mistyped digit"
+    );
     Ok(address)
 }

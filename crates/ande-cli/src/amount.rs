@@ -6,16 +6,16 @@ use alloy::primitives::{
 };
 use eyre::{Result, bail};
 
-/// `1000`, `0.5`: whole tokens. Returns token wei.
+/// Parses whole tokens, such as `1000` or `0.5`, into token wei.
 pub(crate) fn parse_tokens(text: &str) -> Result<U256> {
-    // The library takes `_` for a decimal, and anything after the last one.
+    // alloy reads `_` as a decimal digit, and ignores anything after the last decimal.
     let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
     let is_plain = whole.starts_with(|c: char| c.is_ascii_digit()) || text.starts_with('.');
     let is_plain = is_plain && decimals.bytes().all(|byte| byte.is_ascii_digit());
     match is_plain.then(|| parse_ether(text)) {
         Some(Ok(amount)) if !amount.is_zero() => Ok(amount),
         Some(Ok(_)) => bail!("the amount is zero"),
-        _ => bail!("{text:?} is no amount of tokens such as 1000 or 0.5"),
+        _ => bail!("{text:?} is not a token amount such as 1000 or 0.5"),
     }
 }
 

@@ -1,8 +1,8 @@
-//! The command line: finds the command, does it, and gives the exit code.
+//! Parses the command line, runs the command and maps the result to an exit code.
 
 use std::process::ExitCode;
 
-use ande_node::{exit_codes, without_empty_variables};
+use ande_node::{LONG_VERSION, exit_codes, without_empty_variables};
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use eyre::Result;
 
@@ -15,25 +15,29 @@ use crate::{
     },
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},
+    help::with_grouped_subcommands,
     output::{BadNews, Output, note},
 };
 
 const EXAMPLES: &str = "Examples:\n  \
+    ande devnet\n  \
     ande keys new --dir keys\n  \
+    ande doctor --config node.toml\n  \
+    ande status --config node.toml --watch\n  \
     ande validator list --config node.toml\n  \
     ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000 --dry-run\n  \
     ande schedule --l1-rpc http://127.0.0.1:18545 --consensus 0x5FbD... --from 100";
 
-/// Validators, keys, schedule, batches, load balancer and testnets of ANDE chains.
+/// The top-level command. Its description is the one in `Cargo.toml`.
 #[derive(Debug, Parser)]
 #[command(
     name = "ande",
-    version,
+    version = LONG_VERSION,
     about,
     after_help = format!("{}\n\n{EXAMPLES}", exit_codes(&EXIT_CODES))
 )]
-pub(crate) struct Cli {
-    /// Answer with one JSON document
+struct Cli {
+    /// Print the result as one JSON document
     #[arg(long, global = true)]
     json: bool,
     #[command(subcommand)]
@@ -42,125 +46,132 @@ pub(crate) struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Make and inspect keys
+    /// Generate, import and inspect keys
     #[command(subcommand)]
     Keys(KeysCommand),
-    /// Register and look after a validator
+    /// Register and manage a validator
     Validator {
         #[command(flatten)]
         chain: ChainArgs,
         #[command(subcommand)]
         command: ValidatorCommand,
     },
-    /// Who proposes which heights
+    /// Show the proposer schedule
     Schedule {
         #[command(flatten)]
         chain: ChainArgs,
         #[command(flatten)]
         args: ScheduleArgs,
     },
-    /// Batches that the settlement chain accepted
+    /// List the batches accepted on L1
     Batches {
         #[command(flatten)]
         chain: ChainArgs,
         #[command(flatten)]
         args: BatchesArgs,
     },
-    /// Make the chain again from the settlement chain alone
+    /// Verify the chain by re-executing its L1 batches
     VerifyL1 {
         #[command(flatten)]
         chain: ChainArgs,
         #[command(flatten)]
         args: VerifyL1Args,
     },
-    /// Make a node's data directory out of the settlement chain alone
+    /// Rebuild a node's data directory from L1 batches
     Restore(RestoreArgs),
-    /// The chain as a file: write it, or make a node's data out of it
+    /// Export or import a snapshot, or state sync from another node
     #[command(subcommand)]
     Snapshot(SnapshotCommand),
-    /// The chain and its nodes on one screen
+    /// Show the status of the chain and its nodes
     Status {
         #[command(flatten)]
         chain: ChainArgs,
         #[command(flatten)]
         args: StatusArgs,
     },
-    /// Say in one line why no blocks come
+    /// Explain in one line why the chain is not producing blocks
     WhyStalled {
         #[command(flatten)]
         chain: ChainArgs,
         #[command(flatten)]
         args: WhyStalledArgs,
     },
-    /// Find what is wrong with a node's configuration, keys, ports, contracts, clock and disk
+    /// Check a node's config, keys, ports, contracts, clock and disk
     Doctor(DoctorArgs),
-    /// Validators that were slashed or jailed
+    /// List slashed and jailed validators
     Evidence {
         #[command(flatten)]
         chain: ChainArgs,
         #[command(flatten)]
         args: EvidenceArgs,
     },
-    /// Bring ether to the rollup and back
+    /// Deposit and withdraw ether through the bridge
     Bridge(BridgeArgs),
-    /// What became of a transaction
+    /// Show the status of a transaction
     Tx(TxArgs),
-    /// The configuration of a node, as it would use it
+    /// Show or validate a node's effective configuration
     #[command(subcommand)]
     Config(ConfigCommand),
-    /// The load balancer in front of the nodes
+    /// Generate the HAProxy load balancer configuration
     Haproxy {
         #[command(flatten)]
         chain: ChainArgs,
         #[command(subcommand)]
         command: HaproxyCommand,
     },
-    /// Order and store the payloads of an external sequencer until Ctrl-C
+    /// Order and store the payloads of an external sequencer
     Payloads(PayloadsArgs),
-    /// Run a local network until Ctrl-C: settlement chain, contracts, validators, load balancer
+    /// Run a local network: L1, contracts, validators, load balancer
     Devnet(DevnetArgs),
-    /// Make a new network
+    /// Generate the files for a testnet, a cluster or an RPC node
     #[command(subcommand)]
     Init(InitCommand),
-    /// Say whether a node works: it is ready and its latest block is certified and young
+    /// Check that a node is ready and has a recent certified block
     Healthcheck(HealthcheckArgs),
-    /// Take a node out of the load balancer, and wait until its clients are gone
+    /// Take a node out of the load balancer gracefully
     Drain(DrainArgs),
-    /// Let another validator propose, before this one has to stop
+    /// Transfer leadership to another validator before stopping a node
     Transfer(TransferArgs),
-    /// Change who makes the chain, where no contract names the validators
+    /// Change cluster members, add L1 settlement or fall back from it
     ///
-    /// A member signs the change and sends it as a transaction. It counts for all nodes at the same height, and
-    /// each writes it to its configuration.
+    /// `add`, `remove` and `promote` are for chains whose validator set comes from `[[cluster]]`,
+    /// not from a contract. A member signs the change and sends it as a transaction. The change
+    /// takes effect on all nodes at the same height, and each node writes it to its configuration
+    /// file.
     #[command(subcommand)]
     Cluster(ClusterCommand),
-    /// Let nodes make no blocks for a while, in the modes where one operator has all of them
+    /// Pause block production on a chain whose nodes have one operator
     Pause {
         #[command(flatten)]
         chain: ChainArgs,
         #[command(flatten)]
         args: PauseArgs,
     },
-    /// Let paused nodes make blocks again
+    /// Resume block production on paused nodes
     Resume {
         #[command(flatten)]
         chain: ChainArgs,
         #[command(flatten)]
         args: PauseArgs,
     },
-    /// Print the manual page, or write the pages of all commands
+    /// Print the man page, or write the man pages of all commands
     Man(ManArgs),
-    /// Print the completions of a shell
+    /// Print a shell completion script
     Completions {
-        /// The shell
+        /// Shell to generate the script for
         shell: clap_complete::Shell,
     },
 }
 
-/// Parses the command line, does it, and gives the exit code.
+/// Returns the command line of `ande`, with its subcommands grouped in the help.
+pub(crate) fn command() -> clap::Command {
+    with_grouped_subcommands(Cli::command())
+}
+
+/// Runs `ande` with the arguments of this process, and returns its exit code.
 #[must_use]
 pub fn main() -> ExitCode {
-    let matches = without_empty_variables(Cli::command()).get_matches();
+    let matches = without_empty_variables(command()).get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     ande_http_client::install_tls();
     match run(cli) {
@@ -176,11 +187,11 @@ pub fn main() -> ExitCode {
 fn run(cli: Cli) -> Result<()> {
     let output = Output { json: cli.json };
     let mut runtime = match cli.command {
-        // Load must not wait for what is shown.
+        // The load generator must not be blocked by the live view.
         Command::Devnet(_) => tokio::runtime::Builder::new_multi_thread(),
         _ => tokio::runtime::Builder::new_current_thread(),
     };
-    // Futures are large where they are not optimised.
+    // Unoptimised builds have large futures, which need large stacks.
     let runtime = runtime.worker_threads(2).thread_stack_size(16 << 20).enable_all().build()?;
     let done = runtime.block_on(async {
         match cli.command {
@@ -216,7 +227,7 @@ fn run(cli: Cli) -> Result<()> {
             }
         }
     });
-    // A name server that does not answer would keep the process.
+    // A pending DNS lookup would otherwise keep the process alive.
     runtime.shutdown_timeout(std::time::Duration::from_secs(1));
     done
 }
@@ -232,7 +243,7 @@ mod tests {
         Cli::command().debug_assert();
     }
 
-    /// The command lines in the help of a command and of those below it.
+    /// Collects the example command lines from the help of a command and its subcommands.
     fn examples(command: &clap::Command) -> Vec<String> {
         let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
         let lines = help.lines().filter(|line| line.starts_with("  ande "));
@@ -249,7 +260,7 @@ mod tests {
             let words =
                 words.take_while(|word| !["|", "||", "&&", ">", "<"].contains(&word.as_str()));
             let error = Cli::try_parse_from(words).err()?;
-            // Long values are shortened.
+            // The examples abbreviate long values.
             (error.kind() != ErrorKind::ValueValidation).then(|| format!("{line}: {error}"))
         };
         assert_eq!(all.iter().filter_map(refusal).collect::<Vec<_>>(), [""; 0]);

@@ -5,21 +5,19 @@ use std::{
     path::PathBuf,
 };
 
-use ande_node::{
-    config::{self, NodeConfig, Overrides},
-    present,
-};
+use ande_config::{NodeConfig, Overrides};
+use ande_membership::present;
 use eyre::Result;
 use url::Url;
 
 /// The configuration file of a node.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct ConfigFile {
-    /// Configuration of the node
+    /// Configuration file of the node
     #[arg(
         long = "config",
         short = 'c',
-        // What it was at first.
+        // Alias for compatibility with older scripts.
         short_alias = 'p',
         value_name = "FILE",
         env = "ANDE_CONFIG",
@@ -29,36 +27,37 @@ pub(crate) struct ConfigFile {
 }
 
 impl ConfigFile {
-    /// The node of the file, as it is now.
+    /// Loads the configuration for the chain's current phase.
     pub(crate) async fn node(&self) -> Result<NodeConfig> {
-        Ok(present(config::load(&self.path, &Overrides::default())?).await?)
+        Ok(present(ande_config::load(&self.path, &Overrides::default())?).await?)
     }
 
-    /// The same with the changes of members that only its data directory has.
+    /// Like [`Self::node`], with the membership changes that only the data directory records.
     pub(crate) async fn node_with_members(&self) -> Result<NodeConfig> {
-        present_with_members(config::load(&self.path, &Overrides::default())?).await
+        present_with_members(ande_config::load(&self.path, &Overrides::default())?).await
     }
 
-    /// Where the node of the file is asked by operators on this machine.
+    /// Returns the local URL of the node's ops listener.
     pub(crate) fn ops_url(&self) -> Result<Url> {
-        let listen = config::load(&self.path, &Overrides::default())?.ops_listen;
+        let listen = ande_config::load(&self.path, &Overrides::default())?.ops_listen;
         Ok(local_url(listen).parse()?)
     }
 }
 
-/// A configuration as it is now, with the changes of members that only its data directory has.
+/// Resolves a configuration to the chain's current phase, with the membership changes that only the
+/// data directory records.
 pub(crate) async fn present_with_members(config: NodeConfig) -> Result<NodeConfig> {
     let mut config = present(config).await?;
-    // Not every node can write its configuration, and not every user can read its data.
+    // A node may be unable to write its configuration, and a user unable to read its data.
     if !config.settles()
-        && let Ok(clusters) = ande_node::known_clusters(&config).await
+        && let Ok(clusters) = ande_membership::known_clusters(&config).await
     {
         config.clusters = clusters;
     }
     Ok(config)
 }
 
-/// Where a listener of this machine is asked.
+/// Returns the URL at which a local listener is reached.
 pub(crate) fn local_url(listen: SocketAddr) -> String {
     let ip: IpAddr = match listen.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),

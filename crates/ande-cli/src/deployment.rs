@@ -1,4 +1,4 @@
-//! Which chain is meant, and where its contracts are.
+//! Selects a chain and connects to its consensus contract.
 
 use std::path::PathBuf;
 
@@ -7,16 +7,16 @@ use alloy::{
     providers::{DynProvider, Provider as _, ProviderBuilder},
     signers::local::PrivateKeySigner,
 };
+use ande_config::{NodeConfig, Overrides};
 use ande_contracts::AndeConsensus::{self, AndeConsensusInstance};
-use ande_node::config::{self, NodeConfig, Overrides};
 use ande_primitives::ValidatorKey;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
-/// Which chain is meant: that of a node's configuration, or a settlement chain and its contract.
+/// Selects a chain by a node's configuration, or by an L1 endpoint and a contract address.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct ChainArgs {
-    /// Configuration of a node: says where the contracts are and which keys it has
+    /// Configuration file of a node, which supplies the L1 endpoints, contract addresses and keys
     #[arg(
         long,
         short,
@@ -26,7 +26,7 @@ pub(crate) struct ChainArgs {
         global = true
     )]
     config: Option<PathBuf>,
-    /// Endpoint of the settlement chain
+    /// L1 JSON-RPC endpoint
     #[arg(
         long,
         value_name = "URL",
@@ -35,12 +35,12 @@ pub(crate) struct ChainArgs {
         global = true
     )]
     l1_rpc: Option<Url>,
-    /// Address of AndeConsensus
+    /// Address of the AndeConsensus contract on L1
     #[arg(long, value_name = "ADDRESS", global = true)]
     consensus: Option<Address>,
 }
 
-/// A contract that was found.
+/// A connection to the consensus contract.
 pub(crate) struct Deployment {
     pub(crate) url: Url,
     pub(crate) consensus: AndeConsensusInstance<DynProvider>,
@@ -49,25 +49,26 @@ pub(crate) struct Deployment {
 impl ChainArgs {
     /// The node's configuration, where one is given.
     pub(crate) fn node(&self) -> Result<Option<NodeConfig>> {
-        let load = |file: &PathBuf| config::load(file, &Overrides::default());
+        let load = |file: &PathBuf| ande_config::load(file, &Overrides::default());
         Ok(self.config.as_ref().map(load).transpose()?)
     }
 
-    /// The same with the endpoint that is given in place of its own.
+    /// Like [`Self::node`], with `--l1-rpc` in place of the configured endpoints.
     ///
     /// # Errors
-    /// When it cannot be read, or names another contract than the one that is given.
+    /// The file cannot be read, or its contract differs from `--consensus`.
     pub(crate) fn node_with_flags(&self) -> Result<Option<NodeConfig>> {
         let Some(mut node) = self.node()? else { return Ok(None) };
         ensure!(
             self.consensus
                 .is_none_or(|given| node.contracts().is_some_and(|l1| l1.consensus == given)),
-            "--consensus is not the contract of the configuration"
+            "--consensus differs from the contract in the configuration"
         );
         if let Some(url) = &self.l1_rpc {
             if node.l1.rpc_urls.len() > 1 {
                 crate::output::note(&format!(
-                    "only {url} is asked, not l1.rpc_urls: see --l1-rpc and CONSENSUS_RPC_URL"
+                    "using only {url} instead of l1.rpc_urls, because --l1-rpc or \
+                     CONSENSUS_RPC_URL is set"
                 ));
             }
             node.l1.rpc_urls = vec![url.clone()];
@@ -75,10 +76,11 @@ impl ChainArgs {
         Ok(Some(node))
     }
 
-    /// Finds the contract and asks it for its version. What is given comes before the configuration.
+    /// Connects to the contract and checks that it is `AndeConsensus`. Flags override the
+    /// configuration.
     ///
     /// # Errors
-    /// When nothing says where it is, the endpoint does not answer, or something else is there.
+    /// No address is given, the endpoint does not respond, or the address holds another contract.
     pub(crate) async fn open(&self) -> Result<Deployment> {
         let node = self.node()?;
         let l1 = match &node {
@@ -94,18 +96,18 @@ impl ChainArgs {
                 .rpc_urls
                 .first()
                 .cloned()
-                .wrap_err("the configuration names no settlement endpoint")?,
-            (None, None) => bail!("say where the settlement chain is: --config or --l1-rpc"),
+                .wrap_err("the configuration has no L1 endpoint (l1.rpc_urls)")?,
+            (None, None) => bail!("no L1 endpoint: pass --config or --l1-rpc"),
         };
         let address = self
             .consensus
             .or(l1.map(|l1| l1.consensus))
-            .wrap_err("say which contract is meant: --config or --consensus")?;
+            .wrap_err("no contract address: pass --config or --consensus")?;
         connect(url, address, l1.map(|l1| l1.chain_id)).await
     }
 }
 
-/// Asks an endpoint of either chain.
+/// Creates a provider for an L1 or L2 endpoint.
 pub(crate) fn provider(url: &Url) -> Result<DynProvider> {
     Ok(ProviderBuilder::new()
         .connect_reqwest(ande_http_client::for_rpc(url)?, url.clone())
@@ -115,16 +117,17 @@ pub(crate) fn provider(url: &Url) -> Result<DynProvider> {
 async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Result<Deployment> {
     let provider = provider(&url)?;
     let got = provider.get_chain_id().await;
-    let got = got.wrap_err_with(|| format!("the settlement chain at {url} does not answer"))?;
-    // The same deployer gets the same addresses on every chain.
+    let got = got.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?;
+    // A deployer gets the same addresses on every chain, so check the chain ID.
     if let Some(wanted) = chain_id {
         ensure!(
             got == wanted,
-            "l1.chain_id is {wanted}, and {url} is of chain {got}; see --l1-rpc and CONSENSUS_RPC_URL"
+            "l1.chain_id is {wanted}, but {url} serves chain {got}; check --l1-rpc and \
+             CONSENSUS_RPC_URL"
         );
     }
     let code = provider.get_code_at(address).await?;
-    ensure!(!code.is_empty(), "there is no contract at {address} on the chain of {url}");
+    ensure!(!code.is_empty(), "there is no contract at {address} on the chain at {url}");
     let consensus = AndeConsensus::new(address, provider);
     let version = consensus.version().call().await;
     version.wrap_err_with(|| format!("the contract at {address} is not AndeConsensus"))?;

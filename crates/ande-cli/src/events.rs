@@ -1,4 +1,4 @@
-//! Events of the contracts, the newest first.
+//! Searches contract events, newest first.
 
 use std::time::Duration;
 
@@ -14,32 +14,33 @@ use eyre::Result;
 
 use crate::{deployment::Deployment, output::note};
 
-/// For one question.
+/// Timeout for one L1 request.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How far back to look.
+/// Limits of an event search.
 #[derive(Debug, Args)]
 pub(crate) struct Newest {
-    /// How many of the newest to show
+    /// Number of entries to show, newest first
     #[arg(long, value_name = "COUNT", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     last: u64,
-    /// Settlement block before which nothing is looked for
+    /// Oldest L1 block to search
     #[arg(long, value_name = "BLOCK", default_value_t = 0)]
     from_block: u64,
 }
 
 impl Newest {
-    /// Whether so many are fewer than were asked for.
+    /// Returns whether `found` is less than the requested number.
     pub(crate) const fn wants_more(&self, found: usize) -> bool {
         (found as u64) < self.last
     }
 
-    /// As far back, however many there are.
+    /// Returns the same search without a limit on the number of results.
     pub(crate) const fn all(&self) -> Self {
         Self { last: u32::MAX as u64, from_block: self.from_block }
     }
 
-    /// Whatever `take` makes of the logs of `filter`, back to the deployment at most.
+    /// Maps the logs that match `filter` with `take`, searching back no further than the
+    /// deployment.
     pub(crate) async fn find<T>(
         &self,
         deployment: &Deployment,
@@ -48,7 +49,7 @@ impl Newest {
     ) -> Result<Vec<T>> {
         let chain_id = deployment.consensus.provider().get_chain_id().await?;
         let client = L1Client::new(std::slice::from_ref(&deployment.url), chain_id, TIMEOUT)?;
-        // The contract gets its first owner when it is made.
+        // The first `OwnershipTransferred` event marks the deployment.
         filter.address.insert(*deployment.consensus.address());
         filter.topics[0].insert(OwnershipTransferred::SIGNATURE_HASH);
         let (last, mut found) = (usize::try_from(self.last)?, Vec::new());
@@ -67,7 +68,7 @@ impl Newest {
         }
         if let Some(block) = end.filter(|block| found.len() < last && *block >= self.from_block) {
             note(&format!(
-                "the endpoint keeps no logs up to block {block}: older events are left out"
+                "the endpoint has pruned the logs up to block {block}: older events are not shown"
             ));
         }
         found.truncate(last);

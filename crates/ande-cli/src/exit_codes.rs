@@ -1,14 +1,14 @@
-//! What each exit code of `ande` means.
+//! The exit codes of `ande`.
 
 /// The codes with their meanings.
 pub(crate) const EXIT_CODES: [(u8, &str); 4] = [
     (0, "done"),
     (FAILED, "failed"),
-    (2, "wrong command line"),
-    (BAD_NEWS, "done and something is wrong"),
+    (2, "invalid command line"),
+    (BAD_NEWS, "completed and found a problem"),
 ];
 
-/// The command could not be done.
+/// The command failed.
 pub(crate) const FAILED: u8 = 1;
-/// The answer is that something is wrong.
+/// The command completed and found a problem.
 pub(crate) const BAD_NEWS: u8 = 3;

@@ -1,17 +1,40 @@
-//! `ande`: what operators and validators do from a shell.
+//! The `ande` command: sets up, operates and inspects chains, nodes and validators.
 //!
-//! Answers go to standard output, as text or with `--json` as one JSON document; what happens
-//! meanwhile and errors go to standard error.
+//! Most commands are clients. They read the contracts on the settlement chain (L1), call a node's
+//! JSON-RPC or ops endpoint, or read a node's configuration file. `snapshot`, `restore` and
+//! `verify-l1` run the code of [`ande_sync`] in this process. `devnet` and most of `init` are
+//! implemented in [`ande_devnet`].
 //!
-//! | Where | What |
+//! [`main`] runs the command line. [`reference()`] and [`errors`] generate `docs/cli.md` and
+//! `docs/errors.md` from the same definitions, and a test fails if those files are stale.
+//!
+//! # Invariants
+//!
+//! - Results go to standard output, as text or, with `--json`, as JSON. Progress, notes and errors
+//!   go to standard error, with API keys removed from URLs.
+//! - The exit code is 0 on success, 1 on failure, 2 for an invalid command line, and 3 when the
+//!   command completed and found a problem, such as a stalled chain.
+//! - Private keys and passwords are never arguments, because all local users can see arguments.
+//! - Text from other nodes and from the validator registry is untrusted. Control characters are
+//!   replaced or escaped before it is printed.
+//! - The `validator` and `bridge` commands simulate each call before they send it, and sign it
+//!   again only after a block has included a different transaction with the same nonce.
+//!
+//! # Modules
+//!
+//! | Module | Purpose |
 //! |---|---|
-//! | `cli` | the command line: finds the command and gives the exit code |
-//! | `commands` | a file or folder for each command, called like it |
-//! | `deployment`, `config_file` | which chain and which node are meant: `--config`, `--l1-rpc`, `--consensus` |
-//! | `validators`, `events`, `send`, `signed` | what the contracts say, and what is sent to them |
-//! | `nodes`, `diagnosis` | what nodes say of themselves, and what follows from it |
-//! | `output`, `amount`, `password` | how people are answered and asked |
-//! | `reference`, `exit_codes` | `docs/cli.md` and `docs/errors.md` |
+//! | `cli`, `help` | argument parsing, dispatch and the grouped help |
+//! | `commands` | one file or folder per subcommand |
+//! | `deployment`, `config_file` | selection of the chain and node from flags and configuration |
+//! | `validators`, `events` | reads of the L1 contracts |
+//! | `send`, `pending_transaction` | sending transactions and waiting for their inclusion |
+//! | `nodes`, `diagnosis` | status queries, and the stall diagnosis derived from them |
+//! | `output`, `address`, `amount`, `password` | terminal input and output |
+//! | `reference`, `exit_codes` | the generated references |
+//!
+//! To add a subcommand, add a variant to `Command` in `cli.rs` and its name to a group in
+//! `help.rs`. A test parses every example in the help.
 
 mod address;
 mod amount;
@@ -22,12 +45,13 @@ mod deployment;
 mod diagnosis;
 mod events;
 mod exit_codes;
+mod help;
 mod nodes;
 mod output;
 mod password;
+mod pending_transaction;
 mod reference;
 mod send;
-mod signed;
 mod validators;
 
 pub use cli::main;

@@ -1,4 +1,4 @@
-//! The command line tool.
+//! The `ande` binary.
 
 fn main() -> std::process::ExitCode {
     ande_cli::main()

@@ -1,11 +1,11 @@
-//! Answers on standard output.
+//! Writes results to standard output and notes to standard error.
 
 use std::io::{ErrorKind, Write as _};
 
 use eyre::Result;
 use serde::Serialize;
 
-/// Form of the answer.
+/// Output format.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Output {
     /// One JSON document instead of text.
@@ -13,12 +13,12 @@ pub(crate) struct Output {
 }
 
 impl Output {
-    /// An answer that is the same in both forms.
+    /// Writes text that is the same in both formats.
     pub(crate) fn text(self, text: &str) -> Result<()> {
         self.offer(text).map(drop)
     }
 
-    /// The same; false when the reader of a pipe has seen enough.
+    /// Like [`Self::text`], but returns false when the reader has closed the pipe.
     pub(crate) fn offer(self, text: &str) -> Result<bool> {
         match std::io::stdout().write_all(text.as_bytes()) {
             Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(false),
@@ -26,7 +26,7 @@ impl Output {
         }
     }
 
-    /// One thing: JSON, or the lines that `text` makes of it.
+    /// Writes `value` as JSON, or as the lines that `text` makes of it.
     pub(crate) fn show<T: Serialize>(
         self,
         value: &T,
@@ -39,20 +39,20 @@ impl Output {
     }
 }
 
-/// The answer was given, and it is that something is wrong: exit code 3.
+/// The command printed its result and found a problem: exit code 3.
 #[derive(Debug, thiserror::Error)]
 #[error("something is wrong")]
 pub(crate) struct BadNews;
 
-/// Longest text of others that is shown.
+/// Maximum number of characters of untrusted text that are shown.
 const MAX_PLAIN: usize = 300;
 
-/// Text of others without what a terminal would obey, cut off where nobody would read on.
+/// Replaces the control characters in untrusted text and truncates it.
 pub(crate) fn plain(text: &str) -> String {
     text.chars().take(MAX_PLAIN).map(visible).collect()
 }
 
-/// All of a text without what a terminal would obey.
+/// Replaces the control characters in a text.
 pub(crate) fn printable(text: &str) -> String {
     text.chars().map(visible).collect()
 }
@@ -61,11 +61,11 @@ fn visible(c: char) -> char {
     if c.is_control() { '\u{fffd}' } else { c }
 }
 
-/// What the user should know beside the answer, without the keys of endpoints.
+/// Writes a note to standard error, with API keys removed from URLs.
 pub(crate) fn note(text: &str) {
-    // It may quote an endpoint.
-    let lines: Vec<String> = ande_node::without_secrets(text).lines().map(printable).collect();
-    // The work goes on when nobody reads.
+    // The text may quote an untrusted endpoint.
+    let lines: Vec<String> = ande_keys::without_secrets(text).lines().map(printable).collect();
+    // A closed standard error must not stop the command.
     let _ = writeln!(std::io::stderr(), "ande: {}", lines.join("\n"));
 }
 

@@ -1,5 +1,5 @@
-//! Passwords of keystores: from a file, the environment, or whoever sits at the terminal. Never from
-//! the command line, which everybody on the machine sees.
+//! Reads keystore passwords from a file, the environment or the terminal. A password is never an
+//! argument, because all local users can see arguments.
 
 use std::{
     io::IsTerminal as _,
@@ -15,11 +15,11 @@ use zeroize::Zeroizing;
 /// Variable with a password.
 const VARIABLE: &str = "ANDE_KEYSTORE_PASSWORD";
 
-/// Where the password of a keystore comes from.
+/// Source of a keystore password.
 #[derive(Debug, Default, Args)]
 pub(crate) struct Password {
-    /// File with the password of the keystore, readable by you alone; without it the variable
-    /// ANDE_KEYSTORE_PASSWORD is taken, and without that the terminal is asked
+    /// File with the keystore password, readable only by you [default: the variable
+    /// ANDE_KEYSTORE_PASSWORD, or else a prompt]
     #[arg(long, value_name = "FILE", env = "ANDE_PASSWORD_FILE", hide_env_values = true)]
     password_file: Option<PathBuf>,
 }
@@ -32,9 +32,9 @@ impl Password {
     pub(crate) fn open(&self, keystore: &Path) -> Result<ValidatorKey> {
         let password = match self.given()? {
             Some(password) => password,
-            None => ask(&format!("Password of {}: ", keystore.display()))?,
+            None => ask(&format!("Password for {}: ", keystore.display()))?,
         };
-        Ok(ande_node::read_keystore(keystore, &password)?)
+        Ok(ande_keys::read_keystore(keystore, &password)?)
     }
 
     /// Writes a key into a new keystore.
@@ -42,24 +42,24 @@ impl Password {
     /// # Errors
     /// No password, or the file exists.
     pub(crate) fn seal(&self, keystore: &Path, key: &ValidatorKey) -> Result<()> {
-        // Before anybody types.
+        // Fail before prompting.
         ensure!(!keystore.exists(), "{} exists; a key is never replaced", keystore.display());
         let password = match self.given()? {
             Some(password) => password,
             None => {
-                let password = ask(&format!("New password of {}: ", keystore.display()))?;
-                ensure!(ask("Again: ")? == password, "these were two passwords");
+                let password = ask(&format!("New password for {}: ", keystore.display()))?;
+                ensure!(ask("Repeat the password: ")? == password, "the passwords do not match");
                 password
             }
         };
-        ensure!(!password.is_empty(), "an empty password protects nothing");
-        Ok(ande_node::write_keystore(keystore, key, &password)?)
+        ensure!(!password.is_empty(), "the password must not be empty");
+        Ok(ande_keys::write_keystore(keystore, key, &password)?)
     }
 
-    /// What file or environment say.
+    /// Returns the password from the file or the environment, if either is set.
     fn given(&self) -> Result<Option<Zeroizing<String>>> {
         if let Some(file) = &self.password_file {
-            return Ok(Some(ande_node::read_password(file)?));
+            return Ok(Some(ande_keys::read_password(file)?));
         }
         match std::env::var(VARIABLE) {
             Ok(password) => Ok(Some(Zeroizing::new(password))),
@@ -69,11 +69,11 @@ impl Password {
     }
 }
 
-/// Asks the terminal without showing what is typed.
+/// Prompts on the terminal without echo.
 fn ask(question: &str) -> Result<Zeroizing<String>> {
     let terminal = Term::stderr();
     if !terminal.is_term() || !std::io::stdin().is_terminal() {
-        bail!("no password: name a file with --password-file, or set {VARIABLE}");
+        bail!("no password: pass --password-file, or set {VARIABLE}");
     }
     terminal.write_str(question)?;
     Ok(Zeroizing::new(terminal.read_secure_line()?))

@@ -1,51 +1,60 @@
-//! What the programs say of themselves, as documents.
+//! Generates the CLI and error references.
 
 use std::fmt::Write as _;
 
-use ande_node::{ERROR_CODES, EXIT_CODES as EXIT_CODES_OF_NODE};
-use clap::{Command, CommandFactory as _};
+use ande_node::EXIT_CODES as EXIT_CODES_OF_NODE;
+use ande_rpc::ERROR_CODES;
+use clap::Command;
 
-use crate::{cli::Cli, exit_codes::EXIT_CODES};
+use crate::{cli::command, exit_codes::EXIT_CODES};
 
-/// Columns of the document, whatever the terminal has.
+/// Line width of the reference, independent of the terminal.
 const WIDTH: usize = 100;
 
-/// `docs/cli.md`: every command with its help, as the program prints it.
+/// Generates `docs/cli.md`: the help of every command, as `ande` prints it.
 #[must_use]
 pub fn reference() -> String {
-    let mut root = Cli::command().term_width(WIDTH).disable_help_subcommand(true);
+    let mut root = command().term_width(WIDTH).disable_help_subcommand(true);
     root.build();
-    let mut text = "# `ande`\n\n\
-        Made of the program; `cargo xtask gen` writes this file.\n"
+    let mut text = "# CLI reference\n\n\
+        The help of every `ande` command. `cargo xtask gen` generates this file from the binary.\n"
         .to_owned();
     write(&mut root, &mut text);
     text
 }
 
-/// `docs/errors.md`: what programs and answers mean by their numbers.
+/// Generates `docs/errors.md`: exit codes and JSON-RPC error codes.
 #[must_use]
 pub fn errors() -> String {
-    let mut text = "# Errors\n\n\
-        Made of the programs; `cargo xtask gen` writes this file. Errors say what was being done, why it \
-        failed and what to do; where a program has to tell them apart, it goes by these numbers.\n"
+    let mut text = "# Exit codes and error codes\n\n\
+        The exit codes of both binaries and the JSON-RPC error codes. Error messages name the \
+        operation, the cause and the remedy; scripts should match on these codes instead. `cargo \
+        xtask gen` generates this file.\n"
         .to_owned();
     for (program, about, table) in [
-        ("ande-node", "A restart can help after 1, not after 77 and 78.", EXIT_CODES_OF_NODE),
+        (
+            "ande-node",
+            "A restart can help after code 1, but not after 77 or 78.",
+            EXIT_CODES_OF_NODE,
+        ),
         ("ande", "", EXIT_CODES),
     ] {
         let _ = write!(text, "\n## Exit codes of `{program}`\n\n");
         if !about.is_empty() {
             let _ = write!(text, "{about}\n\n");
         }
-        text.push_str("| Code | |\n|---|---|\n");
+        text.push_str("| Code | Meaning |\n|---|---|\n");
         for (code, meaning) in table {
             let _ = writeln!(text, "| {code} | {meaning} |");
         }
     }
     text.push_str(
-        "\n## Codes of JSON-RPC errors\n\n\
-         `error.code` of an answer; `error.message` says what is wrong with this one.\n\n\
-         | Code | Meaning | Try again |\n|---|---|---|\n",
+        "\n\
+         ## JSON-RPC error codes\n\n\
+         The values of `error.code` in a response. `error.message` has the details of each \
+         error.\n\n\
+         | Code | Meaning | Retry |\n\
+         |---|---|---|\n",
     );
     for it in ERROR_CODES {
         let _ = writeln!(text, "| {} | {} | {} |", it.code, it.meaning, it.again);

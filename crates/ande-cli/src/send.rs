@@ -1,4 +1,4 @@
-//! Transactions to the contracts: sent and waited for, or shown as `cast` would send them.
+//! Sends contract transactions and waits for them, or prints them as `cast` commands.
 
 use alloy::{
     contract::{CallBuilder, CallDecoder, Error as CallError},
@@ -12,42 +12,43 @@ use ande_l1::SPARE_GAS;
 use eyre::{Report, Result, bail, ensure};
 use serde::Serialize;
 
-use crate::signed::Signed;
+use crate::pending_transaction::PendingTransaction;
 
-/// How many nonces are tried. A node that posts batches with the same key takes one now and then.
-const NONCES: usize = 10;
+/// Maximum number of nonces tried. A node that posts batches with the same key may take a nonce
+/// first.
+const MAX_NONCE_ATTEMPTS: usize = 10;
 
-/// A transaction, as a command.
+/// A sent or planned transaction.
 #[derive(Debug, Serialize)]
 pub(crate) struct Step {
-    /// The same with `cast`, the key left out.
+    /// The equivalent `cast` command, without the key.
     pub(crate) cast: String,
     /// Hash, once it is in a block.
     pub(crate) transaction: Option<B256>,
-    /// Gas it took.
+    /// Gas used.
     pub(crate) gas: Option<u64>,
 }
 
 impl Step {
-    /// A step that is in a block. Nobody runs its line any more, so that has no key of an endpoint.
+    /// Describes an included transaction. The command is only a record, so API keys are removed.
     pub(crate) fn done(cast: &str, receipt: &TransactionReceipt) -> Self {
-        let cast = ande_node::without_secrets(cast);
+        let cast = ande_keys::without_secrets(cast);
         Self { cast, transaction: Some(receipt.transaction_hash), gas: Some(receipt.gas_used) }
     }
 
-    /// A step that was not done.
+    /// Describes a transaction that was not sent.
     pub(crate) const fn planned(cast: String) -> Self {
         Self { cast, transaction: None, gas: None }
     }
 }
 
-/// The command line that does the same.
+/// Formats the `cast send` command for a call.
 pub(crate) fn cast_line(to: Address, signature: &str, words: &[String], url: &url::Url) -> String {
     let words: Vec<String> = words.iter().map(|word| quoted(word)).collect();
     format!("cast send {to} '{signature}' {} --rpc-url {}", words.join(" "), quoted(url.as_str()))
 }
 
-/// A word as a POSIX shell reads it back.
+/// Quotes a word for a POSIX shell.
 pub(crate) fn quoted(word: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:@%+=,".contains(c);
     match !word.is_empty() && word.chars().all(plain) {
@@ -56,10 +57,10 @@ pub(crate) fn quoted(word: &str) -> String {
     }
 }
 
-/// Sends a transaction and waits until it is in a block.
+/// Sends a transaction and waits for its inclusion.
 ///
 /// # Errors
-/// What the contract says against it; then nothing was sent.
+/// The simulation reverts, in which case nothing was sent, or sending fails.
 pub(crate) async fn send<P: Provider, D: CallDecoder>(
     call: CallBuilder<P, D>,
     payer: &PrivateKeySigner,
@@ -68,13 +69,13 @@ pub(crate) async fn send<P: Provider, D: CallDecoder>(
     Ok(Step::done(&cast, &send_for_receipt(call, payer).await?))
 }
 
-/// As [`send`], for who needs the events.
+/// Like [`send`], but returns the receipt.
 pub(crate) async fn send_for_receipt<P: Provider, D: CallDecoder>(
     call: CallBuilder<P, D>,
     payer: &PrivateKeySigner,
 ) -> Result<TransactionReceipt> {
     let call = call.from(payer.address());
-    // Simulated first, so that a refusal costs nothing and has its reason.
+    // Simulate first, so that a revert costs nothing and comes with its reason.
     call.call_raw().await.map_err(refused)?;
     let mut request = call.as_ref().clone();
     if request.gas.is_none() {
@@ -87,25 +88,30 @@ pub(crate) async fn send_for_receipt<P: Provider, D: CallDecoder>(
         .fetch_chain_id()
         .wallet(payer.clone())
         .connect_provider(chain.clone());
-    for _ in 0..NONCES {
+    for _ in 0..MAX_NONCE_ATTEMPTS {
         let filled = wallet.fill(request.clone()).await;
         let SendableTx::Envelope(transaction) = filled.map_err(|error| refused(error.into()))?
         else {
             bail!("the transaction cannot be signed");
         };
-        let signed = Signed { chain, from: payer.address(), transaction };
-        let Some(receipt) = signed.send().await? else { continue };
+        let pending = PendingTransaction { chain, from: payer.address(), transaction };
+        let Some(receipt) = pending.send().await? else { continue };
         let hash = receipt.transaction_hash;
-        ensure!(receipt.status(), "transaction {hash} was reverted: others were faster; try again");
+        ensure!(
+            receipt.status(),
+            "transaction {hash} reverted because the state changed after its simulation; try again"
+        );
         return Ok(receipt);
     }
-    bail!("other transactions of this key took the nonce {NONCES} times; try again")
+    bail!("other transactions from this key took the nonce {MAX_NONCE_ATTEMPTS} times; try again")
 }
 
-/// What the contract says, in words.
+/// Decodes the revert reason of a failed call.
 pub(crate) fn refused(error: CallError) -> Report {
     match error.as_revert_data() {
-        Some(data) => Report::msg(format!("the contract refuses: {}", Reverted::decode(data))),
+        Some(data) => {
+            Report::msg(format!("the contract rejects the call: {}", Reverted::decode(data)))
+        }
         None => Report::new(error),
     }
 }

@@ -1,4 +1,4 @@
-//! The validators that the contract knows.
+//! Reads and formats the validators registered in the contract.
 
 use alloy::primitives::{Address, U256};
 use ande_contracts::AndeConsensus::ValidatorView;
@@ -9,10 +9,10 @@ use serde::Serialize;
 
 use crate::{amount::format_tokens, deployment::Deployment, output::table, send::refused};
 
-/// Validators asked for at once.
+/// Validators per request.
 const PAGE: u32 = 100;
 
-/// A validator as the contract tells it.
+/// A validator as the contract records it.
 #[derive(Debug, Serialize)]
 pub(crate) struct RegisteredValidator {
     pub(crate) id: u32,
@@ -32,7 +32,7 @@ pub(crate) struct RegisteredValidator {
     unlock_time: u64,
 }
 
-/// The contract's last epoch on duty of who left before the launch.
+/// The contract's `lastDutyEpoch` of a validator that exited before the launch.
 const NO_DUTY: u64 = u32::MAX as u64;
 
 /// All validators, whatever their status.
@@ -49,19 +49,19 @@ pub(crate) async fn list(deployment: &Deployment) -> Result<Vec<RegisteredValida
     }
 }
 
-/// Id of a validator that is named by it, or by the address of its signer or owner.
+/// Resolves a validator ID, signer address or owner address to the ID.
 pub(crate) async fn find(deployment: &Deployment, who: &str) -> Result<u32> {
     if let Ok(id) = who.parse() {
         return Ok(id);
     }
     let Ok(address) = who.parse::<Address>() else {
-        bail!("{who:?} is neither an id nor an address");
+        bail!("{who:?} is neither a validator ID nor an address");
     };
     let consensus = &deployment.consensus;
     let by_signer = consensus.idOfSigner(address).call().await.map_err(refused)?;
     let by_owner = consensus.idOfOwner(address).call().await.map_err(refused)?;
     let id = if by_signer == 0 { by_owner } else { by_signer };
-    ensure!(id != 0, "{address} is no validator's signer or owner");
+    ensure!(id != 0, "{address} is not the signer or owner of any validator");
     Ok(id)
 }
 
@@ -86,7 +86,7 @@ impl RegisteredValidator {
             owner: view.owner,
             signer: view.signer,
             node: NodeId(view.p2pPeerId),
-            // Chosen by strangers.
+            // The endpoint is untrusted input.
             endpoint: view.rpcEndpoint.escape_debug().to_string(),
             stake: format_tokens(view.stake),
             stake_wei: view.stake,
@@ -98,18 +98,18 @@ impl RegisteredValidator {
         }
     }
 
-    /// How long a validator that leaves is still needed.
+    /// Describes how long an exiting validator must keep running.
     pub(crate) fn leaving(&self) -> Option<String> {
         let epoch = self.last_duty_epoch;
         (self.status == "exiting").then(|| match epoch {
-            NO_DUTY => "at once, since it had no duty: `ande validator claim`".to_owned(),
+            NO_DUTY => "immediately, because it had no duty: run `ande validator claim`".to_owned(),
             _ => format!(
                 "after epoch {epoch}: keep the node running until its last block is finalized"
             ),
         })
     }
 
-    /// A line for each thing that is known.
+    /// Formats one line per field.
     pub(crate) fn lines(&self) -> String {
         let mut rows = vec![
             ("id", self.id.to_string()),
@@ -129,7 +129,7 @@ impl RegisteredValidator {
     }
 }
 
-/// A row for each.
+/// Formats a table with one row per validator.
 pub(crate) fn rows(all: &[RegisteredValidator]) -> String {
     let row = |it: &RegisteredValidator| {
         vec![

@@ -1,12 +1,18 @@
-//! The wall clock, and token buckets that refill with time.
+//! The wall clock and the building blocks of rate limits.
+//!
+//! [`now_ms`] reads the system time, which can jump and so does not suit timeouts. [`TokenBucket`]
+//! implements the token bucket algorithm: a steady rate with an allowance for bursts.
+//! [`network_of`] decides which IP addresses share one limit.
 
+mod network;
 mod token_bucket;
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
+pub use network::network_of;
 pub use token_bucket::TokenBucket;
 
-/// Milliseconds since the Unix epoch; 0 with a clock before it.
+/// Milliseconds since the Unix epoch, or 0 if the clock is set before it.
 #[must_use]
 pub fn now_ms() -> u64 {
     SystemTime::now()

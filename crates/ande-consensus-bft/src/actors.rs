@@ -1,9 +1,9 @@
-//! The engine's actors: started, linked, and stopped so that a restart in the same process and
-//! directory works.
+//! Starts, links and stops Malachite's actors, so that the engine can restart in the same process
+//! and directory.
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use ande_consensus::{EngineError, PeerAddress};
+use ande_consensus_api::{EngineError, PeerAddress};
 use async_trait::async_trait;
 use malachitebft_app::spawn::{spawn_node_actor, spawn_sync_actor, spawn_wal_actor};
 use malachitebft_config::ConsensusConfig;
@@ -44,13 +44,13 @@ use crate::{
 
 /// How long an actor may take to stop before it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
-/// How often the log's lock is tried while its thread ends.
-const LOCK_POLL: Duration = Duration::from_millis(10);
+/// Interval between attempts to lock the WAL while its thread exits.
+const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Capacity of the service's inbox for network events: several rounds of the largest validator set.
 const OBSERVED_CAPACITY: usize = 16 * ande_primitives::MAX_COMMITTEE;
 
-/// A network event that the service needs also while Malachite waits between heights. The network has verified all
-/// signatures except those of `Synced`.
+/// A network event that the service needs also while Malachite waits between heights. The network
+/// has verified all signatures except those of `Synced`.
 #[derive(Clone, Debug)]
 pub(crate) enum Observed {
     Peer {
@@ -67,7 +67,7 @@ pub(crate) enum Observed {
     Synced(Vec<CommitCertificate<Ctx>>),
 }
 
-/// Passes what it gets on to the service, in order.
+/// Forwards Malachite's host messages to the service, in order.
 struct Forward(mpsc::UnboundedSender<HostMsg<Ctx>>);
 
 #[async_trait]
@@ -134,8 +134,9 @@ impl Actor for Watcher {
             NetworkEvent::Status(peer, status) => Observed::Status(peer, status.tip_height),
             _ => return Ok(()),
         };
-        // Waiting for every event would only move the backlog into this actor's unbounded mailbox. A lost message costs
-        // a round at worst, but nothing would repair a lost change of a connection.
+        // Waiting for every event would only move the backlog into this actor's unbounded mailbox.
+        // A lost message costs a round at worst, but a lost connection event would never be
+        // repaired.
         let is_closed = match observed {
             Observed::Peer { .. } => inbox.send(observed).await.is_err(),
             _ => matches!(inbox.try_send(observed), Err(TrySendError::Closed(_))),
@@ -144,7 +145,7 @@ impl Actor for Watcher {
     }
 }
 
-/// What the engine tells the service.
+/// The channels on which the service receives from Malachite.
 pub(crate) struct Inboxes {
     pub host: mpsc::UnboundedReceiver<HostMsg<Ctx>>,
     pub network: mpsc::Receiver<Observed>,
@@ -154,14 +155,14 @@ pub(crate) struct Inboxes {
 pub(crate) struct Actors {
     node: NodeRef,
     node_task: JoinHandle<()>,
-    /// In the order in which they stop.
+    /// The actors, in shutdown order.
     cells: Vec<ActorCell>,
     log_path: PathBuf,
     pub metrics: Metrics,
     pub mailboxes: Mailboxes,
 }
 
-/// Where the service tells the engine something.
+/// The actor references through which the service sends to Malachite.
 #[derive(Clone)]
 pub(crate) struct Mailboxes {
     pub consensus: ConsensusRef<Ctx>,
@@ -169,7 +170,7 @@ pub(crate) struct Mailboxes {
     pub sync: Arc<OutputPort<SyncMsg<Ctx>>>,
 }
 
-/// What to start the actors with.
+/// Arguments for starting the actors.
 pub(crate) struct Parts {
     pub config: BftConfig,
     pub peers: watch::Receiver<Vec<PeerAddress>>,
@@ -206,29 +207,30 @@ impl Actors {
 
     /// Resolves when the engine's supervisor ends, which it does when an actor fails.
     pub(crate) async fn died(&mut self) {
-        // An error means that the supervisor panicked, which is a death too.
+        // An error means that the supervisor panicked, which also ends it.
         let _ = (&mut self.node_task).await;
     }
 
-    /// Whether the engine hangs itself because its log cannot be trusted.
+    /// Whether Malachite has stopped itself because its WAL cannot be trusted.
     pub(crate) fn is_unsafe(&self) -> bool {
         self.metrics.node_safety_failure.get() != 0
     }
 
-    /// Makes the engine believe that its log failed.
+    /// Simulates a WAL failure.
     #[cfg(test)]
     pub(crate) fn fail_safety(&self, reason: &str) {
         let failure = malachitebft_engine::node::NodeMsg::SafetyFailure(reason.to_owned());
         self.node.cast(failure).unwrap();
     }
 
-    /// Ends supervision. From here on an actor that fails because nobody answers it does not make
-    /// the supervisor kill the others: nobody would wait until a killed network has closed its listener.
+    /// Ends supervision, so that an actor that fails for lack of a reply does not make the
+    /// supervisor kill the others. Nothing would wait for a killed network actor to close its
+    /// listener.
     pub(crate) fn release(&self) {
         release(&self.node, &self.cells);
     }
 
-    /// Stops all actors and waits until the network and the log are released.
+    /// Stops all actors and waits until the port and the WAL are released.
     pub(crate) async fn stop(self) {
         stop(&self.node, &self.cells).await;
         wait_unlocked(&self.log_path).await;
@@ -261,7 +263,7 @@ async fn spawn(
     let log = config.log_path();
     let wal =
         spawn_wal_actor(&Ctx, Codec, &log, registry, node.clone()).await.map_err(|error| {
-            EngineError::Start(format!("cannot open the engine log {}: {error}", log.display()))
+            EngineError::Start(format!("cannot open the consensus WAL {}: {error}", log.display()))
         })?;
     keep(wal.get_cell());
 
@@ -285,7 +287,7 @@ async fn spawn(
     let sync_port = Arc::new(OutputPort::new());
     let params = ConsensusParams {
         address,
-        // Two thirds; `ValidatorSet` makes other quorums of it.
+        // Always two thirds. `ValidatorSet` scales the weights to express other quorums.
         threshold_params: ThresholdParams::default(),
         value_payload: ValuePayload::ProposalAndParts,
         enabled: consensus_config.enabled,
@@ -335,19 +337,20 @@ fn release(node: &NodeRef, cells: &[ActorCell]) {
 }
 
 async fn stop(node: &NodeRef, cells: &[ActorCell]) {
-    // Or the supervisor would take the stop for a failure.
+    // Otherwise the supervisor would treat the stop as a failure.
     release(node, cells);
     for cell in cells {
         if cell.stop_and_wait(None, Some(STOP_TIMEOUT)).await.is_err() {
-            // Not answering (it may wait for a dead service or hang on purpose) or already gone.
+            // The actor does not respond (it may wait for a dead service, or hang on purpose) or
+            // has already stopped.
             let _ = cell.kill_and_wait(Some(STOP_TIMEOUT)).await;
         }
     }
     let _ = node.stop_and_wait(None, Some(STOP_TIMEOUT)).await;
 }
 
-/// The log's thread outlives its actor for a moment; whoever opens the log next must not find it
-/// locked.
+/// Waits until the WAL is unlocked. Its thread briefly outlives its actor, and the next opener must
+/// not find it locked.
 async fn wait_unlocked(log: &std::path::Path) {
     let deadline = Instant::now() + STOP_TIMEOUT;
     loop {
@@ -361,9 +364,9 @@ async fn wait_unlocked(log: &std::path::Path) {
             }
         }
         if Instant::now() >= deadline {
-            warn!(path = %log.display(), "the engine log is still locked");
+            warn!(path = %log.display(), "the consensus WAL is still locked");
             return;
         }
-        tokio::time::sleep(LOCK_POLL).await;
+        tokio::time::sleep(LOCK_POLL_INTERVAL).await;
     }
 }

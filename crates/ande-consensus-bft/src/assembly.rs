@@ -9,23 +9,23 @@ use malachitebft_sync::PeerId;
 
 use crate::wire::{Init, MAX_CHUNKS, ProposalPart, StreamKey};
 
-/// Open streams of one owner; the oldest gives way to a new one.
+/// Maximum number of open streams per owner. A new stream evicts the oldest.
 const STREAMS_PER_OWNER: usize = 4;
 /// Heights above the current one whose parts are kept.
 pub(crate) const HEIGHT_WINDOW: u64 = 10;
-/// Bytes of all open streams; the owner with the most gives way.
+/// Maximum total size of open streams. The owner that uses the most is evicted first.
 const TOTAL_BYTES: usize = 96 << 20;
 
-/// Why a part was not taken.
+/// Why a part was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum PartError {
     #[error("the stream id is malformed")]
     StreamId,
-    #[error("the height is not in the window")]
+    #[error("the height is outside the accepted window")]
     Height,
-    #[error("the part contradicts its stream")]
+    #[error("the part is inconsistent with its stream")]
     Contradiction,
-    #[error("the stream has more bytes than a block or than it announced")]
+    #[error("the stream exceeds its announced length or the maximum block size")]
     TooLong,
 }
 
@@ -37,12 +37,12 @@ pub(crate) struct Assembled {
     pub block: Vec<u8>,
 }
 
-/// Whose quota a stream counts to.
+/// The quota that a stream counts against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Owner {
     /// A configured peer.
     Peer(PeerId),
-    /// All others together.
+    /// All unlisted publishers together.
     Strangers,
 }
 

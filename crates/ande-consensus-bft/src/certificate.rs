@@ -1,4 +1,4 @@
-//! Certificates of the chain and of the engine.
+//! Converts between the chain's certificates and Malachite's.
 
 use ande_primitives::{Certificate, CommitSignature, Epoch, Era, Height, Round};
 use malachitebft_core_types::{
@@ -10,13 +10,13 @@ use crate::{
     scheme::EngineSignature,
 };
 
-/// The engine's certificate in the chain's terms: ascending by signer.
+/// Converts Malachite's certificate, sorting the signatures by signer.
 pub(crate) fn to_chain(
     decided: &CommitCertificate<Ctx>,
     era: Era,
     epoch: Epoch,
 ) -> Result<Certificate, &'static str> {
-    let round = decided.round.as_u32().map(Round).ok_or("a certificate of the nil round")?;
+    let round = decided.round.as_u32().map(Round).ok_or("the certificate has a nil round")?;
     let mut signatures: Vec<CommitSignature> = decided
         .commit_signatures
         .iter()

@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
-use ande_consensus::{EngineError, Transfer};
+use ande_consensus_api::{EngineError, Transfer};
 use ande_primitives::NodeKey;
 use ande_telemetry::Metrics;
 use malachitebft_config::ValueSyncConfig;

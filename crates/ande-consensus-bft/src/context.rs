@@ -8,7 +8,7 @@ use core::fmt;
 use std::sync::Arc;
 
 use alloy_primitives::B256;
-use ande_consensus::StartHeight;
+use ande_consensus_api::StartHeight;
 use ande_primitives::{EpochSet, Height as ChainHeight, Skip};
 use bytes::Bytes;
 use malachitebft_core_types::{Context, NilOrVal, Round, SignedExtension, VoteType, VotingPower};
@@ -350,7 +350,7 @@ impl Context for Ctx {
 #[cfg(test)]
 mod tests {
     use alloy_primitives::B256;
-    use ande_consensus::Parent;
+    use ande_consensus_api::Parent;
     use ande_primitives::{Committee, QuorumFraction};
     use malachitebft_core_types::{
         ThresholdParam, ThresholdParams, Validator as _, ValidatorSet as _,

@@ -1,8 +1,8 @@
-//! The engine behind the seam.
+//! The [`BftEngine`], which implements the consensus API.
 
 use std::sync::Arc;
 
-use ande_consensus::{
+use ande_consensus_api::{
     Application, ConsensusSigner, EngineError, EnginePhase, OrderingEngine, PeerAddress, View,
 };
 use ande_primitives::NodeId;
@@ -26,10 +26,10 @@ use crate::{
     signing::{EngineSigner, EngineVerifier},
 };
 
-/// Byzantine fault tolerant ordering on Malachite.
+/// Byzantine fault tolerant consensus on Malachite.
 ///
-/// A node whose key is not in the committee of a height follows it and becomes a validator at the
-/// height whose committee has it, without a restart.
+/// A node whose key is not in the validator set follows the chain. It starts voting, without a
+/// restart, at the first height whose validator set contains its key.
 pub struct BftEngine {
     config: BftConfig,
     signer: Arc<dyn ConsensusSigner>,
@@ -46,10 +46,11 @@ impl core::fmt::Debug for BftEngine {
 }
 
 impl BftEngine {
-    /// An engine that signs with `signer` and talks to `peers`, which may change while it runs.
+    /// Creates an engine that signs with `signer` and connects to `peers`, which may change while
+    /// it runs.
     ///
     /// # Errors
-    /// [`EngineError::Start`] for settings that cannot work or do not fit the signer.
+    /// [`EngineError::Start`] if the settings are invalid or do not match the signer.
     pub fn new(
         config: BftConfig,
         signer: Arc<dyn ConsensusSigner>,
@@ -59,7 +60,7 @@ impl BftEngine {
         let signs_for = signer.domain().l2_chain_id();
         if signs_for != config.l2_chain_id {
             return Err(EngineError::Start(format!(
-                "the signer signs for L2 chain {signs_for}, the engine runs {}",
+                "the signer signs for L2 chain {signs_for}, but the engine runs chain {}",
                 config.l2_chain_id
             )));
         }
@@ -67,7 +68,8 @@ impl BftEngine {
         Ok(Self { config, signer, peers, links: None, handed: None, view })
     }
 
-    /// Has large blocks go out in shares by `links`. `handed` brings those of other nodes, with who sent them.
+    /// Sends large blocks as shares over `links`. `handed` delivers the shares that other nodes
+    /// send to this node, each with its sender.
     #[must_use]
     pub fn with_shares(
         self,
@@ -79,7 +81,7 @@ impl BftEngine {
 
     async fn start(&mut self, app: Arc<dyn Application>) -> Result<(Service, Actors), EngineError> {
         let start = |error: &dyn core::fmt::Display| EngineError::Start(error.to_string());
-        // The network library would share the port with another process that uses it too.
+        // Bind first, because libp2p would silently share the port with another process.
         std::net::TcpListener::bind(self.config.listen).map_err(|error| {
             EngineError::Start(format!("cannot listen on {}: {error}", self.config.listen))
         })?;
@@ -170,14 +172,14 @@ impl OrderingEngine for BftEngine {
 mod tests {
     use std::time::Duration;
 
-    use ande_consensus::conformance::{MemoryChain, MemorySigner};
-    use ande_ports::reserve;
+    use ande_consensus_api::conformance::{MemoryChain, MemorySigner};
     use ande_primitives::NodeKey;
+    use ande_test_ports::reserve;
 
     use super::*;
     use crate::test_support::{CHAIN, domain, key, set};
 
-    /// A lone validator of four, so that nothing is decided.
+    /// One validator out of four, so that nothing is decided.
     fn engine(dir: &std::path::Path, port: u16) -> BftEngine {
         let config = BftConfig::new(
             dir.to_owned(),

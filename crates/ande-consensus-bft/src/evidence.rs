@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use alloy_primitives::Address;
-use ande_consensus::{Evidence, SignedVote};
+use ande_consensus_api::{Evidence, SignedVote};
 use ande_primitives::{Domain, Height, Round, Vote as ChainVote, VoteKind};
 use malachitebft_core_consensus::MisbehaviorEvidence;
 use malachitebft_core_types::SignedMessage;

@@ -1,17 +1,57 @@
-//! Byzantine fault tolerant ordering engine on Malachite.
+//! ANDE's consensus engine: stake-weighted Tendermint, as implemented by Malachite.
 //!
-//! [`BftEngine`] implements the seam's [`OrderingEngine`](ande_consensus::OrderingEngine): a
-//! stake-weighted Tendermint with its own network, log and catch-up. No type of the engine library
-//! leaves this crate.
+//! [`BftEngine`] implements [`OrderingEngine`](ande_consensus_api::OrderingEngine) and is
+//! configured with a [`BftConfig`]. Malachite provides the state machine, the WAL and value sync.
+//! This crate adds the encoding, signatures, network and block transfer, and exports no Malachite
+//! type.
 //!
-//! * A value is the consensus hash of a block. Blocks travel as signed, bounded streams of parts, and
-//!   large ones for many validators as erasure-coded shares.
-//! * Votes are EIP-712 messages signed by the node's guarded signer and verified by recovery, so a
-//!   contract can verify certificates and evidence as they are.
-//! * The network admits, and relays, only verified messages of members of the validator set. It bans peers that send
-//!   invalid messages or exceed their rate limit.
-//! * The proposer of a round is the schedule's answer for the height and its skip count.
-//! * Between heights the engine waits until there is work, here or at another validator.
+//! # Heights and rounds
+//!
+//! Each height decides one block, in one or more rounds. In a round the scheduled proposer sends a
+//! block, and the validators prevote and then precommit for its hash or for nil. A validator that
+//! sees a quorum of prevotes (a *polka*) locks on that block. A quorum of precommits decides the
+//! block and becomes its certificate. Otherwise the next round begins, with the next proposer and
+//! longer timeouts.
+//!
+//! A quorum is more than two thirds of the stake, so no two blocks are certified for one height and
+//! era while less than a third is Byzantine. Validator sets with a majority quorum tolerate only
+//! crashes; Malachite gets scaled weights for them. Votes are EIP-712 messages, so the contracts
+//! can verify certificates and evidence of equivocation unchanged.
+//!
+//! ANDE adds two things to Tendermint. The engine idles between heights until some validator has
+//! work and sends a *wake call*. It also skips a proposer that is disconnected, unusually silent or
+//! transferring leadership, without waiting for the propose timeout.
+//!
+//! # Block transfer
+//!
+//! The consensus value is only the block hash. The block travels as a signed stream of bounded
+//! parts, and each validator executes it before prevoting for it. In round 0, a large block for
+//! many validators travels as Reed-Solomon *shares* instead: the proposer deals them out by stake
+//! over [`ShareLinks`], each validator publishes its own, and the shares of any two thirds of the
+//! stake reconstruct the block.
+//!
+//! # Crash recovery and catch-up
+//!
+//! The consensus WAL records the inputs of the current height and is synced before a vote is
+//! signed. Replaying it after a crash restores the same locks and votes. [`recover_log`] repairs a
+//! torn WAL before that. Slashing protection independently rejects any conflicting signature.
+//!
+//! A node that is behind uses Malachite's value sync: it fetches decided blocks from peers,
+//! verifies their certificates and executes them. A peer's claim to be ahead counts only with a
+//! certificate, or when more stake makes that claim than can be faulty.
+//!
+//! # Admission control
+//!
+//! Only listed peers may connect to the libp2p network. Before a gossip message reaches Malachite
+//! or is relayed, the node checks its encoding, its height, the sender's membership in the
+//! validator set, the sender's quota, and last its signatures. Peers that exceed their rate limit
+//! or keep sending invalid messages are banned.
+//!
+//! # Reading the code
+//!
+//! Start at `service`, which connects Malachite to the
+//! [`Application`](ande_consensus_api::Application). `network`, `shares`, `signing` and `codec`
+//! each cover one topic. [`Voter`] runs the state machine without I/O, for benchmarks.
 
 mod actors;
 mod address;

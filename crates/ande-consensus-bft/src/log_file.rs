@@ -1,7 +1,7 @@
-//! The engine's log as a file, before the engine opens it.
+//! Repairs the consensus WAL before Malachite opens it.
 //!
-//! What was not written through when the power failed may be missing, or be zeros. The engine would stop at that, and
-//! would take a log that lost more for whole.
+//! After a power failure, data that was not synced may be missing or zeroed. Malachite would stop
+//! at a torn entry, and would treat a WAL that lost whole entries as complete.
 
 use std::{
     fs, io,
@@ -15,11 +15,11 @@ use tracing::warn;
 
 use crate::{codec::Codec, context::Ctx, scheme::EngineSignature};
 
-/// Version and height.
+/// Size of the file header: version and height.
 pub(crate) const HEADER: usize = 12;
-/// A flag, the length and a checksum.
+/// Size of an entry header: a flag, the length and a checksum.
 const ENTRY_HEADER: usize = 13;
-/// More than the entry of a vote has, and less than two.
+/// A size above that of one vote entry and below that of two.
 const VOTE_ENTRY: usize = 200;
 /// Malachite's tag of a timeout, the only kind of entry that does not state a length.
 const TIMEOUT_TAG: u8 = 2;
@@ -28,8 +28,9 @@ pub(crate) fn log_path(dir: &Path) -> PathBuf {
     dir.join("engine.wal")
 }
 
-/// The height of which the log in this directory says what a node voted for and is bound to. The log is cut where it was
-/// not written whole. One that has lost what led to the node's `last_vote` is removed.
+/// Repairs the WAL in `dir` and returns the height for which it records this node's votes and
+/// locks. Truncates the WAL at an incomplete entry. Removes a WAL that has lost the entries that
+/// led to the node's `last_vote`.
 ///
 /// # Errors
 /// The file cannot be read or changed.
@@ -43,11 +44,11 @@ pub fn recover_log(
         log => log?,
     };
     let Some((height, end)) = usable(&log, last_vote) else {
-        warn!(path = %path.display(), "the engine's log is damaged, and is removed");
+        warn!(path = %path.display(), "the consensus WAL is damaged; removing it");
         return fs::remove_file(path).map(|()| None);
     };
     if end < log.len() {
-        warn!(path = %path.display(), end, "the engine's log is cut where it was not written whole");
+        warn!(path = %path.display(), end, "truncating the consensus WAL at an incomplete entry");
         let file = fs::File::options().write(true).open(&path)?;
         file.set_len(end as u64)?;
         file.sync_all()?;
@@ -55,7 +56,7 @@ pub fn recover_log(
     Ok(Some(height))
 }
 
-/// The height of a log, and where its entries end.
+/// Returns the height of a WAL and the end of its complete entries, or `None` if it is unusable.
 pub(crate) fn usable(
     log: &[u8],
     last_vote: Option<(Height, Signature)>,
@@ -66,7 +67,8 @@ pub(crate) fn usable(
     let mut end = HEADER;
     while let Some(entry) = entry_at(log, end) {
         if let Ok(Input::<Ctx>::Vote(vote)) = decode_entry(&Codec, entry) {
-            // The engine writes the next height before it removes the entries, and would take their timeouts for new ones.
+            // Malachite writes the next height before it removes the old entries, and would replay
+            // their timeouts at the new height.
             if vote.height.0 < height.0 {
                 end = HEADER;
                 break;
@@ -75,11 +77,13 @@ pub(crate) fn usable(
         }
         end += ENTRY_HEADER + entry.len();
     }
-    // The log is written through before a vote is signed, and again right after that vote's entry.
+    // The WAL is synced before a vote is signed, and again right after that vote's entry. So only
+    // the entry of the last vote can be missing.
     (lacking.is_none() || log.len() - end <= VOTE_ENTRY).then_some((height, end))
 }
 
-/// The bytes of the entry that begins here, if a whole one does. The engine writes no empty or compressed one.
+/// Returns the payload of the entry at offset `place`, if that entry is complete. Malachite writes
+/// no empty or compressed entries.
 fn entry_at(log: &[u8], place: usize) -> Option<&[u8]> {
     let (header, rest) = log.get(place..)?.split_first_chunk::<ENTRY_HEADER>()?;
     let length = u64::from_be_bytes(*header[1..].first_chunk()?);
@@ -88,8 +92,8 @@ fn entry_at(log: &[u8], place: usize) -> Option<&[u8]> {
     (is_whole && is_well_formed(entry)).then_some(entry)
 }
 
-/// Whether Malachite can decode the entry without aborting. It allocates the length that an entry states before it reads
-/// the payload, and asserts that the round of a timeout fits 32 bits.
+/// Whether Malachite can decode the entry without aborting. It allocates the length that an entry
+/// states before it reads the payload, and asserts that the round of a timeout fits 32 bits.
 pub(crate) fn is_well_formed(entry: &[u8]) -> bool {
     match entry {
         [TIMEOUT_TAG, _step, round @ ..] => {
@@ -131,7 +135,7 @@ mod tests {
         [&[0][..], &length.to_be_bytes(), &checksum.to_be_bytes(), &entry].concat()
     }
 
-    /// What validator 0 finds in a log, and what is left of it.
+    /// Recovers a WAL as validator 0. Returns its height and the remaining bytes.
     fn recover(log: &[u8]) -> (Option<Height>, Option<Vec<u8>>) {
         let dir = tempfile::tempdir().unwrap();
         fs::write(log_path(dir.path()), log).unwrap();

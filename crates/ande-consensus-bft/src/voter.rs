@@ -1,9 +1,10 @@
-//! One validator's votes for one block, without network, log and clock: for measuring large sets in virtual time.
+//! Runs one validator's voting for one block without network, WAL or clock, to benchmark large
+//! validator sets in virtual time.
 
 use std::{fmt, sync::Arc};
 
 use alloy_primitives::{Address as ChainAddress, B256};
-use ande_consensus::{ConsensusSigner, EngineError, StartHeight};
+use ande_consensus_api::{ConsensusSigner, EngineError, StartHeight};
 use ande_primitives::EpochSet;
 use bytes::Bytes;
 use malachitebft_codec::Codec as _;
@@ -52,7 +53,7 @@ impl fmt::Debug for Voter {
 }
 
 impl Voter {
-    /// A block that does not go out in shares is streamed in parts of so many bytes.
+    /// Size of the parts in which a block is streamed when it is not sent in shares.
     pub const PART_BYTES: usize = CHUNK_BYTES;
 
     /// Starts a height.
@@ -88,11 +89,11 @@ impl Voter {
         Ok(voter)
     }
 
-    /// Signs its own block. Gives the proposal, and each share with who passes it on; no shares when the block goes out
-    /// whole.
+    /// Signs this voter's block. Returns the proposal and each share with its relay. There are no
+    /// shares if the block is streamed whole.
     ///
     /// # Errors
-    /// The sign guard knows another block.
+    /// Slashing protection has another block for this slot.
     pub async fn propose(
         &self,
         hash: B256,
@@ -109,7 +110,7 @@ impl Voter {
         let others: Vec<_> = all.filter(|signer| *signer != self.state.address().0).collect();
         let coding = Coding::begin(start, &others, hash, block);
         let proposal = signer.propose(start.height, ande_primitives::Round(0), hash).await;
-        let proposal = proposal.ok_or_else(|| stopped("the sign guard refuses the block"))?;
+        let proposal = proposal.ok_or_else(|| stopped("slashing protection rejected the block"))?;
         let encoded = |(relay, share)| {
             Some((relay, Codec.encode(&ProposalPart::Share(Box::new(share))).ok()?.into()))
         };
@@ -119,7 +120,8 @@ impl Voter {
         Ok((Codec.encode(&SignedConsensusMsg::Proposal(proposal)).map_err(stopped)?.into(), shares))
     }
 
-    /// Takes the valid block of round 0, built here or received; returns the messages for the others.
+    /// Takes the valid block of round 0, built here or received; returns the messages for the
+    /// others.
     ///
     /// # Errors
     /// The state machine fails.
@@ -142,22 +144,24 @@ impl Voter {
         self.process(Input::ProposedValue(value, ValueOrigin::Consensus)).await
     }
 
-    /// Takes a share; returns the bytes of the block when it completes them.
+    /// Adds a share, and returns the block's bytes once enough shares have arrived.
     ///
     /// # Errors
-    /// It is none of this height's block.
+    /// The message is not a share of this height's block.
     pub fn take_share(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
         let part = Codec.decode(Bytes::copy_from_slice(message)).map_err(stopped)?;
-        let ProposalPart::Share(share) = part else { return Err(stopped("no share")) };
+        let ProposalPart::Share(share) = part else {
+            return Err(stopped("the message is not a share"));
+        };
         let taken =
             self.shares.take(&self.effects.verifier, &share, Way::Published).map_err(stopped)?;
         taken.enough.map(|enough| enough.join()).transpose().map_err(stopped)
     }
 
-    /// Takes a message of another voter; returns the messages for the others.
+    /// Processes a message of another voter, and returns the messages for the others.
     ///
     /// # Errors
-    /// It is none, or the state machine fails.
+    /// The message is malformed, or the state machine fails.
     pub async fn take_message(&mut self, message: &[u8]) -> Result<Vec<Vec<u8>>, EngineError> {
         let input = match Codec.decode(Bytes::copy_from_slice(message)).map_err(stopped)? {
             SignedConsensusMsg::<Ctx>::Vote(vote) => Input::Vote(vote),

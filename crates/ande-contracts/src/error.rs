@@ -1,4 +1,4 @@
-//! What the contracts revert with, typed and readable.
+//! The contracts' revert errors, with readable messages.
 
 use alloy::{
     primitives::{Bytes, hex},
@@ -124,7 +124,7 @@ impl core::fmt::Display for ContractError {
             Self::WrongParent(e) => {
                 write!(
                     f,
-                    "the parent batch on the settlement chain is {}, not {}",
+                    "the parent batch on L1 is {}, not {}",
                     e.expected, e.got
                 )
             }
@@ -132,28 +132,28 @@ impl core::fmt::Display for ContractError {
                 write!(f, "term {} is older than the accepted term {}", e.got, e.last)
             }
             Self::TermWindowMismatch(e) => {
-                write!(f, "term {} is not of window {}", e.term, e.window)
+                write!(f, "term {} does not belong to window {}", e.term, e.window)
             }
             Self::WrongEra(e) => write!(f, "the contract is in era {}, not {}", e.have, e.got),
-            Self::EpochNotFrozen(e) => write!(f, "the set of epoch {} is not frozen", e.epoch),
+            Self::EpochNotFrozen(e) => write!(f, "the validator set of epoch {} is not frozen", e.epoch),
             Self::EpochAlreadyFrozen(e) => {
-                write!(f, "the set of epoch {} is frozen already", e.epoch)
+                write!(f, "the validator set of epoch {} is already frozen", e.epoch)
             }
             Self::EpochNotOpen(e) => {
                 write!(f, "no batch of epoch {} is accepted yet", e.epoch)
             }
             Self::EpochBoundary(e) => write!(
                 f,
-                "heights {} to {} are not all of the batch's epoch",
+                "heights {} to {} are not all in the batch's epoch",
                 e.startHeight, e.endHeight
             ),
             Self::QuorumNotReached(e) => {
-                write!(f, "signed weight {} of {} is no quorum", e.signed, e.total)
+                write!(f, "signed weight {} of {} is not a quorum", e.signed, e.total)
             }
             Self::BadSigner(e) => write!(f, "signature {} of the certificate is wrong", e.index),
             Self::BadSkips(e) => write!(f, "skip record {} is wrong", e.record),
             Self::BadDa(e) => {
-                write!(f, "the data pointer of kind {} does not fit the data", e.kind)
+                write!(f, "the data pointer of kind {} does not match the data", e.kind)
             }
             Self::PausedFor(e) => write!(f, "the guardian paused this until {}", e.until),
             Self::TooEarly(e) => write!(f, "not before {}", e.earliest),
@@ -172,18 +172,18 @@ impl core::fmt::Display for ContractError {
             ),
             Self::ForcedRange(e) => write!(
                 f,
-                "forced transactions up to {} cannot be taken in: {} are, of {}",
+                "cannot consume forced transactions up to {}: {} of {} are consumed",
                 e.got, e.head, e.tail
             ),
             Self::ForcedAccMismatch(_) => {
-                f.write_str("the forced queue of the settlement chain is another one")
+                f.write_str("the batch does not match the forced queue on L1")
             }
             Self::UnknownValidator(e) => write!(f, "there is no validator {}", e.id),
-            Self::StillJailed(e) => write!(f, "in jail until a batch has opened epoch {}, and the set of the one after the next is frozen", e.until),
+            Self::StillJailed(e) => write!(f, "in jail until a batch has opened epoch {}, and the validator set of the epoch after the next is frozen", e.until),
             Self::ForcedSize(e) => write!(f, "a forced transaction cannot have {} bytes", e.size),
             Self::FeeTooLow(e) => write!(f, "the fee is {} wei now", e.need),
             Self::NotEscapable(e) if e.at == 0 => {
-                f.write_str("no forced transaction waits, so there is nothing to escape")
+                f.write_str("no forced transaction is pending, so an escape is not possible")
             }
             Self::NotEscapable(e) => write!(f, "an escape is not possible before {}", e.at),
             Self::InsufficientStake(e) => write!(f, "a stake of {} is below {}", e.have, e.need),
@@ -194,7 +194,7 @@ impl core::fmt::Display for ContractError {
                 let key = key.trim_end_matches('\0');
                 write!(f, "{key:?} is not between {} and {}", e.min, e.max)
             }
-            Self::BadMessage(_) => f.write_str("nobody could get that at this address"),
+            Self::BadMessage(_) => f.write_str("the bridge message is invalid: check its recipient, amount and payload"),
             Self::AlreadyClaimed(e) => write!(f, "message {} was claimed already", e.number),
             Self::UnknownRoot(e) => write!(f, "batch {} has no root for the bridge, or no new one", e.batchIndex),
             Self::CapReached(e) => write!(f, "the bridge holds at most {} wei; deposit less", e.cap),
@@ -205,7 +205,7 @@ impl core::fmt::Display for ContractError {
     }
 }
 
-/// A call that the contract refused.
+/// A contract call that reverted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reverted {
     /// The returned bytes.
@@ -229,7 +229,7 @@ impl core::fmt::Display for Reverted {
             return error.fmt(f);
         }
         if let Ok(revert) = Revert::abi_decode(&self.data) {
-            // Chosen by a contract that may not be ours: quoted and bounded.
+            // The reason may come from an untrusted contract, so it is quoted and truncated.
             let reason: String = revert.reason.chars().take(256).collect();
             return write!(f, "reverted with {reason:?}");
         }
@@ -285,9 +285,7 @@ mod tests {
         };
         let reverted = Reverted::decode(parent.abi_encode().into());
         assert_eq!(reverted.error, Some(Box::new(ContractError::WrongParent(parent))));
-        assert!(
-            reverted.to_string().contains("the parent batch on the settlement chain is 0x0101")
-        );
+        assert!(reverted.to_string().contains("the parent batch on L1 is 0x0101"));
         assert_eq!(Reverted::decode(Bytes::new()).to_string(), "reverted without a reason");
         assert_eq!(
             Reverted::decode(Bytes::from_static(&[1, 2, 3])).to_string(),

@@ -1,8 +1,14 @@
-//! Bindings of the settlement contracts, made from the committed ABI.
+//! Rust bindings of ANDE's contracts on L1 and on the rollup.
 //!
-//! The files in `abi/` are written by `cargo xtask gen` from `contracts/src` and checked in CI, so
-//! this crate needs no Solidity compiler. Besides the bindings there are conversions to and from
-//! the nouns of `ande-primitives` and a typed form of everything the contracts revert with.
+//! [`AndeConsensus`] holds the validator registry and the validator sets.
+//! [`AndeSequencerCoordinator`] accepts batches and queues forced transactions. [`AndeBridge`] and
+//! [`AndeGate`] are the L1 and rollup ends of the bridge.
+//!
+//! `cargo xtask gen` writes the files in `abi/` from `contracts/src`, and CI checks that they are
+//! current, so building this crate needs no Solidity compiler.
+//!
+//! Functions such as [`batch_header_to_sol`] convert between the contracts' structs and the types
+//! of `ande-primitives`. [`Reverted`] decodes revert data into a readable [`ContractError`].
 
 mod bindings;
 mod convert;

@@ -1,4 +1,4 @@
-//! The settlement chain as one account sees it.
+//! Sends L1 transactions from one account.
 
 use std::time::Duration;
 
@@ -14,11 +14,11 @@ use eyre::{Context as _, Result, bail, eyre};
 
 use crate::anvil;
 
-/// Time between looks for a receipt on this machine, and elsewhere.
+/// Intervals for polling a receipt, on a local and on a remote endpoint.
 const POLL: Duration = Duration::from_millis(50);
 const REMOTE_POLL: Duration = Duration::from_secs(1);
 
-/// An account with its key on the settlement chain.
+/// An L1 account with its key.
 #[derive(Clone, Debug)]
 pub struct Account {
     provider: DynProvider<Ethereum>,
@@ -31,7 +31,7 @@ impl Account {
     /// # Errors
     /// A malformed address.
     pub fn new(url: &str, key: PrivateKeySigner) -> Result<Self> {
-        let url = url.parse().wrap_err("settlement chain address")?;
+        let url = url.parse().wrap_err("invalid L1 URL")?;
         let address = key.address();
         let provider = ProviderBuilder::new()
             .wallet(EthereumWallet::from(key))
@@ -56,16 +56,16 @@ impl Account {
         &self.provider
     }
 
-    /// Its address.
+    /// Returns the account's address.
     #[must_use]
     pub const fn address(&self) -> Address {
         self.address
     }
 
-    /// Transactions that it sent.
+    /// Returns the number of transactions that the account has sent.
     ///
     /// # Errors
-    /// When the chain does not answer.
+    /// L1 does not respond.
     pub async fn nonce(&self) -> Result<u64> {
         Ok(self.provider.get_transaction_count(self.address).await?)
     }
@@ -105,10 +105,11 @@ impl Account {
     }
 }
 
-/// Waits until a transaction is in a block. The library's way gives up when an endpoint shows the block before the receipt.
+/// Waits until a transaction is in a block. alloy's own watcher gives up when an endpoint shows the
+/// block before the receipt.
 ///
 /// # Errors
-/// When the chain does not answer.
+/// The endpoint does not respond.
 pub async fn wait_for_receipt(provider: &impl Provider, hash: B256) -> Result<TransactionReceipt> {
     loop {
         if let Some(receipt) = provider.get_transaction_receipt(hash).await? {

@@ -1,4 +1,4 @@
-//! The settlement chain of a local cluster: anvil, with its state in a file.
+//! The L1 of a local cluster: anvil, with its state in a file.
 
 use std::{
     ffi::OsString,
@@ -17,10 +17,11 @@ use crate::{
     wait::wait_until,
 };
 
-/// Chain id of the settlement chain, unless another is asked for: the one that tools expect of anvil.
+/// Chain id of the L1, unless another is asked for: the one that tools expect of anvil.
 ///
-/// `cast call`, `cast run` and `forge script` ask a chain with this id for `anvil_nodeInfo`. anvil 1.7.1 takes two locks
-/// for that in the opposite order of its miner, and never answers again if a block is stored at that moment.
+/// `cast call`, `cast run` and `forge script` ask a chain with this id for `anvil_nodeInfo`. anvil
+/// 1.7.1 takes two locks for that in the opposite order of its miner, and never responds again if a
+/// block is stored at that moment.
 pub const L1_CHAIN_ID: u64 = 31337;
 /// The first account of anvil's public test mnemonic: owner and bank of a local cluster. Worth
 /// nothing anywhere else.
@@ -32,7 +33,7 @@ const STATE_FILE: &str = "anvil-state.json";
 const START_LIMIT: Duration = Duration::from_secs(30);
 const STOP_GRACE: Duration = Duration::from_secs(20);
 
-/// A settlement chain: stopped, running or frozen.
+/// An L1: stopped, running or frozen.
 #[derive(Debug)]
 pub struct Anvil {
     dir: PathBuf,
@@ -123,10 +124,10 @@ impl Anvil {
         self.process.as_mut()
     }
 
-    /// Starts the chain, or continues it from its state file, and waits until it answers.
+    /// Starts the chain, or continues it from its state file, and waits until it responds.
     ///
     /// # Errors
-    /// When anvil is missing, ends at once or does not answer.
+    /// When anvil is missing, ends at once or does not respond.
     pub async fn start(&mut self) -> Result<()> {
         std::fs::create_dir_all(&self.dir)?;
         let continues = self.has_state();
@@ -166,7 +167,7 @@ impl Anvil {
             on_orphan: self.on_orphan,
         })?;
         let rpc = Rpc::new(self.url(), Duration::from_secs(2))?;
-        let answered = wait_until("anvil answers", START_LIMIT, async || {
+        let answered = wait_until("anvil responds", START_LIMIT, async || {
             if let Some(status) = process.try_wait() {
                 bail!("anvil ended with {status}:\n{}", process.log_tail(10));
             }
@@ -193,7 +194,7 @@ impl Anvil {
     /// Mines a block for every transaction as it comes, for set-up.
     ///
     /// # Errors
-    /// When anvil does not answer.
+    /// When anvil does not respond.
     pub async fn mine_instantly(&self) -> Result<()> {
         mine_instantly(&self.url()).await
     }
@@ -201,7 +202,7 @@ impl Anvil {
     /// Goes back to one block per block time.
     ///
     /// # Errors
-    /// When anvil does not answer.
+    /// When anvil does not respond.
     pub async fn mine_in_intervals(&self) -> Result<()> {
         mine_in_intervals(&self.url(), self.block_time_secs).await
     }
@@ -221,7 +222,7 @@ impl Anvil {
 /// Has anvil mine a block for every transaction as it comes, for set-up.
 ///
 /// # Errors
-/// When anvil does not answer.
+/// When anvil does not respond.
 pub(crate) async fn mine_instantly(url: &str) -> Result<()> {
     let rpc = Rpc::new(url, Duration::from_secs(5))?;
     rpc.call::<()>("evm_setIntervalMining", json!([0])).await?;
@@ -232,7 +233,7 @@ pub(crate) async fn mine_instantly(url: &str) -> Result<()> {
 /// Has anvil mine a block every so many seconds.
 ///
 /// # Errors
-/// When anvil does not answer.
+/// When anvil does not respond.
 pub(crate) async fn mine_in_intervals(url: &str, seconds: u64) -> Result<()> {
     let rpc = Rpc::new(url, Duration::from_secs(5))?;
     rpc.call::<()>("evm_setAutomine", json!([false])).await?;

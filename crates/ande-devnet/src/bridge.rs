@@ -1,4 +1,4 @@
-//! The bridge of a new chain: the gate in its genesis, and on a local chain the other end and the rewards.
+//! Adds the gate to a new chain's genesis, and deploys the bridge and rewards on a local L1.
 
 use std::{fs, path::Path};
 
@@ -19,28 +19,28 @@ use crate::{
 /// Seconds between the record of a withdrawal and its claim.
 const DELAY: u64 = 20;
 
-/// Where the contracts of bridge and pay are.
+/// Addresses of the bridge and rewards contracts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BridgeContracts {
-    /// `AndeBridge`, on the settlement chain.
+    /// `AndeBridge`, on the L1.
     pub bridge: Address,
     /// `AndeGate`, on the rollup.
     pub gate: Address,
-    /// `AndeRewards`, on the settlement chain.
+    /// `AndeRewards`, on the L1.
     pub rewards: Address,
 }
 
 impl BridgeContracts {
-    /// What the bank makes after the other contracts.
+    /// Computes the addresses that the bank deploys to after the other contracts.
     fn local() -> Result<Self> {
         let bank = BANK_KEY.parse::<alloy::signers::local::PrivateKeySigner>()?.address();
         Ok(Self { bridge: bank.create(STEPS), gate: GATE, rewards: bank.create(STEPS + 1) })
     }
 
-    /// Those of the local chain in `dir`, if its genesis has the gate.
+    /// Returns the addresses for the local chain in `dir`, if its genesis has the gate.
     ///
     /// # Errors
-    /// When the genesis cannot be read.
+    /// The genesis cannot be read.
     pub fn of(dir: &Path) -> Result<Option<Self>> {
         read_genesis(dir)?.and_then(|genesis| genesis.bridge()).map(|_| Self::local()).transpose()
     }
@@ -52,12 +52,18 @@ impl BridgeContracts {
 /// When it is no genesis.
 pub fn with_gate(genesis: &str, link: BridgeLink) -> Result<String> {
     let before = EvmGenesis::of_new_chain(genesis)?;
-    eyre::ensure!(before.bridge().is_none(), "it has a gate already; take the file without");
+    eyre::ensure!(
+        before.bridge().is_none(),
+        "the genesis already has a gate contract; use the file without it"
+    );
     let mut genesis: Value = serde_json::from_str(genesis)?;
     // Large numbers without quotes do not come through whole.
     let is_whole = EvmGenesis::from_json(&genesis.to_string()).is_ok_and(|it| it == before);
-    eyre::ensure!(is_whole, "put its balances in quotes");
-    let alloc = genesis["alloc"].as_object_mut().wrap_err("it has no alloc")?;
+    eyre::ensure!(
+        is_whole,
+        "write the genesis balances as quoted strings: large JSON numbers lose precision"
+    );
+    let alloc = genesis["alloc"].as_object_mut().wrap_err("the genesis has no `alloc`")?;
     for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
         alloc.insert(address.to_string(), serde_json::to_value(account)?);
     }
@@ -72,7 +78,8 @@ pub(crate) fn add_gate(dir: &Path, l1_chain_id: u64) -> Result<B256> {
     Ok(EvmGenesis::from_json(&text)?.hash())
 }
 
-/// Deploys what the genesis in `dir` names, with the bank as guardian. Its nonce says how far an earlier run came.
+/// Deploys the contracts that the genesis in `dir` names, with the bank as guardian. The bank's
+/// nonce shows which steps an earlier run completed.
 pub(crate) async fn deploy_bridge(dir: &Path, bank: &Account, consensus: Address) -> Result<()> {
     if BridgeContracts::of(dir)?.is_none() {
         return Ok(());

@@ -4,8 +4,8 @@ use alloy::{
     primitives::{Address, B256, U256, utils::parse_ether},
     providers::Provider as _,
 };
+use ande_config::Mode;
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator, AndeToken, RunningChainCoordinator};
-use ande_node::config::Mode;
 use ande_primitives::QuorumFraction;
 use eyre::{Result, ensure};
 
@@ -13,7 +13,8 @@ use crate::{account::Account, keys::NodeKeys};
 
 /// Stake of each validator in whole tokens: the contract's minimum.
 pub(crate) const STAKE: u64 = 1_000;
-/// Ether given to each validator for its own transactions and for posting batches. The bank has 10,000.
+/// Ether given to each validator for its own transactions and for posting batches. The bank has
+/// 10,000.
 const VALIDATOR_ETHER: &str = "200";
 
 /// Parameters of a deployment.
@@ -29,12 +30,13 @@ pub struct DeployPlan {
     pub windows_per_epoch: u32,
     /// Validators that must register before the chain launches.
     pub min_validators: u16,
-    /// Who decides: whoever registers, or an operator's own validators.
+    /// Consensus mode: open registration, or the validators of one operator.
     pub mode: Mode,
-    /// First height whose validators the contracts name, the first one of an epoch. 0 or 1: of all heights.
+    /// First height whose validator set comes from the contracts, at the start of an epoch. 0 and 1
+    /// mean all heights.
     pub first_height: u64,
-    /// Era of that height, above all that the chain has had. Unused where the contracts name the validators of
-    /// all heights.
+    /// Era at `first_height`, higher than all earlier eras of the chain. Unused if the contracts
+    /// cover all heights.
     pub first_era: u32,
 }
 
@@ -70,7 +72,7 @@ pub(crate) const STEPS: u64 = 4;
 /// Whether an earlier run of [`deploy`] has fixed the plan.
 ///
 /// # Errors
-/// The settlement chain does not answer.
+/// The L1 does not respond.
 pub async fn has_configured(bank: &Account) -> Result<bool> {
     Ok(bank.nonce().await? > CONFIGURE_STEP)
 }
@@ -84,10 +86,10 @@ pub async fn deploy(bank: &Account, plan: &DeployPlan) -> Result<Contracts> {
     let provider = bank.provider();
     let (consensus, coordinator) = Contracts::first_of(bank.address());
     let done = bank.nonce().await?;
-    // That step would be done twice, and the next contract get another address.
+    // Repeating a pending step would shift the addresses of the later contracts.
     ensure!(
         done >= STEPS || provider.get_transaction_count(bank.address()).pending().await? <= done,
-        "a transaction of {} waits for a block: try again when it is in one",
+        "a transaction from {} is still pending: try again once it is included",
         bank.address()
     );
     if done == CONSENSUS_STEP {
@@ -137,8 +139,8 @@ pub(crate) async fn existing(bank: &Account) -> Result<Contracts> {
     let found = contract.coordinator().call().await;
     ensure!(
         found.is_ok_and(|found| found == coordinator),
-        "the settlement chain does not answer for the contract at {consensus}, or its account {} was \
-         used for something else before; start with a new chain",
+        "L1 returns no valid response for the contract at {consensus}, or the deployer account {} \
+         has been used before; start with a new chain",
         bank.address()
     );
     Ok(Contracts { token: contract.stakeToken().call().await?, consensus, coordinator })

@@ -1,9 +1,9 @@
-//! What was decided when a cluster was made, kept in its directory.
+//! The fixed parameters of a cluster, stored in its directory.
 
 use std::{fs, path::Path};
 
 use alloy::primitives::{Address, B256};
-use ande_node::config::Mode;
+use ande_config::Mode;
 use ande_primitives::NodeId;
 use eyre::{Context as _, Result};
 use serde::{Deserialize, Serialize};
@@ -17,13 +17,13 @@ use crate::{
 /// Name of the file.
 const DEPLOYMENT_FILE: &str = "deployment.json";
 
-/// What cannot change once the contracts are deployed.
+/// The parameters that cannot change once the contracts are deployed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Deployment {
-    /// Who decides.
+    /// Consensus mode.
     #[serde(default)]
     pub mode: Mode,
-    /// Chain id of the settlement chain. Without one it is zero, and so are the addresses.
+    /// L1 chain ID. Without an L1 it is zero, and so are the addresses.
     pub l1_chain_id: u64,
     /// Chain id of the L2.
     pub l2_chain_id: u64,
@@ -33,7 +33,7 @@ pub struct Deployment {
     pub consensus: Address,
     /// `AndeSequencerCoordinator`.
     pub coordinator: Address,
-    /// What the nodes execute with.
+    /// Executor of the nodes.
     pub executor: Executor,
     /// Hash of the L2 genesis block.
     pub genesis_hash: B256,
@@ -72,23 +72,23 @@ impl Deployment {
         }
         let text = fs::read_to_string(&path)?;
         serde_json::from_str(&text).map(Some).wrap_err_with(|| {
-            format!("{} is damaged; remove {} to start anew", path.display(), dir.display())
+            format!("{} is corrupt; remove {} to start a new chain", path.display(), dir.display())
         })
     }
 
-    /// Whether there is a settlement chain.
+    /// Whether there is an L1.
     #[must_use]
     pub const fn settles(&self) -> bool {
         self.l1_chain_id != 0
     }
 
-    /// Chain id of the settlement chain, if there is one.
+    /// Chain id of the L1, if there is one.
     #[must_use]
     pub fn settles_on(&self) -> Option<u64> {
         self.settles().then_some(self.l1_chain_id)
     }
 
-    /// Who says who the validators are, when the settlement chain is at `l1_url`.
+    /// Returns the source of the validator set, given the L1 endpoint `l1_url`.
     fn validators(&self, l1_url: &str) -> Validators {
         if self.settles() {
             return Validators::Contract {
@@ -108,7 +108,7 @@ impl Deployment {
         })
     }
 
-    /// What the configuration of its nodes says of the chain.
+    /// Returns the chain settings for the nodes' configuration.
     pub(crate) fn chain(&self, l1_url: &str) -> ChainConfig {
         ChainConfig {
             validators: self.validators(l1_url),

@@ -28,8 +28,8 @@ const BASE_FEE_WEI: u64 = 1_000_000_000;
 const ACCOUNT_ETHER: &str = "10000";
 /// Accounts for tools and load.
 pub const FUNDED_ACCOUNTS: usize = 1024;
-/// Accounts of the mnemonic "test test test test test test test test test test test junk", which people
-/// who develop with Foundry or Hardhat have at hand.
+/// Accounts of the mnemonic "test test test test test test test test test test test junk", the
+/// default of Foundry and Hardhat.
 const TEST_ACCOUNTS: [Address; 10] = [
     address!("0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"),
     address!("0x70997970C51812dc3A010C7d01b50e0d17dc79C8"),
@@ -44,24 +44,24 @@ const TEST_ACCOUNTS: [Address; 10] = [
 ];
 /// The deterministic deployer, which tools take for granted (EIP-7997).
 pub const CREATE2_FACTORY: Address = address!("0x4e59b44847b379578588920cA78FbF26c0B4956C");
-/// Its code.
+/// Runtime code of [`CREATE2_FACTORY`].
 pub const CREATE2_FACTORY_CODE: &str = "0x7fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffe036016000816020823780358282\
                             34f58015156039578182fd5b8082525050506014600cf3";
 /// Bytes before the code that the constructor of Multicall3 returns.
 const MULTICALL3_CONSTRUCTOR: usize = 32;
 
-/// What the nodes execute with.
+/// The executor of the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Executor {
     /// The embedded EVM.
     Evm,
-    /// Order without execution.
+    /// Order transactions without executing them.
     None,
 }
 
 impl Executor {
-    /// Its name in configuration files.
+    /// Returns the name used in configuration files.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -71,7 +71,7 @@ impl Executor {
     }
 }
 
-/// Key of a funded account. Everybody knows it: for local chains only.
+/// Returns the key of a funded account. The key is public: use it only on local chains.
 ///
 /// # Errors
 /// Never for the accounts of a genesis.
@@ -95,7 +95,7 @@ pub(crate) fn read_genesis(dir: &Path) -> Result<Option<EvmGenesis>> {
     if !path.exists() {
         return Ok(None);
     }
-    let text = ande_node::read_text(&path)?;
+    let text = ande_keys::read_text(&path)?;
     let genesis = EvmGenesis::from_json(&text).wrap_err_with(|| path.display().to_string())?;
     Ok(Some(genesis))
 }
@@ -108,7 +108,7 @@ pub fn write_genesis(dir: &Path, executor: Executor, l2_chain_id: u64) -> Result
     write_genesis_of(Fork::LATEST, dir, executor, l2_chain_id)
 }
 
-/// As [`write_genesis`], for a chain that begins with the rules of `fork`.
+/// Like [`write_genesis`], for a chain that starts with the rules of `fork`.
 pub(crate) fn write_genesis_of(
     fork: Fork,
     dir: &Path,
@@ -121,7 +121,7 @@ pub(crate) fn write_genesis_of(
     }
 }
 
-/// As [`write_genesis`], for a chain that others may reach: its base fee rises under load.
+/// Like [`write_genesis`], for a publicly reachable chain, whose base fee rises under load.
 pub(crate) fn write_public_genesis(dir: &Path) -> Result<B256> {
     write(dir, &genesis(Fork::LATEST, L2_CHAIN_ID, ande_node::REACHABLE_GAS_LIMIT)?)
 }
@@ -143,7 +143,7 @@ fn genesis(fork: Fork, l2_chain_id: u64, gas_limit: u64) -> Result<Value> {
     for address in TEST_ACCOUNTS {
         alloc.insert(address.to_string(), json!({ "balance": balance }));
     }
-    // Those of later forks too: they cannot be added to a genesis afterwards.
+    // Include the system contracts of later forks, which cannot be added to a genesis afterwards.
     let system = system_contracts().map(|(address, code)| (address, code.to_string()));
     let helpers = [
         (CREATE2_FACTORY, CREATE2_FACTORY_CODE.to_owned()),

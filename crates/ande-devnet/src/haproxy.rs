@@ -18,7 +18,7 @@ use crate::{
 /// not installed.
 ///
 /// # Errors
-/// When HAProxy refuses the configuration or does not start.
+/// When HAProxy rejects the configuration or does not start.
 pub(crate) fn start(
     balancer: &LoadBalancer,
     dir: &Path,
@@ -57,7 +57,7 @@ pub(crate) fn check(program: &Path, file: &Path) -> Result<String> {
     if output.status.success() {
         return Ok(said);
     }
-    bail!("haproxy refuses {}:\n{said}", file.display())
+    bail!("haproxy rejects {}:\n{said}", file.display())
 }
 
 #[cfg(test)]
@@ -66,7 +66,7 @@ mod tests {
 
     use super::*;
 
-    /// What HAProxy says of a configuration; nothing where it is not installed.
+    /// Returns HAProxy's output for a configuration, or nothing if HAProxy is not installed.
     fn said(balancer: &LoadBalancer) -> String {
         let Some(program) = tools::haproxy_binary() else { return String::new() };
         let dir = tempfile::tempdir().unwrap();

@@ -14,7 +14,7 @@ pub const NODE_KEY_FILE: &str = "node.key";
 /// Keys of one validator.
 #[derive(Clone)]
 pub struct NodeKeys {
-    /// Signs votes, checkpoints and its owner's transactions on the settlement chain.
+    /// Signs votes, checkpoints and its owner's transactions on the L1.
     pub validator: PrivateKeySigner,
     /// Network identity.
     pub node: NodeKey,
@@ -29,10 +29,10 @@ impl NodeKeys {
         fs::create_dir_all(dir)?;
         let (validator, node) = (dir.join(VALIDATOR_KEY_FILE), dir.join(NODE_KEY_FILE));
         if !validator.exists() {
-            ande_node::create_validator_key(&validator)?;
+            ande_keys::create_validator_key(&validator)?;
         }
         if !node.exists() {
-            ande_node::create_node_key(&node)?;
+            ande_keys::create_node_key(&node)?;
         }
         Self::load(dir)
     }
@@ -42,8 +42,8 @@ impl NodeKeys {
     /// # Errors
     /// Missing, unreadable or malformed files.
     pub fn load(dir: &Path) -> Result<Self> {
-        let validator = ande_node::read_validator_key(&dir.join(VALIDATOR_KEY_FILE))?;
-        let node = ande_node::read_node_key(&dir.join(NODE_KEY_FILE))?;
+        let validator = ande_keys::read_validator_key(&dir.join(VALIDATOR_KEY_FILE))?;
+        let node = ande_keys::read_node_key(&dir.join(NODE_KEY_FILE))?;
         let validator = PrivateKeySigner::from_signing_key(validator.signing_key().clone());
         Ok(Self { validator, node })
     }

@@ -1,16 +1,38 @@
-//! Brings a local cluster up: anvil as settlement chain, the contracts, registered validators, one
-//! node process each, and HAProxy in front where it is installed. The test kit and the benchmarks
-//! use the same cluster.
+//! Runs local ANDE networks, and generates the files of testnets and clusters.
 //!
-//! | Where | What |
+//! A [`Cluster`] is a complete network of real processes on one machine: [`Anvil`] as the
+//! settlement chain (L1), the contracts with registered validators, one `ande-node` process per
+//! [`Node`], and HAProxy in front if it is installed. A [`ClusterConfig`] describes the network;
+//! modes other than `contract` can run without an L1. `ande devnet` ([`operate`]), the cluster
+//! tests and the benchmarks all use this type.
+//!
+//! The crate also provides:
+//!
+//! - [`init_testnet`] and [`launch_testnet`], which generate the files of the Docker testnet and
+//!   deploy its contracts.
+//! - [`init_machines`], which generates one directory per machine for a cluster without an L1.
+//! - [`Rpc`], [`Wallet`] and [`Load`]: a JSON-RPC client, a transaction signer and a load generator.
+//!
+//! # Invariants
+//!
+//! - A cluster's directory holds its keys, genesis, L1 state and [`Deployment`]. A restart with the
+//!   same directory continues the chain, and options that contradict the deployment are rejected.
+//! - A lock file prevents two clusters from running in one directory.
+//! - Each child [`Process`] has its own process group and log file, and ends with its parent.
+//! - Generating files again keeps the existing keys and genesis.
+//! - [`BANK_KEY`] and the keys from [`account_key`] are public. Never use them for real funds.
+//!
+//! # Modules
+//!
+//! | Module | Purpose |
 //! |---|---|
-//! | `cluster` | the running processes: start, health, what people and scripts are told |
-//! | `command` | `ande devnet`: a cluster until Ctrl-C, with a live view |
+//! | `cluster` | startup, health checks, `devnet.json` and the printed summary |
+//! | `command` | `ande devnet`: options, node restarts and the live view |
 //! | `testnet`, `machines` | the files of `ande init testnet` and `ande init cluster` |
-//! | `node`, `anvil`, `haproxy`, `process` | each kind of process |
-//! | `node_config`, `genesis`, `keys`, `ports`, `deployment` | what is in the directory of a cluster |
-//! | `contracts`, `bridge`, `account` | the settlement chain: contracts, validators, transactions |
-//! | `rpc`, `transaction`, `load`, `observe`, `wait` | a client of the nodes |
+//! | `node`, `anvil`, `haproxy`, `process`, `tools` | child processes and their binaries |
+//! | `node_config`, `genesis`, `keys`, `ports`, `deployment` | contents of a cluster's directory |
+//! | `contracts`, `bridge`, `account` | contract deployment and L1 transactions |
+//! | `rpc`, `transaction`, `load`, `observe`, `wait` | clients of the nodes |
 
 mod account;
 mod anvil;
@@ -37,8 +59,8 @@ mod transaction;
 mod wait;
 
 pub use account::{Account, wait_for_receipt};
+pub use ande_config::Mode;
 pub use ande_forks::Fork;
-pub use ande_node::config::Mode;
 pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID, L1_FINAL_AFTER};
 pub use bridge::{BridgeContracts, with_gate};
 pub use cluster::{Cluster, ClusterConfig};

@@ -1,8 +1,8 @@
-//! Load: signed transactions at a steady rate, spread over endpoints.
+//! A load generator: sends signed transactions at a steady rate to several endpoints.
 //!
-//! A transaction whose endpoint does not answer, or cannot take it now, is sent again to the next one,
-//! as a load balancer or a careful client does: the sender's later ones wait for it. Only a hash that a
-//! node returned counts as acknowledged.
+//! If an endpoint does not respond or is temporarily unavailable, the transaction is resent to the
+//! next endpoint, and the sender's later transactions wait for it. A transaction counts as
+//! acknowledged only when a node has returned its hash.
 
 use std::{
     sync::{
@@ -26,7 +26,7 @@ pub const LOAD_SENDERS: usize = 32;
 const TICK: Duration = Duration::from_millis(20);
 const PAUSE_BETWEEN_TRIES: Duration = Duration::from_millis(100);
 
-/// What load to make.
+/// Describes the load to generate.
 #[derive(Clone, Debug)]
 pub struct LoadPlan {
     /// Accounts that send, used in turn.
@@ -42,8 +42,8 @@ pub struct LoadPlan {
 }
 
 impl LoadPlan {
-    /// Requests that may be open: those of a quarter of a second. A machine that cannot keep up gets fewer
-    /// requests, and not ever longer queues.
+    /// Returns the limit on open requests: a quarter of a second of load. A machine that cannot
+    /// keep up gets fewer requests instead of growing queues.
     #[must_use]
     pub fn in_flight(&self) -> u32 {
         (self.per_second / 4).clamp(32, 128)
@@ -53,20 +53,20 @@ impl LoadPlan {
 /// A transaction that a node took.
 #[derive(Clone, Copy, Debug)]
 pub struct Acknowledged {
-    /// Its hash.
+    /// Transaction hash.
     pub hash: B256,
-    /// When the answer came.
+    /// Time of the response.
     pub at: Instant,
 }
 
-/// What became of the load.
+/// Results of a load run.
 #[derive(Clone, Debug, Default)]
 pub struct LoadReport {
-    /// Transactions that a node took, in the order of the answers.
+    /// Transactions that a node accepted, in the order of the responses.
     pub acknowledged: Vec<Acknowledged>,
-    /// Transactions that a node refused, with its reason. At most the first hundred.
+    /// Transactions that a node rejected, with its reason. At most the first hundred.
     pub refused: Vec<(B256, String)>,
-    /// Transactions that nobody answered in time; they may be in the chain.
+    /// Transactions without a timely response; they may still be in the chain.
     pub unanswered: Vec<B256>,
 }
 
@@ -77,8 +77,13 @@ impl LoadReport {
     /// Names the first transaction that none took.
     pub fn all_taken(self) -> Result<Self> {
         let Self { acknowledged, refused, unanswered } = &self;
-        ensure!(refused.is_empty(), "{} refused, first {:?}", refused.len(), refused[0]);
-        ensure!(unanswered.is_empty(), "{} unanswered, first {}", unanswered.len(), unanswered[0]);
+        ensure!(refused.is_empty(), "{} rejected, first {:?}", refused.len(), refused[0]);
+        ensure!(
+            unanswered.is_empty(),
+            "{} without response, first {}",
+            unanswered.len(),
+            unanswered[0]
+        );
         ensure!(!acknowledged.is_empty(), "nothing was sent");
         Ok(self)
     }
@@ -113,7 +118,7 @@ pub struct LoadCounts {
     pub sent: u64,
     /// Transactions that a node took.
     pub acknowledged: u64,
-    /// Transactions that a node refused.
+    /// Transactions that a node rejected.
     pub refused: u64,
 }
 
@@ -141,10 +146,10 @@ impl Load {
         }
     }
 
-    /// Stops sending, waits for the answers that are still due and reports.
+    /// Stops sending, waits for the outstanding responses and returns the report.
     ///
     /// # Errors
-    /// When the load could not be made.
+    /// The load could not be generated.
     pub async fn finish(self) -> Result<LoadReport> {
         self.shared.stop.store(true, Relaxed);
         self.task.await??;
@@ -169,7 +174,7 @@ async fn run(plan: LoadPlan, shared: Arc<Shared>) -> Result<()> {
     ticker.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     while !shared.stop.load(Relaxed) {
         ticker.tick().await;
-        // What could not be sent in time is left out, so a pause is not followed by a burst.
+        // Skip transactions that could not be sent in time, so that no burst follows a pause.
         let due = (start.elapsed().as_secs_f64() * f64::from(plan.per_second)) as u64;
         let burst = due.saturating_sub(sent).min(u64::from(plan.per_second / 10 + 1));
         sent = due;
@@ -185,7 +190,7 @@ async fn run(plan: LoadPlan, shared: Arc<Shared>) -> Result<()> {
             });
         }
     }
-    // Every slot is free again when every answer came.
+    // All permits are free once every response has arrived.
     let _ = slots.acquire_many(in_flight).await?;
     Ok(())
 }

@@ -45,25 +45,25 @@ impl Node {
         Ok(Self { name, dir, keys, ports, id: 0, process: None })
     }
 
-    /// Its name: `node-1` and so on.
+    /// Returns the node's name, such as `node-1`.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Its directory.
+    /// Returns the node's directory.
     #[must_use]
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// Its configuration file.
+    /// Returns the path of the node's configuration file.
     #[must_use]
     pub fn config_file(&self) -> PathBuf {
         self.dir.join(CONFIG_FILE)
     }
 
-    /// Its keys.
+    /// Returns the node's keys.
     #[must_use]
     pub const fn keys(&self) -> &NodeKeys {
         &self.keys
@@ -86,7 +86,7 @@ impl Node {
         self.id = id;
     }
 
-    /// Its ports.
+    /// Returns the node's ports.
     #[must_use]
     pub const fn ports(&self) -> NodePorts {
         self.ports
@@ -154,8 +154,8 @@ impl Node {
         Ok(fs::write(self.config_file(), text)?)
     }
 
-    /// Writes the configuration file without keys. Blocks come from `sources`, from the validators when
-    /// there are none.
+    /// Writes the configuration file without keys. Blocks come from `sources`, from the validators
+    /// when there are none.
     pub(crate) fn write_follower_config(
         &self,
         deployment: &Deployment,
@@ -176,7 +176,7 @@ impl Node {
     ) -> String {
         let listen = |port: u16| format!("127.0.0.1:{port}");
         ConfigFile {
-            header: "Written at every start of the local cluster.",
+            header: "Generated file, rewritten at every start of the local cluster.",
             name: &self.name,
             data_dir: "data",
             // Beside the directories of the nodes: all of them read the same file.
@@ -193,10 +193,10 @@ impl Node {
         .text(&deployment.chain(l1_url), settings)
     }
 
-    /// Starts a program as its process, with additional environment.
+    /// Starts the node's process from a binary, with additional environment variables.
     ///
     /// # Errors
-    /// When it runs already or cannot be started.
+    /// The node is already running or cannot be started.
     pub fn start(
         &mut self,
         program: PathBuf,
@@ -204,7 +204,7 @@ impl Node {
         on_orphan: OnOrphan,
     ) -> Result<()> {
         if self.is_running() {
-            return Err(eyre!("{} runs already", self.name));
+            return Err(eyre!("{} is already running", self.name));
         }
         let process = Process::spawn(&Launch {
             name: self.name.clone(),

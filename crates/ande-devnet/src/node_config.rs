@@ -3,8 +3,8 @@
 use std::{fmt::Write as _, path::PathBuf, time::Duration};
 
 use alloy::primitives::Address;
+use ande_config::{Mode, RawConfig};
 use ande_l1::{Timing, TimingError, check_timing};
-use ande_node::config::{Mode, RawConfig};
 use ande_primitives::NodeId;
 
 use crate::{
@@ -15,23 +15,24 @@ use crate::{
 /// Name of the file.
 pub(crate) const CONFIG_FILE: &str = "node.toml";
 
-/// What of `[batcher]` says where batches go on a settlement chain made by anvil.
+/// The DA settings of `[batcher]` for an anvil L1.
 const CALLDATA_AND_BLOBS: &str = "\
-# What fits stays in calldata, readable with the chain; anvil takes the cheaper proofs.
+# Small batches go in calldata, which L1 keeps. Larger ones use blobs with the cheaper EIP-4844 proofs.
 max_calldata_bytes = 100000
 blob_form = \"eip4844\"
 ";
 
-/// What is the node's own: its name, its files and its addresses.
+/// The settings that differ between nodes: name, files and addresses.
 pub(crate) struct ConfigFile<'a> {
     /// First line of the file, without the comment sign.
     pub(crate) header: &'a str,
     pub(crate) name: &'a str,
     pub(crate) data_dir: &'a str,
     pub(crate) genesis: &'a str,
-    /// Directory of the keys with a slash at its end; empty for that of the file. None for a follower.
+    /// Key directory with a trailing slash, or empty for the configuration's directory. `None` for
+    /// a follower.
     pub(crate) keys: Option<&'a str>,
-    /// What the validator's key signed last; beside the key when none.
+    /// Path of the slashing protection file; `None` puts it beside the key.
     pub(crate) guard: Option<&'a str>,
     pub(crate) p2p_listen: &'a str,
     pub(crate) p2p_advertise: &'a str,
@@ -42,7 +43,7 @@ pub(crate) struct ConfigFile<'a> {
     pub(crate) is_public: bool,
 }
 
-/// What the configuration of a node says of the chain.
+/// The chain settings in a node's configuration.
 #[derive(Clone, Debug)]
 pub(crate) struct ChainConfig {
     pub(crate) validators: Validators,
@@ -54,25 +55,25 @@ pub(crate) struct ChainConfig {
 /// Settings that all nodes of a cluster share and that may differ between runs.
 #[derive(Clone, Debug)]
 pub struct NodeSettings {
-    /// Longest time without a block.
+    /// Maximum time without a block.
     pub heartbeat: Duration,
-    /// Longest time between batches.
+    /// Maximum time between batches.
     pub batch_interval: Duration,
     /// Delay after which the next in the schedule posts a batch.
     pub takeover: Duration,
-    /// Time between polls of the settlement chain.
+    /// Time between polls of the L1.
     pub l1_poll_interval: Duration,
     /// Time in which a stopping node drains.
     pub drain: Duration,
     /// Wait for a proposal in round 0; none for the node's default.
     pub propose_timeout: Option<Duration>,
-    /// JSON-RPC of the Celestia node that batches go to; to the settlement chain when none.
+    /// JSON-RPC endpoint of the Celestia node for batch data; `None` posts the data to L1.
     pub celestia: Option<String>,
     /// Log filter.
     pub log: String,
     /// Additional environment of every node.
     pub env: Vec<(String, String)>,
-    /// Another program than the `ande-node` beside this one.
+    /// Binary to run instead of the `ande-node` beside this one.
     pub program: Option<PathBuf>,
 }
 
@@ -94,7 +95,7 @@ impl NodeSettings {
         }
     }
 
-    /// Refuses epochs that are over before the validator set after the next can be there.
+    /// Rejects epochs that end before the validator set of the epoch after next can be final.
     pub(crate) fn check_epochs(
         &self,
         blocks: u64,
@@ -105,10 +106,10 @@ impl NodeSettings {
     }
 }
 
-/// Who says who the validators are.
+/// The source of the validator set.
 #[derive(Clone, Debug)]
 pub(crate) enum Validators {
-    /// The contracts on the settlement chain.
+    /// The contracts on the L1.
     Contract {
         mode: Mode,
         l1_url: String,
@@ -120,13 +121,13 @@ pub(crate) enum Validators {
     Configured(Members),
 }
 
-/// The nodes of a chain without a settlement chain.
+/// The nodes of a chain without an L1.
 #[derive(Clone, Debug)]
 pub(crate) struct Members {
     pub(crate) mode: Mode,
     /// Blocks of one leader, where the mode limits them.
     pub(crate) rotation: u32,
-    /// Signer, identity and endpoint, the most wanted leader first.
+    /// Signer, node ID and endpoint of each member, in order of leader priority.
     pub(crate) nodes: Vec<(Address, NodeId, String)>,
 }
 
@@ -150,7 +151,7 @@ impl Members {
 }
 
 impl ConfigFile<'_> {
-    /// Its text.
+    /// Renders the configuration file.
     pub(crate) fn text(&self, chain: &ChainConfig, settings: &NodeSettings) -> String {
         let (mode, validators) = match &chain.validators {
             Validators::Contract { mode, l1_url, l1_chain_id, consensus, coordinator } => {

@@ -1,4 +1,4 @@
-//! What a node says of itself on `/status`.
+//! Reads a node's `/status`.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 pub(crate) const ANSWER_LIMIT: Duration = Duration::from_secs(2);
 
-/// One answer of `/status`.
+/// One `/status` response.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Observation {
     status: Value,
@@ -17,7 +17,7 @@ impl Observation {
     /// Asks the node whose operator endpoint is `ops_url`.
     ///
     /// # Errors
-    /// When it does not answer.
+    /// When it does not respond.
     pub async fn fetch(http: &reqwest::Client, ops_url: &str) -> Result<Self> {
         let response = http.get(format!("{ops_url}/status")).timeout(ANSWER_LIMIT).send().await?;
         Ok(Self { status: response.error_for_status()?.json().await? })
@@ -65,7 +65,7 @@ impl Observation {
         self.count("/queue/depth").unwrap_or(0)
     }
 
-    /// What the engine is doing: `idle`, `deciding` and so on.
+    /// Returns the consensus phase, such as `idle` or `deciding`.
     #[must_use]
     pub fn phase(&self) -> &str {
         self.status.pointer("/consensus/phase").and_then(Value::as_str).unwrap_or("unknown")
@@ -91,7 +91,7 @@ impl Observation {
                 let reason = self.status.pointer("/consensus/halted").and_then(Value::as_str);
                 Some(format!("halted: {}", reason.unwrap_or("no reason given")))
             }
-            "waiting_for_set" => Some("waits until the next validator set is final".to_owned()),
+            "waiting_for_set" => Some("waiting for the next validator set to be final".to_owned()),
             _ => None,
         }
     }

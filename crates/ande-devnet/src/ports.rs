@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use ande_ports::{is_free, reserve};
+use ande_test_ports::{is_free, reserve};
 use eyre::{Result, bail, eyre};
 use serde::{Deserialize, Serialize};
 
@@ -32,7 +32,7 @@ pub struct NodePorts {
 /// Ports of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ports {
-    /// JSON-RPC of the settlement chain.
+    /// JSON-RPC of the L1.
     pub settlement: u16,
     /// Load balancer, HTTP.
     pub lb_rpc: u16,
@@ -122,7 +122,7 @@ impl Ports {
     #[must_use]
     pub fn named(&self) -> Vec<(String, u16)> {
         let mut all = vec![
-            ("settlement chain".to_owned(), self.settlement),
+            ("L1 (anvil)".to_owned(), self.settlement),
             ("load balancer HTTP".to_owned(), self.lb_rpc),
             ("load balancer WebSocket".to_owned(), self.lb_ws),
             ("load balancer statistics".to_owned(), self.lb_stats),
@@ -139,10 +139,10 @@ impl Ports {
         all
     }
 
-    /// Checks that nobody listens on any of the ports.
+    /// Checks that all ports are free.
     ///
     /// # Errors
-    /// Names every port that is taken and says what to do.
+    /// Names every port that is in use, with a remedy.
     pub fn check_free(&self) -> Result<()> {
         let taken: Vec<String> = self
             .named()
@@ -154,7 +154,8 @@ impl Ports {
             return Ok(());
         }
         bail!(
-            "ports in use: {}. Stop what listens there (another devnet?) or start with --port-offset 1000",
+            "ports in use: {}. Stop the processes that use them (another devnet?) or pass \
+             --port-offset 1000",
             taken.join(", ")
         )
     }
@@ -182,7 +183,10 @@ mod tests {
     fn documented_ports_are_reserved_by_nobody() {
         for offset in (0..=1_400).step_by(100) {
             for (what, port) in Ports::documented(7, offset).unwrap().named() {
-                assert!(!ande_ports::RANGE.contains(&port), "{what} with offset {offset}: {port}");
+                assert!(
+                    !ande_test_ports::RANGE.contains(&port),
+                    "{what} with offset {offset}: {port}"
+                );
             }
         }
     }

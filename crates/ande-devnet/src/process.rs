@@ -19,7 +19,7 @@ use crate::tools::in_path;
 
 const POLL: Duration = Duration::from_millis(20);
 
-/// What a child gets when this process dies without stopping it.
+/// The signal that a child gets when this process dies without stopping it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnOrphan {
     /// SIGTERM: it stops in order.
@@ -33,7 +33,7 @@ pub enum OnOrphan {
 pub struct Launch {
     /// Name for messages.
     pub name: String,
-    /// Program.
+    /// Path of the binary.
     pub program: PathBuf,
     /// Arguments.
     pub args: Vec<OsString>,
@@ -43,7 +43,7 @@ pub struct Launch {
     pub env: Vec<(String, String)>,
     /// File that receives stdout and stderr; appended to.
     pub log: PathBuf,
-    /// What happens when this process dies.
+    /// The signal that the child gets when this process dies.
     pub on_orphan: OnOrphan,
 }
 
@@ -58,11 +58,11 @@ pub struct Process {
 }
 
 impl Process {
-    /// Starts a child in a process group of its own, so that a Ctrl-C in the terminal reaches
-    /// only the parent.
+    /// Starts a child in a process group of its own, so that a Ctrl-C in the terminal reaches only
+    /// the parent.
     ///
     /// # Errors
-    /// When the log file or the program cannot be opened.
+    /// When the log file or the binary cannot be opened.
     pub fn spawn(launch: &Launch) -> Result<Self> {
         if let Some(parent) = launch.log.parent() {
             fs::create_dir_all(parent)?;
@@ -89,7 +89,7 @@ impl Process {
         };
         // Variables of the operator's shell must not configure the nodes of a cluster.
         for (key, _) in std::env::vars_os() {
-            if ande_node::config::is_variable(&key.to_string_lossy()) {
+            if ande_config::is_variable(&key.to_string_lossy()) {
                 command.env_remove(key);
             }
         }
@@ -125,7 +125,7 @@ impl Process {
         self.child.id()
     }
 
-    /// Its log file.
+    /// Returns the path of the log file.
     #[must_use]
     pub fn log(&self) -> &Path {
         &self.log
@@ -155,7 +155,7 @@ impl Process {
                 return Ok(status);
             }
             if Instant::now() >= deadline {
-                bail!("{} (pid {}) still runs after {limit:?}", self.name, self.pid());
+                bail!("{} (pid {}) is still running after {limit:?}", self.name, self.pid());
             }
             tokio::time::sleep(POLL).await;
         }
@@ -211,7 +211,7 @@ impl Process {
     pub fn signal(&mut self, signal: Signal) -> Result<()> {
         // An ended child is not reaped before `try_wait` says so: the pid is still ours.
         if let Some(status) = self.try_wait() {
-            bail!("{} does not run any more: {status}", self.name);
+            bail!("{} has already exited: {status}", self.name);
         }
         kill_process(Pid::from_child(&self.child), signal)
             .wrap_err_with(|| format!("cannot send {signal:?} to {}", self.name))
@@ -242,8 +242,8 @@ impl Process {
 impl Drop for Process {
     fn drop(&mut self) {
         if self.is_running() {
-            // The child is not reaped yet, so the group is still its own. Nobody is left to tell
-            // about a failure.
+            // The child is not reaped yet, so the group ID is still its own. A failure cannot be
+            // reported here.
             let group = Pid::from_child(&self.child);
             let _ = kill_process_group(group, Signal::KILL);
             let _ = self.child.wait();

@@ -11,16 +11,17 @@ use serde_json::{Value, json};
 /// Why a call gave no result.
 #[derive(Clone, Debug)]
 pub enum RpcError {
-    /// No answer: refused, cut or timed out. The call may have had its effect.
+    /// No response: the connection was refused, closed or timed out. The call may have taken
+    /// effect.
     Transport(String),
-    /// The server answered with an error.
+    /// The server returned an error.
     Server {
         /// JSON-RPC error code.
         code: i64,
-        /// Its text.
+        /// Error message.
         message: String,
     },
-    /// An answer that does not have the expected shape.
+    /// The response does not have the expected shape.
     Shape(String),
 }
 
@@ -38,9 +39,9 @@ impl RpcError {
 impl core::fmt::Display for RpcError {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         match self {
-            Self::Transport(text) => write!(f, "no answer: {text}"),
+            Self::Transport(text) => write!(f, "no response: {text}"),
             Self::Server { code, message } => write!(f, "error {code}: {message}"),
-            Self::Shape(text) => write!(f, "unexpected answer: {text}"),
+            Self::Shape(text) => write!(f, "unexpected response: {text}"),
         }
     }
 }
@@ -55,10 +56,10 @@ pub struct Rpc {
 }
 
 impl Rpc {
-    /// A client of `url` that waits at most `timeout` for an answer.
+    /// Creates a client for `url` with a request `timeout`.
     ///
     /// # Errors
-    /// When the HTTP client cannot be made.
+    /// The HTTP client cannot be created.
     pub fn new(url: impl Into<String>, timeout: Duration) -> Result<Self> {
         ande_http_client::install_tls();
         let (url, mut http) = (url.into(), reqwest::Client::builder().timeout(timeout).no_proxy());
@@ -97,7 +98,7 @@ impl Rpc {
         let bytes = response.bytes().await.map_err(transport)?;
         let answer: Answer = serde_json::from_slice(&bytes).map_err(|_| {
             let text = String::from_utf8_lossy(&bytes[..bytes.len().min(200)]).into_owned();
-            // A load balancer without a server answers in HTML.
+            // A load balancer without a backend responds with HTML.
             if status.is_server_error() {
                 RpcError::Transport(format!("HTTP {status}: {text}"))
             } else {
@@ -118,7 +119,7 @@ impl Rpc {
         self.call("eth_sendRawTransaction", json!([raw])).await
     }
 
-    /// `eth_getTransactionCount` with the pool's transactions counted: the next nonce.
+    /// Returns the next nonce: `eth_getTransactionCount`, including the mempool.
     ///
     /// # Errors
     /// [`RpcError`].

@@ -1,4 +1,4 @@
-//! Where the programs are that a cluster is made of.
+//! Locates the binaries that a cluster runs.
 
 use std::{
     env,
@@ -7,22 +7,22 @@ use std::{
 
 use eyre::{Result, bail};
 
-/// Root of the repository this crate was built from, for its tests and benches. A program that is
-/// installed may have been built anywhere.
+/// Returns the root of the repository that this crate was built from. Only for tests and
+/// benchmarks: an installed binary may have been built anywhere.
 #[must_use]
 pub fn repository_root() -> PathBuf {
     let manifest = Path::new(env!("CARGO_MANIFEST_DIR"));
     manifest.ancestors().nth(2).unwrap_or(manifest).to_path_buf()
 }
 
-/// The checkout of the repository that the program is run in, if it is run in one.
+/// Returns the repository checkout that this process runs in, if any.
 pub(crate) fn checkout() -> Option<PathBuf> {
     let here = env::current_dir().ok()?;
     let is_root = |dir: &&Path| dir.join("crates/ande-devnet/Cargo.toml").is_file();
     here.ancestors().find(is_root).map(Path::to_path_buf)
 }
 
-/// The node binary: `$ANDE_NODE_BIN`, else `ande-node` beside the running program.
+/// The node binary: `$ANDE_NODE_BIN`, else `ande-node` beside the running binary.
 ///
 /// # Errors
 /// When there is none; the text says how to build it.
@@ -32,12 +32,12 @@ pub fn node_binary() -> Result<PathBuf> {
         if path.is_file() {
             return Ok(path);
         }
-        bail!("ANDE_NODE_BIN names {}, which is no file", path.display());
+        bail!("ANDE_NODE_BIN is {}, which is not a file", path.display());
     }
     built_beside("ande-node", "ande-node")
 }
 
-/// The command line tool `ande` beside the running program.
+/// The command line tool `ande` beside the running binary.
 ///
 /// # Errors
 /// When there is none; the text says how to build it.
@@ -61,9 +61,9 @@ fn built_beside(name: &str, package: &str) -> Result<PathBuf> {
         })
 }
 
-/// A Foundry program (`anvil`, `cast`, `forge`) of the checkout's `node_modules`, else of `PATH`.
+/// A Foundry binary (`anvil`, `cast`, `forge`) of the checkout's `node_modules`, else of `PATH`.
 ///
-/// The native binary and not npm's wrapper script: signals must reach the program itself.
+/// The native binary and not npm's wrapper script: signals must reach the binary itself.
 ///
 /// # Errors
 /// When it is nowhere; the text says how to install it.
@@ -81,8 +81,8 @@ pub fn foundry_binary(name: &str) -> Result<PathBuf> {
     let pinned = checkout().map(|root| root.join(package)).filter(|program| program.is_file());
     pinned.or_else(|| in_path(name)).ok_or_else(|| {
         eyre::eyre!(
-            "{name} is not installed. It belongs to Foundry: install that, or in a checkout of ANDE run \
-             `npm install --no-save`. Networks without a settlement chain (--mode raft) need none of it"
+            "{name} is not installed. Install Foundry, or run `npm install --no-save` in a \
+             checkout of ANDE. Networks without an L1 (--mode raft) do not need Foundry"
         )
     })
 }
@@ -98,11 +98,11 @@ pub(crate) fn haproxy_binary() -> Option<PathBuf> {
     })
 }
 
-/// A browser that can be driven without a window: Debian's program itself before its wrapper script,
-/// which would get the signals, and before whatever `PATH` has.
+/// Finds a headless browser. Prefers Debian's binary to its wrapper script, which would receive the
+/// signals, and to any browser in `PATH`.
 ///
 /// # Errors
-/// When there is none; the text says how to install one.
+/// No browser is installed; the message says how to install one.
 pub fn browser_binary() -> Result<PathBuf> {
     let debian = ["/usr/lib/chromium/chromium-headless-shell", "/usr/lib/chromium/chromium"];
     debian

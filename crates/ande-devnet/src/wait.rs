@@ -21,7 +21,7 @@ pub async fn wait_until<T>(
             return Ok(value);
         }
         if Instant::now() >= deadline {
-            bail!("waited {limit:?} in vain until {what}");
+            bail!("timed out after {limit:?} waiting until {what}");
         }
         tokio::time::sleep(POLL).await;
     }

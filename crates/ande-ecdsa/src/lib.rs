@@ -1,11 +1,23 @@
-//! Who signed what with ECDSA on secp256k1.
+//! Recovers the signers of secp256k1 ECDSA signatures, eight at a time with SIMD.
 //!
-//! To find that out takes tens of microseconds, more than all else that a node does with a simple
-//! transaction. Processors with AVX2 do it for eight signatures at once in half of the time each,
-//! those with AVX-512 in less: see [`recover_all`]. Who is given the [`Hint`]s of that work needs still less: see [`confirm_all`].
+//! A recovery takes tens of microseconds, more than everything else that a node does with a simple
+//! transaction. With AVX2 this crate needs half the time per signature, and less with AVX-512.
 //!
-//! libsecp256k1 is the reference. It recovers every signature that the SIMD code finds no signer for, and checks a random
-//! sample of the others. After a mismatch, or when [`ande_simd`] is switched off, it does all the work.
+//! * [`Signed::recover`] recovers one signer with libsecp256k1, the reference implementation.
+//! * [`recover_all`] recovers a list with one signature in each SIMD lane. It uses a precomputed
+//!   table for the generator, the GLV endomorphism with Joye-Tunstall regular recoding for the
+//!   other scalar multiplication, and Montgomery's batch inversion.
+//! * [`recover_with_hints`] also returns a [`Hint`] for each signature, which a node can gossip
+//!   with the transaction. [`confirm_all`] checks a list of hints by batch verification, which is
+//!   faster than recovery: it tests a random linear combination with 128-bit weights in one
+//!   multi-scalar multiplication (Pippenger's method). Hints need not be trusted.
+//!
+//! # Invariants
+//!
+//! Results must equal those of libsecp256k1, and signatures with a high `s` are rejected (EIP-2).
+//! The SIMD code must pass a known-answer test before its first use. libsecp256k1 recovers every
+//! signature for which the SIMD code finds no signer, and checks a random sample of the others.
+//! After a mismatch, or when [`ande_simd`] is switched off, libsecp256k1 does all the work.
 
 #[cfg_attr(not(target_arch = "x86_64"), path = "no_lanes.rs")]
 mod lanes;
@@ -18,12 +30,13 @@ use secp256k1::{
     ecdsa::{RecoverableSignature, RecoveryId},
 };
 
-/// Signatures that are worked on at the same time.
+/// Number of signatures that the SIMD code processes at the same time.
 pub const LANES: usize = 8;
-/// Signatures that are recovered together and share their inversions. The points of more would not stay in the processor's cache.
+/// Number of signatures that are recovered together and share their inversions. The points of more
+/// signatures would not fit in the CPU cache.
 pub const AT_ONCE: usize = 64;
 
-/// libsecp256k1 checks one in so many signers that the SIMD code recovers or confirms.
+/// libsecp256k1 checks one in this many of the signers that the SIMD code recovers or confirms.
 const SAMPLE_INTERVAL: usize = 64;
 /// The name of this crate's primitive in logs.
 const PRIMITIVE: &str = "ecdsa";
@@ -33,7 +46,7 @@ static SELF_TEST: SelfTest = SelfTest::new(PRIMITIVE, self_test::passes);
 const HALF_ORDER: U256 =
     uint!(0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0_U256);
 
-/// A signature and what it is over.
+/// A signature with the digest that it signs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Signed {
     /// 32 bytes that were signed.
@@ -43,8 +56,8 @@ pub struct Signed {
 }
 
 impl Signed {
-    /// The account that signed. None when nobody can have made this signature, or `s` is in the
-    /// upper half.
+    /// Recovers the signer. Returns `None` if the signature is invalid or `s` is in the upper half
+    /// of the group order.
     #[must_use]
     pub fn recover(&self) -> Option<Address> {
         if self.signature.s() > HALF_ORDER {
@@ -58,20 +71,22 @@ impl Signed {
     }
 }
 
-/// What [`Signed::recover`] says of each, in order. Lists of a multiple of [`LANES`] are best.
+/// Returns the result of [`Signed::recover`] for each signature, in order. Lists are fastest when
+/// their length is a multiple of [`LANES`].
 #[must_use]
 pub fn recover_all(signed: &[Signed]) -> Vec<Option<Address>> {
     recover_with_hints(signed).into_iter().map(|found| found.map(|(signer, _)| signer)).collect()
 }
 
-/// What a recovery finds: `x` and `y` of the signer's key, and `y` of the point that `r` stands for, 32 bytes each.
+/// The intermediate results of a recovery: `x` and `y` of the public key, and `y` of the point `R`,
+/// 32 bytes each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hint(pub [u8; Self::BYTES]);
 
 impl Hint {
-    /// Its length.
+    /// The length of a hint.
     pub const BYTES: usize = 96;
-    /// Fewer signers than this are recovered in about the time in which they are confirmed.
+    /// Minimum list length for batch verification. Shorter lists are recovered about as fast.
     pub const FEWEST: usize = 32;
 
     /// Whether this process makes and confirms hints.
@@ -81,7 +96,7 @@ impl Hint {
     }
 }
 
-/// As [`recover_all`], with the hints of those that were recovered eight at once.
+/// Works like [`recover_all`], and adds a hint for each signer that the SIMD code recovered.
 #[must_use]
 pub fn recover_with_hints(signed: &[Signed]) -> Vec<Option<(Address, Option<Hint>)>> {
     let by_simd = SELF_TEST.allows_simd().then(|| lanes::recover_all(signed)).filter(|found| {
@@ -91,16 +106,18 @@ pub fn recover_with_hints(signed: &[Signed]) -> Vec<Option<(Address, Option<Hint
     let found = signed.iter().zip(by_simd.unwrap_or_else(|| vec![None; signed.len()]));
     let found = found.map(|(signed, found)| match found {
         Some((signer, hint)) => Some((signer, Some(hint))),
-        // That is rare, or wrong, or left to this.
+        // The signature is a rare edge case or invalid, or SIMD is off.
         None => Some((signed.recover()?, None)),
     });
     found.collect()
 }
 
-/// What [`recover_all`] would say, if all hints are right. They may be anybody's: a wrong one passes with a chance of 2⁻¹²⁸.
+/// Returns the signers by batch verification, if all hints are correct. Hints may come from anyone:
+/// a wrong one passes with a probability of 2⁻¹²⁸.
 ///
-/// None says nothing about the signatures, which must then be recovered: a hint is wrong, they are too few, SIMD is
-/// unavailable or switched off, or keys or nonces in the list are related.
+/// `None` says nothing about the signatures, which must then be recovered. It means that a hint is
+/// wrong, the list is too short, SIMD is unavailable or switched off, or keys or nonces in the list
+/// are related.
 #[must_use]
 pub fn confirm_all(hinted: &[(Signed, Hint)]) -> Option<Vec<Address>> {
     if hinted.len() < Hint::FEWEST || !SELF_TEST.allows_simd() {

@@ -22,7 +22,7 @@ pub enum ExecutionError {
         head: B256,
     },
     /// Asked to commit a block that was not validated on the present head.
-    #[error("block {hash} was not validated on the present head {head}")]
+    #[error("block {hash} was not validated on the current head {head}")]
     NotValidated {
         /// Block to commit.
         hash: B256,
@@ -30,20 +30,20 @@ pub enum ExecutionError {
         head: B256,
     },
     /// The stored tip is no block of this executor.
-    #[error("the stored tip cannot be taken over: {0}")]
+    #[error("the executor cannot resume from the stored tip: {0}")]
     Recover(String),
     /// A header that cannot be read.
     #[error(transparent)]
     Payload(#[from] PayloadError),
     /// The inclusion index did not answer.
-    #[error("the index of included transactions did not answer: {0}")]
+    #[error("cannot read the transaction index: {0}")]
     Index(String),
     /// The state cannot be opened, read or written: damaged data, a full disk or another chain's
     /// directory. The node must not go on.
     #[error("state: {0}")]
     State(String),
     /// The executor did not answer; trying again may help.
-    #[error("the executor did not answer: {0}")]
+    #[error("the executor is unavailable: {0}")]
     Unavailable(String),
 }
 
@@ -57,13 +57,15 @@ pub enum PayloadError {
     #[error("execution header: {0}")]
     Header(String),
     /// A header field has a value that no block of this chain has.
-    #[error("execution header: {0} is not of a block without withdrawals and blobs")]
+    #[error("execution header: {0} is invalid for a block without withdrawals and blobs")]
     Shape(&'static str),
     /// Too many transactions.
     #[error("{0} transactions exceed the limit of {MAX_BLOCK_TRANSACTIONS}")]
     TooManyTransactions(usize),
     /// A transaction without bytes, or with too many.
-    #[error("transaction {index} has {bytes} bytes, allowed are 1 to {MAX_TRANSACTION_BYTES}")]
+    #[error(
+        "transaction {index} has {bytes} bytes, the allowed range is 1 to {MAX_TRANSACTION_BYTES}"
+    )]
     TransactionLength {
         /// Position in the payload.
         index: usize,
@@ -74,6 +76,6 @@ pub enum PayloadError {
     #[error("transactions of {0} bytes exceed the limit of {MAX_PAYLOAD_BYTES}")]
     TooLong(usize),
     /// One transaction twice.
-    #[error("transaction {0} is twice in the block")]
+    #[error("transaction {0} appears twice in the block")]
     Duplicate(B256),
 }

@@ -43,20 +43,21 @@ pub struct ExecHead {
 pub enum ForcedInput {
     /// A signed transaction.
     Transaction(Bytes),
-    /// What the bridge queued: the input of a transaction of the courier.
+    /// A message that the bridge queued: the input of a deposit transaction.
     Message(Bytes),
-    /// Why it need not be executed.
+    /// A forced transaction that is skipped without execution, with the reason.
     Skipped(ForcedOutcome),
 }
 
-/// What an executor thinks of a payload.
+/// An executor's verdict on a payload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PayloadStatus {
     /// Executed with equal results; can be committed by its hash.
     Valid,
-    /// Wrong for ever, with the reason.
+    /// The payload is permanently invalid, for this reason.
     Invalid(String),
-    /// Cannot be judged here now, as when its parent is not the head. Abstain.
+    /// The payload cannot be validated at the moment, for example because its parent is not the
+    /// head. The node abstains.
     Syncing(String),
 }
 
@@ -79,7 +80,7 @@ pub enum Recovery {
 /// * `propose` and `validate` are functions of the head, the attributes and the transactions alone:
 ///   every node gets the same bytes. Nothing depends on clocks, "latest" or local health.
 /// * `validate` executes and keeps the result by hash until a block of that number is committed, so
-///   that `commit` is cheap. Only blocks on the head are judged.
+///   that `commit` is cheap. Only blocks on the head are validated.
 /// * `commit` is called once per number, in order, **after** the block and its certificate are
 ///   durable elsewhere; a crash in between is repaired by `recover`. Committing the head again is
 ///   a no-op.
@@ -138,7 +139,7 @@ pub trait Executor: Send + Sync + 'static {
     /// As [`propose_within`](Self::propose_within) without a limit of time.
     ///
     /// # Errors
-    /// As there.
+    /// Fails like the method that it calls.
     async fn propose_forced(
         &self,
         attributes: Attributes,
@@ -151,7 +152,7 @@ pub trait Executor: Send + Sync + 'static {
     /// As [`propose_forced`](Self::propose_forced) without forced entries.
     ///
     /// # Errors
-    /// As there.
+    /// Fails like the method that it calls.
     async fn propose(
         &self,
         attributes: Attributes,
@@ -189,7 +190,7 @@ pub trait Executor: Send + Sync + 'static {
     /// As [`validate_forced`](Self::validate_forced) for a block without forced entries.
     ///
     /// # Errors
-    /// As there.
+    /// Fails like the method that it calls.
     async fn validate(
         &self,
         attributes: &Attributes,
@@ -198,10 +199,9 @@ pub trait Executor: Send + Sync + 'static {
         self.validate_forced(attributes, Vec::new(), payload).await
     }
 
-    /// As [`validate`](Self::validate), for a block that is certified: it will be the head whatever
-    /// this node thinks of it. What its header says of forced entries is believed, so that the
-    /// queue is not needed. An executor of several judges that all have to agree before a vote does
-    /// not wait here for one that cannot answer.
+    /// Validates a block that is already certified. The forced transaction outcomes are taken from
+    /// its header, so the forced queue is not needed. Does not wait for an unavailable external
+    /// execution client, which only affects voting.
     ///
     /// # Errors
     /// As `validate`.
@@ -211,7 +211,8 @@ pub trait Executor: Send + Sync + 'static {
         payload: &Payload,
     ) -> Result<PayloadStatus, ExecutionError>;
 
-    /// The block on the head with just these transactions and outcomes of forced entries, kept as if adopted.
+    /// Rebuilds the block on the head from its inputs: exactly these transactions and forced
+    /// transaction outcomes. The result is kept as if it had been adopted.
     ///
     /// # Errors
     /// There is no such block, or this is not the embedded EVM.
@@ -221,10 +222,12 @@ pub trait Executor: Send + Sync + 'static {
         _outcomes: Bytes,
         _transactions: Transactions,
     ) -> Result<Payload, ExecutionError> {
-        Err(ExecutionError::Unavailable("only the embedded EVM makes blocks of outlines".into()))
+        Err(ExecutionError::Unavailable(
+            "only the embedded EVM can rebuild a block from its inputs".into(),
+        ))
     }
 
-    /// Makes a validated or adopted block on the head the new head and forgets its rivals.
+    /// Makes a validated or adopted block the new head, and discards the competing blocks.
     ///
     /// # Errors
     /// [`ExecutionError::NotValidated`] when there is no such result; otherwise the executor did

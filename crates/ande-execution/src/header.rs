@@ -106,9 +106,9 @@ pub(crate) fn not_on_head(head: &ExecHead, attributes: &Attributes) -> Execution
 }
 
 /// What to say of a block that is not on the head.
-pub(crate) fn not_judged(head: &ExecHead, attributes: &Attributes) -> PayloadStatus {
+pub(crate) fn cannot_validate(head: &ExecHead, attributes: &Attributes) -> PayloadStatus {
     PayloadStatus::Syncing(format!(
-        "block {} on {} cannot be judged on the head, block {} {}",
+        "block {} on {} cannot be validated on the head, block {} {}",
         attributes.number, attributes.parent_execution_hash, head.number, head.hash
     ))
 }

@@ -13,8 +13,8 @@ use crate::{
     Attributes, ExecHead, ExecutionError, Executor, ForcedInput, InclusionIndex, MAX_PAYLOAD_BYTES,
     Payload, PayloadStatus, Recovery,
     header::{
-        before_parent, blank_header, check_clock, difference, head_of, header_for, is_on, moved,
-        not_judged, not_on_head, tip_header,
+        before_parent, blank_header, cannot_validate, check_clock, difference, head_of, header_for,
+        is_on, moved, not_on_head, tip_header,
     },
     payload::is_allowed_length,
     transaction_hash,
@@ -24,7 +24,8 @@ use crate::{
 /// expect a plausible number.
 pub const DEFAULT_GAS_LIMIT: u64 = 30_000_000;
 
-/// Most validated results kept for one number. More rivals than that are judged again when asked.
+/// Maximum number of validated blocks that are kept for one height. An evicted block is validated
+/// again on request.
 const MAX_KEPT: usize = 1024;
 
 /// What makes the genesis of a chain without execution.
@@ -202,7 +203,7 @@ impl NoneExecutor {
             Ok(included)
         } else {
             Err(ExecutionError::Index(format!(
-                "{} answers to {} questions",
+                "{} results for {} lookups",
                 included.len(),
                 hashes.len()
             )))
@@ -210,7 +211,7 @@ impl NoneExecutor {
     }
 
     /// Compares a payload with the only one that `head`, attributes and extra data give.
-    async fn judge(
+    async fn validate_on(
         &self,
         head: ExecHead,
         attributes: &Attributes,
@@ -222,7 +223,7 @@ impl NoneExecutor {
             Err(error) => return Ok(PayloadStatus::Invalid(error.to_string())),
         };
         if !is_on(&head, attributes) {
-            return Ok(not_judged(&head, attributes));
+            return Ok(cannot_validate(&head, attributes));
         }
         let expected = self.header(&head, attributes, &payload.transactions, extra_data);
         if let Some(difference) = difference(&expected, &header) {
@@ -306,7 +307,7 @@ impl Executor for NoneExecutor {
             let reason = "the block does not begin with its forced transactions";
             return Ok(PayloadStatus::Invalid(reason.into()));
         }
-        self.judge(head, attributes, extra_data, payload).await
+        self.validate_on(head, attributes, extra_data, payload).await
     }
 
     async fn adopt(
@@ -316,7 +317,7 @@ impl Executor for NoneExecutor {
     ) -> Result<PayloadStatus, ExecutionError> {
         match payload.decode_header() {
             Ok(header) => {
-                self.judge(self.head().await, attributes, header.extra_data, payload).await
+                self.validate_on(self.head().await, attributes, header.extra_data, payload).await
             }
             Err(error) => Ok(PayloadStatus::Invalid(error.to_string())),
         }
@@ -341,7 +342,8 @@ impl Executor for NoneExecutor {
                 let header = tip_header(tip)?;
                 if header.gas_limit != self.genesis.gas_limit || header.gas_used != 0 {
                     return Err(ExecutionError::Recover(
-                        "another executor or another configuration made it".into(),
+                        "the block was built by another executor or with another configuration"
+                            .into(),
                     ));
                 }
                 head_of(&header)

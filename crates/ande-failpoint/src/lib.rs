@@ -1,9 +1,17 @@
-//! Named places at which tests stop the process.
+//! Failpoints: named places at which tests crash the process or inject a fault.
 //!
-//! With the cargo feature `enabled` the environment variable `ANDE_FAILPOINT=<name>:<action>` makes
-//! the first pass of the named point `abort` the process (as `kill -9` would: nothing is flushed,
-//! nothing is unwound), `panic`, or `hang` for ever; `corrupt` makes a fault of [`FAULTS`] happen at
-//! every pass. Without the feature the points are empty.
+//! Product code calls [`failpoint`] or [`failpoint_blocking`] around durable writes, and
+//! [`corrupts`] where a test needs a faulty node. Without the cargo feature `enabled` these
+//! functions do nothing.
+//!
+//! With the feature, the environment variable `ANDE_FAILPOINT=<name>:<action>` arms one point:
+//!
+//! * `abort` ends the process at the first hit, like `kill -9`: nothing is flushed or unwound.
+//! * `panic` panics at the first hit, and `hang` blocks there permanently.
+//! * `corrupt` triggers one of the [`FAULTS`] at every hit.
+//!
+//! Every name must be listed in [`SETTLEMENT`], [`LAYER`], [`CHAIN`], [`REPLAY`] or [`FAULTS`], so
+//! that crash tests can iterate over all points.
 
 #[cfg(feature = "enabled")]
 mod armed;
@@ -13,7 +21,7 @@ pub mod test_support;
 #[cfg(feature = "enabled")]
 pub use armed::{arm, is_armed};
 
-/// Where a batch goes to the settlement chain, in the order in which it passes the points.
+/// Points on a batch's way to L1, in the order in which the batch reaches them.
 pub const SETTLEMENT: [&str; 8] = [
     "batcher-after-create",
     "batcher-after-sign",
@@ -25,10 +33,10 @@ pub const SETTLEMENT: [&str; 8] = [
     "batcher-after-include",
 ];
 
-/// Where the data of a batch gets onto a data layer, before it is certified.
+/// Points around the submission of batch data to the DA layer, before the batch is certified.
 pub const LAYER: [&str; 2] = ["batcher-before-put", "batcher-after-put"];
 
-/// Where a transaction gets into a block and a block into the chain and its state on the disk.
+/// Points on the way from a transaction to a committed block and its state on disk.
 pub const CHAIN: [&str; 25] = [
     "ingress-before-journal",
     "ingress-after-journal",
@@ -57,14 +65,20 @@ pub const CHAIN: [&str; 25] = [
     "state-after-prune",
 ];
 
-/// Passed only at the start of a node whose state is behind its chain.
+/// Points that a node reaches only at startup, when its state is behind its chain.
 pub const REPLAY: [&str; 2] = ["replay-after-execute", "replay-after-commit"];
 
-/// Where `corrupt` makes a node faulty: a wrong balance, a validator that contradicts itself, a
-/// proposer that leaves the forced transactions out, a validator that takes them for messages of the
-/// bridge and raises no alarm, one that votes down all proposers that weigh less than itself,
-/// one that proposes the block of its second turn in its first, one that gives a new block a lock round,
-/// or wrong results of SIMD cryptography.
+/// Faults that the action `corrupt` injects:
+///
+/// * `execute-balance`: execution produces a wrong balance.
+/// * `sign-twice`: the validator equivocates.
+/// * `build-without-forced`: the proposer leaves out forced transactions.
+/// * `forced-as-messages`: the validator treats forced transactions as bridge messages and raises
+///   no alarm.
+/// * `judge-lighter`: the validator votes against all proposers with less weight than its own.
+/// * `propose-later-round`: the proposer proposes the block of its second turn in its first.
+/// * `claim-earlier-round`: the proposer gives a new block a lock round.
+/// * `simd-*`: SIMD cryptography returns wrong results.
 pub const FAULTS: [&str; 10] = [
     "execute-balance",
     "sign-twice",
@@ -78,7 +92,7 @@ pub const FAULTS: [&str; 10] = [
     "simd-kzg",
 ];
 
-/// Whether a fault happens here.
+/// Whether the named fault is armed.
 #[cfg(not(feature = "enabled"))]
 #[inline]
 #[must_use]
@@ -86,24 +100,24 @@ pub const fn corrupts(_name: &'static str) -> bool {
     false
 }
 
-/// Whether a fault happens here.
+/// Whether the named fault is armed.
 #[cfg(feature = "enabled")]
 #[must_use]
 pub fn corrupts(name: &'static str) -> bool {
     armed::is_corrupt(name)
 }
 
-/// Passes a point.
+/// Triggers the named failpoint if it is armed.
 #[cfg(not(feature = "enabled"))]
 #[inline]
 pub async fn failpoint(_name: &'static str) {}
 
-/// Passes a point outside asynchronous code.
+/// Triggers the named failpoint from synchronous code if it is armed.
 #[cfg(not(feature = "enabled"))]
 #[inline]
 pub const fn failpoint_blocking(_name: &'static str) {}
 
-/// Passes a point.
+/// Triggers the named failpoint if it is armed.
 #[cfg(feature = "enabled")]
 pub async fn failpoint(name: &'static str) {
     if armed::act(name) {
@@ -111,7 +125,7 @@ pub async fn failpoint(name: &'static str) {
     }
 }
 
-/// Passes a point outside asynchronous code.
+/// Triggers the named failpoint from synchronous code if it is armed.
 #[cfg(feature = "enabled")]
 pub fn failpoint_blocking(name: &'static str) {
     if armed::act(name) {

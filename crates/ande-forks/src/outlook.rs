@@ -1,4 +1,4 @@
-//! Who is ready for which fork, and from when on this node takes no part.
+//! Which validators are ready for each fork, and when this node must stop.
 
 use std::{cmp::Reverse, collections::BTreeSet, fmt};
 
@@ -6,52 +6,53 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ForkSchedule, date};
 
-/// Most upgrades that are shown: each validator can make some up.
+/// Maximum number of upgrades that are reported, because any validator can invent some.
 const MAX_UPGRADES: usize = 16;
 
 /// A validator of the present set.
 #[derive(Clone, Debug)]
 pub struct Voter {
-    /// What people call it.
+    /// Display name of the validator.
     pub name: String,
-    /// Weight of its vote.
+    /// Voting weight of the validator.
     pub weight: u64,
-    /// The forks that its node would follow; none before it has answered.
+    /// The fork schedule of the validator's node. `None` until that node has responded.
     pub schedule: Option<ForkSchedule>,
-    /// Whether it has told the contract that it is ready for the announced fork.
+    /// Whether the validator has signalled to the contract that it is ready for the announced fork.
     pub has_signalled: bool,
 }
 
 /// A fork that the contract has announced and not locked in.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Announcement {
-    /// Its name.
+    /// Name of the fork.
     pub fork: String,
-    /// The earliest time that it can still get, by what this node has read of the settlement chain.
+    /// The earliest activation time that the fork can still get, according to this node's view of
+    /// L1.
     pub earliest: u64,
 }
 
-/// A fork at a time, and who would follow it.
+/// A fork with its activation time, and the validators that would follow it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Upgrade {
     /// Name of the fork.
     pub fork: String,
-    /// When it begins.
+    /// Activation time.
     pub time: u64,
-    /// Whether it is only announced, and moves on until a quorum is ready.
+    /// Whether the fork is only announced, and is postponed until a quorum is ready.
     pub is_announced: bool,
-    /// Whether this node has it too.
+    /// Whether this node has the fork too.
     pub is_own: bool,
     /// Validators that would follow.
     pub ready: Vec<String>,
     /// Validators that would not.
     pub not_ready: Vec<String>,
-    /// Validators that have not answered.
+    /// Validators that have not responded.
     pub unheard: Vec<String>,
     /// Share of the stake that would follow, rounded down.
     pub ready_percent: u64,
-    /// Whether that is enough to make blocks.
+    /// Whether the ready stake is a quorum.
     pub has_quorum: bool,
 }
 
@@ -73,12 +74,12 @@ impl fmt::Display for Upgrade {
     }
 }
 
-/// From when on this node neither makes, votes for nor follows blocks.
+/// The time from which this node neither builds, votes for nor imports blocks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stop {
     /// Timestamp of the first such block.
     pub time: u64,
-    /// Why, and what to do.
+    /// The reason and the remedy.
     pub reason: String,
 }
 
@@ -88,23 +89,24 @@ impl fmt::Display for Stop {
     }
 }
 
-/// What a node knows of the rules to come.
+/// A node's view of upcoming forks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ForkOutlook {
-    /// Its own forks.
+    /// This node's fork schedule.
     pub schedule: ForkSchedule,
-    /// What may be added to them.
+    /// An announced fork that may be added to the schedule.
     pub announced: Option<Announcement>,
     /// Forks that are to come or that a validator has missed, by time.
     pub upgrades: Vec<Upgrade>,
-    /// Where it ends unless somebody acts.
+    /// When this node stops unless an operator acts.
     pub stop: Option<Stop>,
 }
 
 impl ForkOutlook {
-    /// Holds a node's schedule against those of the validators. `head` is the timestamp of its newest block;
-    /// `voters` are named in their order; `is_quorum` says whether a weight is enough to make blocks.
+    /// Compares a node's schedule with the validators' schedules. `head` is the timestamp of the
+    /// node's latest block. `voters` are listed in the given order. `is_quorum` says whether a
+    /// weight is enough to certify blocks.
     #[must_use]
     pub fn new(
         schedule: ForkSchedule,
@@ -123,13 +125,13 @@ impl ForkOutlook {
         upgrades.sort_by_key(|upgrade| upgrade.time);
         let unknown = schedule.first_unknown().map(|(fork, time)| Stop {
             time,
-            reason: format!("this program does not know {fork}; install a newer one"),
+            reason: format!("this binary does not support {fork}; install a newer one"),
         });
         let stop = unknown.into_iter().chain(set.parting(&schedule)).min_by_key(|stop| stop.time);
         Self { schedule, announced, upgrades, stop }
     }
 
-    /// Why this node takes no part in a block with this timestamp; none when it does.
+    /// Returns why this node rejects a block with this timestamp, or `None` if it does not.
     #[must_use]
     pub fn refusal(&self, timestamp: u64) -> Option<String> {
         if let Some(stop) = self.stop.as_ref().filter(|stop| stop.time <= timestamp) {
@@ -137,13 +139,13 @@ impl ForkOutlook {
         }
         let announced = self.announced.as_ref().filter(|it| it.earliest <= timestamp)?;
         Some(format!(
-            "{} may have begun at {}; this node waits for a newer final block of the settlement chain",
+            "{} may have begun at {}; this node waits for a newer final L1 block",
             announced.fork,
             date(announced.earliest)
         ))
     }
 
-    /// What the operator of this node has to know at the time `now`.
+    /// Returns the warning that the operator needs at time `now`, if any.
     #[must_use]
     pub fn warning(&self, now: u64) -> Option<String> {
         self.refusal(now).or_else(|| self.stop.as_ref().map(Stop::to_string))
@@ -198,8 +200,8 @@ impl Set<'_> {
         Upgrade { ready_percent: percent as u64, has_quorum: (self.is_quorum)(weight), ..upgrade }
     }
 
-    /// When so many have other rules than `own` that the rest is no quorum. Those could stop the chain
-    /// anyway, so believing them gives nobody a new power.
+    /// Finds the time at which so much stake diverges from `own` that the rest is not a quorum.
+    /// That stake could stall the chain anyway, so believing its claim gives nobody new power.
     fn parting(&self, own: &ForkSchedule) -> Option<Stop> {
         let mut partings: Vec<_> = self
             .voters
@@ -217,7 +219,7 @@ impl Set<'_> {
             format!("only {upgrade}. Upgrade those, or move {fork}Time in all genesis files")
         } else {
             format!(
-                "{upgrade}. This node is not: it needs a program that knows {fork}, and \
+                "{upgrade}. This node is not ready: it needs a binary that supports {fork}, and \
                  \"{fork}Time\": {time} in its genesis file"
             )
         };
@@ -239,7 +241,7 @@ mod tests {
         old().with("osaka", AT)
     }
 
-    /// Of a node among four equal validators.
+    /// The outlook of a node among four equal validators.
     fn outlook(own: ForkSchedule, head: u64, all: [Option<ForkSchedule>; 4]) -> ForkOutlook {
         let voter = |(number, schedule)| Voter {
             name: format!("node-{number}"),
@@ -290,7 +292,7 @@ mod tests {
     fn rules_that_are_not_known_get_no_vote() {
         let unknown = outlook(old().with("amsterdam", AT), 1, [None, None, None, None]);
         assert_eq!(unknown.refusal(AT - 1), None);
-        assert!(unknown.refusal(AT).unwrap().contains("does not know amsterdam"));
+        assert!(unknown.refusal(AT).unwrap().contains("does not support amsterdam"));
         let announced = Announcement { fork: "osaka".into(), earliest: AT };
         let open = ForkOutlook::new(old(), Some(announced), 1, &[], |_| false);
         assert_eq!(open.warning(AT - 1), None);

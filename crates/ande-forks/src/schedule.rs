@@ -1,4 +1,4 @@
-//! When each fork begins.
+//! The activation time of each fork.
 
 use std::{
     collections::BTreeMap,
@@ -9,21 +9,22 @@ use serde::{Deserialize, Serialize};
 
 use crate::Fork;
 
-/// Most forks of a schedule that is read.
+/// Maximum number of forks in a decoded schedule.
 const MAX_FORKS: usize = 64;
-/// Longest name of a fork, in bytes.
+/// Maximum length of a fork name in bytes.
 const MAX_NAME_BYTES: usize = 32;
-/// The first time that has no date of four digits.
+/// The first time whose year has more than four digits.
 const YEAR_10_000: u64 = 253_402_300_800;
 
-/// The time of each fork after Cancun: it holds for blocks with this timestamp or a later one. Forks go by
-/// their names, because a genesis, the contract or another node may have one that this program does not know.
+/// The activation time of each fork after Cancun. A fork applies to blocks with that timestamp or a
+/// later one. Forks are keyed by name, because a genesis, the contract or another node may have a
+/// fork that this binary does not know.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "BTreeMap<String, u64>")]
 pub struct ForkSchedule(BTreeMap<String, u64>);
 
 impl ForkSchedule {
-    /// With a fork from `time` on. Forks before it that have not begun by then begin with it.
+    /// Activates a fork at `time`, together with earlier forks that are not active by then.
     #[must_use]
     pub fn with(mut self, name: &str, time: u64) -> Self {
         let fork = name.parse().unwrap_or(Fork::Cancun);
@@ -46,20 +47,20 @@ impl ForkSchedule {
         self.0.iter().map(|(name, time)| (name.as_str(), *time))
     }
 
-    /// The rules of a block with this timestamp, as far as this program knows them.
+    /// The rules of a block with this timestamp, as far as this binary knows them.
     #[must_use]
     pub fn at(&self, timestamp: u64) -> Fork {
         let has_begun = |fork: &Fork| self.time_of(fork.name()).is_some_and(|at| at <= timestamp);
         Fork::TIMED.into_iter().rfind(has_begun).unwrap_or(Fork::Cancun)
     }
 
-    /// The first fork that this program cannot execute.
+    /// The first fork that this binary cannot execute.
     #[must_use]
     pub fn first_unknown(&self) -> Option<(&str, u64)> {
         self.iter().filter(|(name, _)| !is_known(name)).min_by_key(|(_, time)| *time)
     }
 
-    /// What this program would follow of it.
+    /// The part of the schedule that this binary can follow.
     #[must_use]
     pub fn known(&self) -> Self {
         let mut known = self.clone();
@@ -74,13 +75,13 @@ impl ForkSchedule {
         self.iter().chain(other.iter()).filter(differs).min_by_key(|(name, time)| (*time, *name))
     }
 
-    /// Whether a node with this schedule can take a further fork at `time` or later.
+    /// Checks that a further fork can be added at `time` or later.
     ///
     /// # Errors
-    /// Why not.
+    /// The reason why the fork cannot be added.
     pub fn check_addition(&self, name: &str, time: u64) -> Result<(), String> {
         if !is_known(name) {
-            return Err(format!("this program does not know {name}: install a newer one"));
+            return Err(format!("this binary does not support {name}: install a newer one"));
         }
         match self.iter().find(|(other, begins)| *other == name || *begins > time) {
             Some((other, begins)) => Err(format!("this node has {other} at {}", date(begins))),
@@ -99,7 +100,9 @@ impl TryFrom<BTreeMap<String, u64>> for ForkSchedule {
                 && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit())
         };
         if forks.len() > MAX_FORKS || !forks.keys().all(is_plain) {
-            return Err("too many forks, or a name that is not small letters and digits");
+            return Err(
+                "too many forks, or a name with characters other than lowercase letters and digits",
+            );
         }
         Ok(Self(forks))
     }
@@ -109,7 +112,7 @@ fn is_known(name: &str) -> bool {
     Fork::TIMED.iter().any(|fork| fork.name() == name)
 }
 
-/// A time as a genesis file has it, and for people.
+/// Formats a time as a Unix timestamp and as a date.
 #[must_use]
 pub fn date(time: u64) -> String {
     if time == 0 || time >= YEAR_10_000 {

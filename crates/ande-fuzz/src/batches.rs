@@ -6,7 +6,7 @@ use alloy::{
     primitives::{Address, B256, Bytes},
     sol_types::SolCall as _,
 };
-use ande_batch::{
+use ande_batch_codec::{
     BATCH_FORMAT_VERSION, BLOB_BYTES, BatchContent, BatchLimits, BatchTip, Blob, Built, CODEC_ZSTD,
     Claim, compact::OutlinedBatch, from_blobs, to_blobs,
 };
@@ -32,7 +32,8 @@ const CERTIFICATE_BYTES: usize = 3 + 65;
 /// The sample chain as a batch of format 2.
 pub(crate) static BATCH: LazyLock<Built> = LazyLock::new(|| {
     let limits = BatchLimits::default();
-    ande_batch::build(&previous(), &SAMPLE.commits, &SAMPLE.set, Address::ZERO, &limits).unwrap()
+    ande_batch_codec::build(&previous(), &SAMPLE.commits, &SAMPLE.set, Address::ZERO, &limits)
+        .unwrap()
 });
 
 fn previous() -> BatchTip {
@@ -42,7 +43,7 @@ fn previous() -> BatchTip {
 fn data_v1() -> Bytes {
     let blocks = SAMPLE.commits.iter().map(|commit| commit.block.clone()).collect();
     let certificate = SAMPLE.commits[1].certificate.clone();
-    ande_batch::encode(&BatchContent { blocks, certificate }).unwrap()
+    ande_batch_codec::encode(&BatchContent { blocks, certificate }).unwrap()
 }
 
 /// The input is batch data of either format, as it is posted.
@@ -51,7 +52,9 @@ pub(crate) fn run_data(data: &[u8]) -> bool {
     let claim = Claim { header: &BATCH.header, da: &da, skips: &BATCH.skips, data };
     match OutlinedBatch::read(&claim, &previous(), &SAMPLE.set, &SAMPLE.domain) {
         Ok(Some(_)) => true,
-        Ok(None) => ande_batch::verify(&claim, &previous(), &SAMPLE.set, &SAMPLE.domain).is_ok(),
+        Ok(None) => {
+            ande_batch_codec::verify(&claim, &previous(), &SAMPLE.set, &SAMPLE.domain).is_ok()
+        }
         Err(_) => false,
     }
 }
@@ -63,8 +66,8 @@ pub(crate) fn seeds_data() -> Vec<Vec<u8>> {
 /// The input is the uncompressed body of a batch of format 1.
 pub(crate) fn run_v1(body: &[u8]) -> bool {
     let data = [&[BATCH_FORMAT_VERSION, CODEC_ZSTD], &compress(body)[..]].concat();
-    let Ok(content) = ande_batch::decode(&data) else { return false };
-    assert_eq!(decompress(&ande_batch::encode(&content).unwrap()[2..]), body);
+    let Ok(content) = ande_batch_codec::decode(&data) else { return false };
+    assert_eq!(decompress(&ande_batch_codec::encode(&content).unwrap()[2..]), body);
     run_data(&data);
     true
 }

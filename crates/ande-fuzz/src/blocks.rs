@@ -1,7 +1,7 @@
 //! Blocks, certificates and the other values with a canonical encoding.
 
 use alloy::primitives::{Address, B256};
-use ande_consensus::{CheckpointEvidence, Evidence};
+use ande_consensus_api::{CheckpointEvidence, Evidence};
 use ande_execution::Payload;
 use ande_primitives::{
     BatchHeader, Block, Canonical, Certificate, Commit, EpochSet, ForcedTransaction, Header,
@@ -23,7 +23,7 @@ pub(crate) fn run(input: &[u8]) -> bool {
     let check_block = |block: &Block| {
         let payload = Payload::of_block(block);
         let _ = (block.check(), payload.checked_header(), payload.forced_outcomes());
-        let _ = (ande_batch::check_transactions(block), ande_batch::Outline::of(block));
+        let _ = (ande_batch_codec::check_transactions(block), ande_batch_codec::Outline::of(block));
     };
     let accepted = [
         canonical::<Header>(input).map(|header| _ = header.hash()),

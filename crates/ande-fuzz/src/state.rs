@@ -7,7 +7,7 @@ use ande_execution::{
     fuzzing::reencode_receipts,
     state::{StateChunk, StateWant},
 };
-use ande_node::fuzzing::{chain_snapshot, read_snapshot, state_snapshot};
+use ande_sync::fuzzing::{chain_snapshot, read_snapshot, state_snapshot};
 
 use crate::{
     compress, decompress, join,

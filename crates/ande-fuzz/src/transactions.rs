@@ -12,11 +12,11 @@ use alloy::{
 };
 use ande_ecdsa::{Hint, recover_with_hints};
 use ande_peer::TransactionList;
-use ande_pool::{PoolError, SigningChain, UnrecoveredTransaction};
 use ande_primitives::Canonical as _;
 use ande_rpc::fuzzing::fast_path_transaction;
 use ande_sequencer::fuzzing::{check_gossip, gossip_entry};
 use ande_telemetry::Metrics;
+use ande_txpool::{PoolError, SigningChain, UnrecoveredTransaction};
 use jsonrpsee::types::Request;
 use serde_json::{Value, json};
 

@@ -23,9 +23,9 @@ pub struct Backend {
 /// Where an endpoint comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trust {
-    /// The operator wrote it: may be any address.
+    /// The operator configured the endpoint, so it may be any address.
     Operator,
-    /// A stranger registered it: not an address of the operator's own machines.
+    /// A third party registered the endpoint, so it must not be a private address.
     Stranger,
 }
 
@@ -39,7 +39,7 @@ pub enum EndpointError {
     #[error("it has a path, a query or a user, which a load balancer cannot add to a request")]
     Extra,
     /// Not a host name of letters, digits, hyphens, underscores and dots.
-    #[error("its host is no host name")]
+    #[error("its host is not a valid host name")]
     Host,
     /// TLS without a name to verify.
     #[error("it is https with an IP address, for which no certificate can be verified")]

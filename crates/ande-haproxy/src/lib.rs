@@ -1,7 +1,20 @@
-//! The configuration of HAProxy in front of N nodes, made of `haproxy/haproxy.cfg.template`.
+//! Renders the configuration of an HAProxy load balancer in front of a chain's nodes.
 //!
-//! Endpoints of validators were chosen by strangers: [`Backend::of`] takes only what is a host and a
-//! port, and [`LoadBalancer::render`] only what is one word of a configuration.
+//! Describe each node as a [`Backend`], collect the nodes, listeners and rate limits in a
+//! [`LoadBalancer`], and call [`LoadBalancer::render`]. The routing, retry and rate limit rules are
+//! in `haproxy/haproxy.cfg.template`. [`testnet()`] describes the load balancer of the Docker
+//! testnet.
+//!
+//! # Untrusted input
+//!
+//! Validators register their own endpoints, so an endpoint is untrusted input.
+//!
+//! [`Backend::of`] accepts only a host and a port. For [`Trust::Stranger`] it also rejects
+//! `localhost` and IP addresses that are not public ([`is_public`]), as a defense against
+//! server-side request forgery.
+//!
+//! [`LoadBalancer::render`] accepts only values that HAProxy parses as one plain word, so that no
+//! value can inject a directive.
 
 mod backend;
 mod render;

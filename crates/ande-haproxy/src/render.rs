@@ -36,16 +36,16 @@ pub struct Tls {
     pub certs: String,
 }
 
-/// A value that cannot stand in a configuration.
+/// The values cannot be rendered into a configuration.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RenderError {
-    /// Nobody to send requests to.
-    #[error("there is no node to balance")]
+    /// The list of validator nodes is empty.
+    #[error("there is no node to balance requests across")]
     NoNodes,
-    /// Not one plain word.
-    #[error("{0:?} cannot stand in a load balancer configuration")]
+    /// A value is not a single plain word.
+    #[error("{0:?} is not a valid value in an HAProxy configuration")]
     Word(String),
-    /// Two nodes of one name.
+    /// Two nodes have the same name.
     #[error("two nodes are called {0:?}")]
     Twice(String),
 }

@@ -22,7 +22,7 @@ pub const TESTNET_OPS: u16 = 9090;
 pub const TESTNET_STATS: u16 = 8404;
 
 const HEADER: &str = "# Written by `cargo xtask gen` from haproxy/haproxy.cfg.template. Do not edit.\n\
-                      # The load balancer of docker-compose-testnet.yml; `ande haproxy render` makes yours.\n";
+                      # The load balancer of docker-compose-testnet.yml; `ande haproxy render` writes your own.\n";
 
 /// The load balancer of the testnet: the containers `node-1` to `node-4`.
 #[must_use]

@@ -1,49 +1,55 @@
-//! What the HTTP clients share: TLS, proxies, time limits, answers of bounded size.
+//! Shared setup of ANDE's outgoing HTTP clients: TLS, proxies, timeouts and response size limits.
+//!
+//! [`builder`], [`within`] and [`for_rpc`] configure a `reqwest` client for endpoints that the
+//! operator names. Such a client never sends a `Referer` header, because endpoint URLs often
+//! contain API keys. [`body`] reads a response up to a size limit, so that a faulty server cannot
+//! exhaust memory. Code that builds its own client calls [`install_tls`] first.
 
 use std::{sync::Once, time::Duration};
 
 use reqwest::{Client, ClientBuilder, Response};
 use url::{Host, Url};
 
-/// Longest wait of a command for an endpoint of Ethereum's JSON-RPC.
+/// Timeout of a command's request to an Ethereum JSON-RPC endpoint.
 pub const RPC_ANSWER: Duration = Duration::from_secs(60);
 
-/// Makes clients that speak TLS possible, with ring: the usual provider is a second library in C. Whoever makes a client
-/// calls this first; again it does nothing.
+/// Installs `ring` as the TLS provider, because the default provider would add a second C library.
+/// Call this before creating a client. Further calls do nothing.
 pub fn install_tls() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
-        // Fails only when another part of the process chose one before, which serves as well.
+        // This fails only if another provider is already installed, which works as well.
         let _ = rustls::crypto::ring::default_provider().install_default();
     });
 }
 
-/// A client for endpoints that the operator names. It goes through the proxy of the environment, unless all are on this
-/// machine. The addresses of a name share the time to `connect`.
+/// Starts a client for endpoints that the operator names. The client uses the environment's proxy
+/// unless all `urls` are loopback addresses. The addresses of one host name share the `connect`
+/// timeout.
 pub fn builder<'a>(urls: impl IntoIterator<Item = &'a Url>, connect: Duration) -> ClientBuilder {
     install_tls();
-    // After a redirect it would tell the key that is in the path.
+    // After a redirect, a `Referer` header would leak an API key in the URL path.
     let builder = Client::builder().connect_timeout(connect).referer(false);
     if urls.into_iter().all(is_loopback) { builder.no_proxy() } else { builder }
 }
 
-/// The same with a time limit for each answer.
+/// Like [`builder`], with a timeout for each whole request.
 pub fn within<'a>(urls: impl IntoIterator<Item = &'a Url>, answer: Duration) -> ClientBuilder {
     builder(urls, answer).timeout(answer)
 }
 
-/// A client for the provider of a command, which by default would wait for ever.
+/// Creates a client for a command's JSON-RPC provider, which by default has no timeout.
 ///
 /// # Errors
-/// The system gives no randomness or certificates.
+/// The system provides no randomness or no root certificates.
 pub fn for_rpc(url: &Url) -> reqwest::Result<Client> {
     builder([url], RPC_ANSWER / 2).timeout(RPC_ANSWER).build()
 }
 
-/// The body of an answer; none when it has more than `limit` bytes.
+/// Reads a response body. Returns `None` if it exceeds `limit` bytes.
 ///
 /// # Errors
-/// It breaks off, or comes too late.
+/// The connection breaks or times out.
 pub async fn body(mut response: Response, limit: usize) -> reqwest::Result<Option<Vec<u8>>> {
     let mut bytes = Vec::new();
     while let Some(part) = response.chunk().await? {

@@ -1,8 +1,9 @@
-//! The resources that each client address holds. An IPv6 /64 counts as one address, because a single host usually has all of it.
+//! The resources that each client address holds. An IPv6 /64 counts as one address, because a
+//! single host usually has all of it.
 
 use std::{
     collections::HashMap,
-    net::{IpAddr, Ipv6Addr},
+    net::IpAddr,
     sync::{Arc, Weak, atomic::AtomicUsize},
 };
 
@@ -42,8 +43,7 @@ impl Addresses {
         // A dual-stack listener reports IPv4 clients as mapped IPv6 addresses.
         let address = match address.to_canonical() {
             address if self.is_trusted(address) => return None,
-            IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-            address => address,
+            address => ande_clock::network_of(address),
         };
         let mut table = self.table.lock();
         let entry = table.entry(address).or_default();
@@ -57,8 +57,8 @@ impl Addresses {
         })
     }
 
-    /// The usage of the client that a trusted proxy names: the last address that is not a trusted proxy. The client
-    /// itself may have written the addresses before it.
+    /// The usage of the client that a trusted proxy names: the last address that is not a trusted
+    /// proxy. The client itself may have written the addresses before it.
     pub(crate) fn forwarded_usage(&self, headers: &HeaderMap) -> Option<Arc<Usage>> {
         let values = headers.get_all(FORWARDED_FOR).iter().rev();
         let entries = values.flat_map(|value| value.as_bytes().rsplit(|byte| *byte == b','));

@@ -1,5 +1,17 @@
-//! An HTTP server that bounds what its clients can hold: connections, time, and the memory of requests and of
-//! unread responses.
+//! An HTTP/1 and HTTP/2 server on hyper that limits the resources its clients can hold.
+//!
+//! [`Server`] accepts connections and passes requests to a handler, which implements [`Answer`].
+//! [`Limits`] bounds four resources:
+//!
+//! * **Connections**, in total and per client address. A peer that authenticates moves to a
+//!   reserved slot ([`Client::reserve`]), so that clients cannot lock out validators.
+//! * **Time**, for sending headers and reading responses, against slowloris attacks.
+//! * **Request memory.** Bodies and WebSocket messages share one byte budget ([`Reservation`]).
+//!   Only received bytes count, so a declared length reserves nothing.
+//! * **Response memory.** A response counts against the [`AnswerBudget`] until it is sent.
+//!
+//! An IPv6 /64 counts as one address. Behind a trusted proxy, the memory limits apply to the
+//! address in `X-Forwarded-For`. [`Shed`] lists the reasons for which the server sheds load.
 
 mod address;
 mod budget;

@@ -1,4 +1,4 @@
-//! The accept loop: bounded connections, slow headers cut off, graceful end.
+//! The accept loop, with connection limits, header timeouts and graceful shutdown.
 
 use std::{
     convert::Infallible,
@@ -35,17 +35,19 @@ use crate::{
     streams::Stream,
 };
 
-/// Pause after a failed accept, usually for want of file descriptors.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
-/// Read buffer of an HTTP/1 connection, and so the maximum size of its headers. hyper's default is 408 KiB.
+/// Delay after a failed accept, which usually means a lack of file descriptors.
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
+/// Read buffer of an HTTP/1 connection, and so the maximum size of its headers. hyper's default is
+/// 408 KiB.
 const BUFFER_BYTES: usize = 32 << 10;
-/// Unread request bytes of an HTTP/2 connection: the protocol's initial window. hyper's default is 1 MiB.
+/// Unread request bytes of an HTTP/2 connection: the protocol's initial window. hyper's default is
+/// 1 MiB.
 const WINDOW_BYTES: u32 = 65_535;
 
-/// Who answers the requests of a server.
+/// The request handler of a server.
 pub trait Answer: Send + Sync + 'static {
-    /// The request also has `client` among its extensions. A WebSocket handshake has the [`Unsent`](crate::Unsent)
-    /// and the [`Hangup`](crate::Hangup) of its connection there too.
+    /// The request also has `client` among its extensions. A WebSocket handshake has the
+    /// [`Unsent`](crate::Unsent) and the [`Hangup`](crate::Hangup) of its connection there too.
     fn answer(&self, request: Request, client: &Client) -> impl Future<Output = Response> + Send;
 }
 
@@ -59,17 +61,17 @@ impl Answer for Router {
 /// Serves HTTP/1 and HTTP/2.
 #[derive(Debug)]
 pub struct Server<A> {
-    /// Who answers.
+    /// The request handler.
     pub front: A,
     /// Limits on the resources of clients.
     pub limits: Limits,
-    /// Where unread responses count.
+    /// The memory budget for unread responses.
     pub budget: AnswerBudget,
     /// Counts open connections.
     pub open: Gauge,
     /// Counts what the server itself sheds. `front` counts the requests that it rejects.
     pub shed: CounterFamily<RejectionLabels>,
-    /// Ends it.
+    /// Stops the server.
     pub shutdown: CancellationToken,
 }
 
@@ -100,12 +102,12 @@ impl<A: Answer> Running<A> {
                     Ok(accepted) => accepted,
                     Err(error) => {
                         tracing::warn!(%error, "a connection cannot be accepted");
-                        tokio::time::sleep(ACCEPT_PAUSE).await;
+                        tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                         continue;
                     }
                 },
             };
-            // Answers are small and complete; waiting for more to send costs 40 ms.
+            // Responses are small and complete, so Nagle's algorithm would only add 40 ms.
             let _ = stream.set_nodelay(true);
             let usage = self.capacity.addresses.usage(address.ip());
             tasks.spawn(self.clone().serve(stream, Link::new(self.capacity.clone(), usage)));
@@ -120,13 +122,14 @@ impl<A: Answer> Running<A> {
         let answer = hyper::service::service_fn(move |request: hyper::Request<Incoming>| {
             used.store(true, Ordering::Relaxed);
             let client = Client::new(link.clone(), request.headers());
-            // Not in the future: hyper may read again before it polls that.
+            // This runs outside the future, because hyper may read again before it polls the
+            // future.
             let request = prepare(request.map(Body::new), &client);
             let (server, close) = (server.clone(), close.clone());
             async move { Ok::<_, Infallible>(server.respond(request, &client, &close).await) }
         });
         let limits = &self.capacity.limits;
-        // The library waits without a limit for the bytes that tell HTTP/1 from HTTP/2.
+        // hyper waits without a timeout for the bytes that distinguish HTTP/1 from HTTP/2.
         let never_used = async {
             tokio::time::sleep(IDLE_TIMEOUT.max(limits.head_timeout)).await;
             !was_used.load(Ordering::Relaxed)
@@ -159,7 +162,7 @@ impl<A: Answer> Running<A> {
                 let finishing = tokio::time::timeout(limits.grace, serving);
                 match abort.run_until_cancelled(finishing).await {
                     Some(Ok(result)) => result,
-                    _ => Err("not finished in time".into()),
+                    _ => Err("the connection did not finish in time".into()),
                 }
             }
         };
@@ -202,7 +205,8 @@ impl<A: Answer> Running<A> {
     }
 }
 
-/// Adds the extensions of a request. None for a WebSocket handshake that is followed by other bytes.
+/// Adds the extensions of a request. None for a WebSocket handshake that is followed by other
+/// bytes.
 fn prepare(mut request: Request, client: &Client) -> Option<Request> {
     let mut protocols = request.headers().get_all(header::UPGRADE).iter();
     if protocols.any(|it| it.as_bytes().eq_ignore_ascii_case(b"websocket")) {
@@ -212,7 +216,8 @@ fn prepare(mut request: Request, client: &Client) -> Option<Request> {
         request.extensions_mut().insert(client.begin_websocket()?.unsent.clone());
         request.extensions_mut().insert(client.link.hangup.clone());
     } else {
-        // hyper would hand over the connection whatever the status is, and its bytes would bypass the request budget.
+        // hyper would hand over the connection whatever the status is, and its bytes would bypass
+        // the request budget.
         request.extensions_mut().remove::<OnUpgrade>();
     }
     request.extensions_mut().insert(client.clone());

@@ -1,8 +1,15 @@
-//! Keccak-256 of many inputs.
+//! Computes Keccak-256 of many inputs at once with SIMD.
 //!
-//! A transfer is hashed many times on its way into a block: for its hash, its signature and three tries.
-//! Processors with AVX-512 do eight at once, those with AVX2 four. On others, and when [`ande_simd`] is switched off,
-//! every function here calls alloy's, one input after the other.
+//! A transaction is hashed many times on its way into a block: for its hash, its signature and
+//! three tries. This crate runs one Keccak sponge in each SIMD lane (multi-buffer hashing): eight
+//! with AVX-512 and four with AVX2. A lane that finishes takes the next input.
+//!
+//! * [`hash_all`] and [`hash_encoded`] hash the items of a list.
+//! * [`ordered_root`] computes the Merkle Patricia trie root of a list, such as a block's
+//!   transactions or receipts, by hashing one trie level at a time.
+//!
+//! The SIMD code must pass a known-answer test before its first use. On other CPUs, and when
+//! [`ande_simd`] is switched off, every function uses alloy's Keccak on one input at a time.
 
 #[cfg(target_arch = "x86_64")]
 mod lanes;

@@ -1,8 +1,16 @@
-//! Key-value databases (fjall): opening them, and keeping their memory and files within bounds.
+//! Opens and tunes the node's key-value databases: the state database and the transaction index.
+//! Both use fjall, a log-structured merge (LSM) tree. The code calls a fjall keyspace a *table*.
 //!
-//! fjall makes a new database in several steps, and one whose making was interrupted cannot be opened
-//! again. Here a database is made beside its place and moved there when it is complete, so that it is
-//! whole or not there at all, whenever the process dies.
+//! * [`open`] creates a database atomically. fjall creates one in several steps, and cannot open it
+//!   after an interruption. This crate creates the database in a sibling directory and renames it
+//!   when it is complete, so a crash leaves either a whole database or none.
+//! * [`Sizes`] bounds the block cache, the memtables and the journal (fjall's WAL).
+//! * [`Reads`] selects the leveled compaction settings and the Bloom filters of a keyspace by its
+//!   read pattern. A compaction filter drops replaced values even while old snapshots are open.
+//! * [`rotate_full`] seals full memtables and applies backpressure when flushing falls behind. It
+//!   must be called after each write batch. It also lowers the priority of the compaction thread,
+//!   and jitters the flush size so that validators do not all compact at the same block.
+//! * [`free`] deletes the SST files of a pruned key range, which compaction would never reach.
 
 mod replaced;
 mod tuning;
@@ -19,28 +27,29 @@ use std::{
     time::Duration,
 };
 
-use ande_cores::Priority;
+use ande_parallel::Priority;
 use fjall::{AbstractTree as _, Database, Keyspace, PersistMode};
 use replaced::DropReplaced;
 pub use tuning::Reads;
 
-/// Appended to the name of the directory in which a database is made.
+/// The extension of the directory in which a database is being created.
 const UNFINISHED: &str = "unfinished";
 
-/// With one more the library would wait inside a batch, also for a worker that has failed.
-const MAX_SEALED: usize = 3;
-const LOOK: Duration = Duration::from_millis(10);
-/// The library's name for the thread that sorts and merges.
-const WORKER: &str = "fjall:worker";
+/// Maximum number of memtables that wait for a flush. With one more, fjall would block inside a
+/// write batch, even if its worker has failed.
+const MAX_SEALED_MEMTABLES: usize = 3;
+const FLUSH_POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// fjall's name for the thread that flushes and compacts.
+const WORKER_THREAD: &str = "fjall:worker";
 
 /// Memory and disk that a database may use, in bytes.
 #[derive(Clone, Copy, Debug)]
 pub struct Sizes {
-    /// Memory for blocks of the tables that were read lately.
+    /// The size of the block cache.
     pub cache: u64,
-    /// Most entries held in memory per table before they are sorted to disk; read again at the start.
+    /// Maximum memtable size of each keyspace. Unflushed entries are replayed at startup.
     pub memtable: u64,
-    /// What is replayed at most at the start.
+    /// Maximum size of fjall's journal (its WAL), which bounds the replay at startup.
     pub journal: u64,
 }
 
@@ -51,13 +60,13 @@ pub enum OpenError {
     #[error("{0} is in use by another process")]
     InUse(PathBuf),
     /// The directory holds something else.
-    #[error("{0} holds files that are no database: use another directory, or an empty one")]
+    #[error("{0} holds files that are not a database: use another directory, or an empty one")]
     Occupied(PathBuf),
-    /// The library gave up on a journal that it cannot have written.
-    #[error("the journal has impossible contents")]
+    /// fjall panicked while it replayed a corrupt journal.
+    #[error("the database journal is corrupt")]
     Journal,
-    /// A table that the database was made with is gone.
-    #[error("the files of table {0} are missing")]
+    /// A keyspace that the database was created with is missing.
+    #[error("the files of keyspace {0} are missing")]
     Lost(String),
     /// The files cannot be read or written, or are damaged.
     #[error(transparent)]
@@ -70,9 +79,10 @@ impl From<io::Error> for OpenError {
     }
 }
 
-/// Opens the database in `dir` with its tables in the order of `tables`, and makes it when the
-/// directory does not exist or is empty. Blocks while another process makes one beside it. Of the tables only `added` may
-/// be missing in a database that exists: earlier releases made it without them.
+/// Opens the database in `dir` and returns its keyspaces in the order of `tables`. Creates the
+/// database if the directory is absent or empty, and blocks while another process creates one in
+/// the same parent directory. An existing database may lack only the keyspaces in `added`, which
+/// older versions did not create.
 ///
 /// # Errors
 /// See [`OpenError`].
@@ -83,18 +93,18 @@ pub fn open(
     added: &[&str],
 ) -> Result<(Database, Vec<Keyspace>), OpenError> {
     if is_absent(dir)? {
-        make(dir, sizes, tables)?;
+        create(dir, sizes, tables)?;
     }
     open_in_place(dir, sizes, tables, added)
 }
 
-fn make(dir: &Path, sizes: Sizes, tables: &[(&str, Reads)]) -> Result<(), OpenError> {
+fn create(dir: &Path, sizes: Sizes, tables: &[(&str, Reads)]) -> Result<(), OpenError> {
     let parent = match dir.parent() {
         Some(parent) if parent != Path::new("") => parent,
         _ => Path::new("."),
     };
     fs::create_dir_all(parent)?;
-    // One maker at a time; the lock ends with the process.
+    // Only one process creates a database at a time. The lock ends with the process.
     let parent = File::open(parent)?;
     parent.lock()?;
     if !is_absent(dir)? {
@@ -129,13 +139,13 @@ fn open_in_place(
             .with_compaction_filter_factories(Arc::new(|_| Some(Arc::new(DropReplaced))))
             .open()
     };
-    // The library asserts some lengths that it reads from damaged journals.
+    // fjall panics on some lengths that it reads from a corrupt journal.
     let database = match panic::catch_unwind(open) {
         Ok(Err(fjall::Error::Locked)) => return Err(OpenError::InUse(dir.to_owned())),
         Ok(opened) => opened?,
         Err(_) => return Err(OpenError::Journal),
     };
-    // The library would make it again, empty.
+    // fjall would silently recreate a lost keyspace as an empty one.
     let found = database.list_keyspace_names();
     let is_lost = |name: &str| !may_lack.contains(&name) && !found.iter().any(|it| **it == *name);
     if let Some((name, _)) = tables.iter().find(|(name, _)| is_lost(name)) {
@@ -148,11 +158,12 @@ fn open_in_place(
     Ok((database, tables))
 }
 
-/// Hands the memory of full tables over to be sorted to disk, and waits while too much of it is not. To be called after each
-/// batch.
+/// Seals full memtables for flushing, and blocks while too many wait for a flush. Call it after
+/// each write batch.
 ///
-/// The library leaves that to its worker, and asks again with every batch. While the worker merges files, the requests can
-/// fill its queue, into which it then writes itself and waits for ever.
+/// fjall leaves rotation to its worker, and repeats the request with every batch. During a
+/// compaction those requests can fill the worker's queue. The worker then writes to its own full
+/// queue and deadlocks.
 ///
 /// # Errors
 /// The files cannot be written.
@@ -161,13 +172,16 @@ pub fn rotate_full(database: &Database, tables: &[Keyspace], sizes: Sizes) -> fj
         table.tree.active_memtable().size() > full_size(table.path(), sizes.memtable)
     };
     for table in tables.iter().filter(is_full) {
-        // Not at the start, when the thread may still lack its name.
-        Priority::Background.give_to(WORKER);
-        // No table may get ahead of the journal, and the worker may have made its own sync just before.
+        // Lower the priority here, because right after opening the thread may not have its name
+        // yet.
+        Priority::Background.give_to(WORKER_THREAD);
+        // Sync the journal first, so that no flushed file gets ahead of it. The worker's own sync
+        // may have come too early.
         database.persist(PersistMode::SyncData)?;
-        while table.tree.sealed_memtable_count() >= MAX_SEALED {
-            thread::sleep(LOOK);
-            // Fails when the worker has.
+        while table.tree.sealed_memtable_count() >= MAX_SEALED_MEMTABLES {
+            thread::sleep(FLUSH_POLL_INTERVAL);
+            // A failed worker poisons the database, and `persist` then returns that error. Without
+            // this call the loop would wait indefinitely for a flush that never comes.
             database.persist(PersistMode::Buffer)?;
         }
         table.rotate_memtable()?;
@@ -175,17 +189,20 @@ pub fn rotate_full(database: &Database, tables: &[Keyspace], sizes: Sizes) -> fj
     Ok(())
 }
 
-/// Up to a quarter less than `most`, by chance for each process and table. Validators write the same entries: with one size
-/// all would merge their files after the same block, and no quorum would be quick meanwhile.
+/// Returns the size at which a memtable is rotated: up to a quarter below `most`, chosen at random
+/// for each process and keyspace. All validators write the same entries. Without this jitter they
+/// would all compact after the same block, and every quorum would be slow.
 fn full_size(table: &Path, most: u64) -> u64 {
-    static CHANCE: LazyLock<RandomState> = LazyLock::new(RandomState::new);
-    most - CHANCE.hash_one(table) % (most / 4 + 1)
+    static JITTER: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+    most - JITTER.hash_one(table) % (most / 4 + 1)
 }
 
-/// Deletes the files of a table that hold nothing but these numbers as keys, whose removal must be durable. Some of them may
-/// be there again afterwards.
+/// Deletes the SST files whose keys all lie in `numbers`, encoded big-endian. The removal of these
+/// keys must already be durable. Some of the keys may reappear, because their tombstones can be
+/// deleted too.
 ///
-/// Where keys only rise and the lowest are removed, the library's merges never get to the old files.
+/// When keys only increase and the lowest are removed, fjall's compaction never reaches the old
+/// files.
 ///
 /// # Errors
 /// The files cannot be written.
@@ -228,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_made_opens_again() {
+    fn a_created_database_reopens() {
         let parent = tempfile::tempdir().unwrap();
         let dir = parent.path().join("some/where.1/db");
         write(&dir);
@@ -241,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_table_does_not_wait_for_the_worker() {
+    fn a_full_memtable_is_rotated_without_the_worker() {
         let dir = tempfile::tempdir().unwrap();
         let (database, tables) = open(dir.path(), SIZES, &TABLES, &[]).unwrap();
         tables[0].insert("key", "value").unwrap();
@@ -253,13 +270,13 @@ mod tests {
 
     #[test]
     #[cfg(target_os = "linux")]
-    fn the_worker_gives_way() {
+    fn the_compaction_worker_runs_at_background_priority() {
         use rustix::process::{Pid, getpriority_process, nice};
 
         let dir = tempfile::tempdir().unwrap();
         let (database, tables) = open(dir.path(), SIZES, &TABLES, &[]).unwrap();
         tables[0].insert("key", "value").unwrap();
-        // Now it runs.
+        // After a flush the worker thread is certainly running.
         tables[0].rotate_memtable_and_wait().unwrap();
         tables[0].insert("key", "value").unwrap();
         rotate_full(&database, &tables, Sizes { memtable: 1, ..SIZES }).unwrap();
@@ -272,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn tables_with_the_same_entries_are_not_full_at_the_same_time() {
+    fn keyspaces_with_equal_entries_flush_at_different_sizes() {
         let sizes = Sizes { memtable: 100_000, ..SIZES };
         let held = |_| {
             let dir = tempfile::tempdir().unwrap();
@@ -291,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn an_interrupted_making_starts_again() {
+    fn an_interrupted_creation_starts_again() {
         let whole = tempfile::tempdir().unwrap();
         write(whole.path());
         let files = ["0.jnl", "lock", "version", "keyspaces"];
@@ -312,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn makers_at_the_same_time_make_one() {
+    fn concurrent_opens_create_one_database() {
         let parent = tempfile::tempdir().unwrap();
         let dir = parent.path().join("db");
         let opened: Vec<_> = std::thread::scope(|scope| {

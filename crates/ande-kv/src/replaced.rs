@@ -1,13 +1,15 @@
-//! Merges leave out the values that a newer one has replaced.
+//! A compaction filter that drops the values that a newer write has replaced.
 //!
-//! The library would copy all that were written since its oldest snapshot, and the state holds one for each provable block.
-//! But a snapshot reads the files of its own time, which stay until it is dropped, and never those of a later merge.
+//! By default fjall's compaction copies every version written since the oldest open snapshot, and
+//! the state database holds a snapshot for each provable block. Those copies are unnecessary: a
+//! snapshot reads the SST files of its own time, which stay until it is dropped, and never the
+//! output of a later compaction.
 
 use fjall::compaction::filter::{
     CompactionFilter, CompactionFilterResult, Context, Factory, ItemAccessor, Verdict,
 };
 
-/// Makes the filter of each merge.
+/// Creates the filter for each compaction.
 pub(crate) struct DropReplaced;
 
 impl Factory for DropReplaced {
@@ -20,7 +22,8 @@ impl Factory for DropReplaced {
     }
 }
 
-/// A merge gets the values of a key one after the other, the newest first. No key is empty.
+/// Remembers the previous key. Compaction visits the versions of a key consecutively, newest first.
+/// No key is empty.
 #[derive(Default)]
 struct LastKey(Vec<u8>);
 
@@ -28,7 +31,7 @@ impl CompactionFilter for LastKey {
     fn filter_item(&mut self, item: ItemAccessor<'_>, _: &Context) -> CompactionFilterResult {
         let key: &[u8] = item.key();
         if self.0 == key {
-            // Without a mark of removal: what hid this value hides the older ones too.
+            // Write no tombstone: the newer version that hides this value hides the older ones too.
             return Ok(Verdict::Destroy);
         }
         key.clone_into(&mut self.0);
@@ -73,7 +76,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(12))]
 
-        /// The worker merges too, beside the writes.
+        /// fjall's worker also compacts in the background, concurrently with the writes.
         #[test]
         fn every_snapshot_keeps_its_values(
             steps in prop::collection::vec((0..KEYS, any::<Option<u8>>(), 0..40_u8), 150),

@@ -1,7 +1,8 @@
-//! How the files of a table are merged, by how it is read.
+//! Chooses the compaction settings and Bloom filters of a keyspace by its read pattern.
 //!
-//! Keys that are hashes fall everywhere, so each merge of new files writes the whole first level again. In a large table that
-//! costs many times what the entry did.
+//! Hashed keys are spread over the whole key range, so each compaction of new SST files rewrites
+//! the whole first level. In a large keyspace this write amplification costs many times the
+//! original write.
 
 use std::sync::Arc;
 
@@ -11,31 +12,35 @@ use fjall::{
     config::{FilterPolicy, PartitioningPolicy},
 };
 
-/// What is asked of a table.
+/// The read pattern of a keyspace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reads {
-    /// Keys and ranges, for every block. Merges leave few files to look into.
+    /// Point and range reads for every block. Compaction keeps the number of SST files low.
     Many,
-    /// Only ranges, for every block. As for many, but without filters, which no range asks.
+    /// Only range reads, for every block. Like `Many`, but without Bloom filters, which range reads
+    /// do not use.
     Ranges,
-    /// Only single keys, for which filters rule most files out. There are more files and fewer merges.
+    /// Only point reads, for which Bloom filters rule out most SST files. Allows more files and
+    /// fewer compactions.
     Keys,
-    /// Only ranges, and seldom. As for keys, but without filters.
+    /// Only occasional range reads. Like `Keys`, but without Bloom filters.
     FewRanges,
 }
 
-/// The options of a new table with so many bytes in memory. It keeps them for good.
+/// Returns the options of a new keyspace with a memtable of `memtable` bytes. A keyspace keeps its
+/// options permanently.
 pub(crate) fn options(reads: Reads, memtable: u64) -> KeyspaceCreateOptions {
     let merges = match reads {
         Reads::Many | Reads::Ranges => Leveled::default().with_table_target_size(8 * memtable),
-        // The library merges once for each new file, and halts the writer when 30 wait. With smaller files than these its
-        // merges would fall behind in a table of many levels.
+        // fjall runs one compaction for each flushed file, and stalls the writer when 30 files
+        // wait. With smaller files, compaction would fall behind in a keyspace with many levels.
         Reads::Keys | Reads::FewRanges => Leveled::default()
             .with_table_target_size(4 * memtable)
             .with_l0_threshold(8)
             .with_level_ratio_policy(vec![5.0]),
     };
-    // Whole filters and indexes of a file are too large for the cache, and would be read for each key.
+    // Partition filters and indexes. Whole ones are too large for the block cache and would be read
+    // again for each key.
     let options = KeyspaceCreateOptions::default()
         .max_memtable_size(memtable)
         .compaction_strategy(Arc::new(merges))

@@ -1,10 +1,24 @@
-//! Polynomial commitments of blobs.
+//! KZG commitments and proofs for the blobs that carry batches to L1.
 //!
-//! Checking, committing and proving cells each make their tables of Ethereum's public setup with the first use, which takes up
-//! to seconds. Everything here computes for a long time: call it where blocking is allowed.
+//! * [`commit`] computes the commitment of a [`Blob`].
+//! * [`commit_and_prove`] also computes the EIP-4844 blob proof and, on request, the EIP-7594
+//!   (PeerDAS) cell proofs.
+//! * [`verify`] checks the proofs of several blobs by batch verification.
 //!
-//! The prover is ANDE's own. rust-eth-kzg is the reference: it verifies every proof before the caller gets it. After a
-//! mismatch, or when [`ande_simd`] is switched off, the reference also does the proving.
+//! The prover is ANDE's own. It computes fixed-base multi-scalar multiplications by Pippenger's
+//! bucket method, with batched affine additions in SIMD lanes. All cell proofs of a blob are
+//! computed together with FFTs, as in FK20 (Feist and Khovratovich).
+//!
+//! Verifying, committing and proving cells each precompute lookup tables from Ethereum's trusted
+//! setup on first use, which can take seconds. [`make_tables`] and [`make_tables_to_verify`] do
+//! that ahead of time. Proving and verifying are CPU-heavy, so call them from a thread that may
+//! block.
+//!
+//! # Invariants
+//!
+//! rust-eth-kzg is the reference implementation, and verifies every proof before the caller gets
+//! it. After a mismatch, or when [`ande_simd`] is switched off, the reference also does the
+//! proving.
 
 mod buckets;
 mod cells;
@@ -49,25 +63,25 @@ pub struct Proved {
     pub cells: Vec<Point>,
 }
 
-/// Why blobs have no commitment, or another than claimed.
+/// The reason why proving or verifying blobs failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KzgError {
-    /// Who asked for the proofs has given them up.
-    #[error("the proofs are no longer wanted")]
+    /// The caller cancelled the computation.
+    #[error("the proof computation was cancelled")]
     Unwanted,
-    /// Not a blob or not a point.
+    /// A blob, commitment or proof is malformed.
     #[error("malformed blob, commitment or proof: {0}")]
     Malformed(String),
-    /// Another number of commitments or proofs than blobs.
+    /// The number of commitments or proofs differs from the number of blobs.
     #[error("{got} commitments and proofs for {blobs} blobs")]
     Count {
-        /// Given.
+        /// The number of commitments or proofs.
         got: usize,
-        /// Blobs.
+        /// The number of blobs.
         blobs: usize,
     },
     /// The proof does not hold.
-    #[error("the commitments are not those of the blobs")]
+    #[error("the commitments do not match the blobs")]
     WrongProof,
 }
 
@@ -86,7 +100,7 @@ pub fn backend() -> Backend {
     if ande_simd::is_enabled() { pairs::backend(Arch::new()) } else { Backend::Scalar }
 }
 
-/// Makes the tables of [`commit_and_prove`] now, unless they are there.
+/// Precomputes the lookup tables of [`commit_and_prove`], unless they exist.
 pub fn make_tables(with_cells: bool) {
     if SELF_TEST.allows_simd() {
         prover::make_tables(with_cells);
@@ -99,7 +113,7 @@ pub fn make_tables(with_cells: bool) {
 /// Commitment of a blob. It has no proof to verify, so only the known-answer test covers it.
 ///
 /// # Errors
-/// [`KzgError::Malformed`] when an element of the blob is none.
+/// [`KzgError::Malformed`] if the blob has a non-canonical field element.
 pub fn commit(blob: &Blob) -> Result<Point, KzgError> {
     if SELF_TEST.allows_simd() {
         prover::commit(Arch::new(), blob)
@@ -108,11 +122,11 @@ pub fn commit(blob: &Blob) -> Result<Point, KzgError> {
     }
 }
 
-/// Commitment of a blob and its proof, and if asked for those of its cells. The reference library has verified or made
-/// all of them.
+/// Computes the commitment and the proof of a blob, and its cell proofs if `with_cells` is set. The
+/// reference library has verified or computed all of them.
 ///
 /// # Errors
-/// As [`commit`].
+/// Fails like [`commit`].
 pub fn commit_and_prove(blob: &Blob, with_cells: bool) -> Result<Proved, KzgError> {
     if SELF_TEST.allows_simd() {
         let proved = prover::commit_and_prove(Arch::new(), blob, with_cells)?;
@@ -133,7 +147,7 @@ fn known_blob() -> Blob {
     blob
 }
 
-/// Makes the tables of [`verify`] now, unless they are there.
+/// Precomputes the lookup tables of [`verify`], unless they exist.
 pub fn make_tables_to_verify() {
     LazyLock::force(&BLOBS);
 }
@@ -141,7 +155,7 @@ pub fn make_tables_to_verify() {
 /// Checks the proofs of several blobs at once.
 ///
 /// # Errors
-/// When a commitment is not that of its blob.
+/// A commitment does not match its blob, or the input is malformed.
 pub fn verify(blobs: &[Blob], commitments: &[Point], proofs: &[Point]) -> Result<(), KzgError> {
     if commitments.len() != blobs.len() || proofs.len() != blobs.len() {
         let got = commitments.len().max(proofs.len());

@@ -1,4 +1,4 @@
-//! Where the settlement chain is and what counts as final there.
+//! L1 endpoints, contract addresses and the finality rule.
 
 use std::time::Duration;
 
@@ -10,16 +10,16 @@ use url::Url;
 
 use crate::{FeePolicy, L1Block, L1Client, L1Error};
 
-/// What counts as final on the settlement chain.
+/// Which L1 block counts as final.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Finality {
-    /// The chain's own `finalized` block.
+    /// Uses L1's `finalized` block.
     Finalized,
-    /// The chain's own `safe` block.
+    /// Uses L1's `safe` block.
     Safe,
-    /// So many blocks behind the latest one; 0 means the latest itself. For development chains and
-    /// chains without finality.
+    /// Uses the block that is this many blocks behind the latest one, or the latest block with 0.
+    /// This is for development chains and chains without finality.
     Depth(u64),
 }
 
@@ -48,11 +48,11 @@ impl Finality {
     }
 }
 
-/// The settlement chain of a deployment.
+/// The L1 settings of a deployment.
 #[derive(Clone, Debug)]
 pub struct L1Config {
-    /// HTTP endpoints of the settlement chain. What the view says is what a majority of them says;
-    /// for anything else the first that works is used.
+    /// HTTP endpoints of L1. The [view](crate::L1View) needs a majority of them to agree. Other
+    /// requests use the first endpoint that works.
     pub rpc_urls: Vec<Url>,
     /// Expected chain id; every endpoint is checked before it is used.
     pub chain_id: u64,
@@ -60,15 +60,15 @@ pub struct L1Config {
     pub consensus: Address,
     /// The `AndeSequencerCoordinator` contract.
     pub coordinator: Address,
-    /// What counts as final.
+    /// Which L1 block counts as final.
     pub finality: Finality,
-    /// Shortest pause between two looks at the chain.
+    /// Minimum interval between two polls of L1.
     pub poll_interval: Duration,
-    /// Pause between two looks while nobody waits for anything there.
+    /// Interval between polls while the node is not waiting for anything on L1.
     pub idle_interval: Duration,
-    /// Longest wait for one answer.
+    /// Timeout of one request.
     pub timeout: Duration,
-    /// What this node's transactions pay there.
+    /// Fee limits of this node's L1 transactions.
     pub fees: FeePolicy,
 }
 

@@ -1,4 +1,4 @@
-//! Whether the configured contracts are the deployment this node belongs to.
+//! Checks that the configured contracts are the deployment that this node belongs to.
 
 use std::time::Duration;
 
@@ -18,19 +18,20 @@ use crate::{Coordinators, DeploymentError, L1Client, L1Config, L1Error};
 /// Releases of the contracts that this software works with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum ContractRelease {
-    /// Jail takes a validator out of the sets, and repeated downtime costs stake.
+    /// Jail removes a validator from the validator sets, and repeated downtime costs stake.
     #[serde(rename = "0.1")]
     V0_1,
-    /// Jail takes only the turns to propose, and after a halt validators say that they are there.
+    /// Jail removes only the turns to propose, and after a halt validators confirm their presence.
     #[serde(rename = "0.2")]
     V0_2,
-    /// An operator's own validators may decide by a majority, and each set has a schedule of its own.
+    /// An operator's own validators may decide by a majority, and each set has a schedule of its
+    /// own.
     #[serde(rename = "0.3")]
     V0_3,
 }
 
 impl ContractRelease {
-    /// The release with this version; none when it is another one.
+    /// Parses a contract version. Returns `None` for an unsupported version.
     #[must_use]
     pub fn of(version: &str) -> Option<Self> {
         let mut parts = version.split('.');
@@ -47,7 +48,7 @@ impl ContractRelease {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ContractConfig {
-    /// What the contracts are.
+    /// The release of the contracts.
     pub release: ContractRelease,
     /// Chain id of the L2.
     pub l2_chain_id: u64,
@@ -96,7 +97,7 @@ pub(crate) async fn check_deployment(
     read_config(client, config.consensus).await.map_err(DeploymentError::L1)
 }
 
-/// The last coordinator that took over from the configured one; that one itself without any.
+/// Returns the last successor of the configured coordinator, or that coordinator if it has none.
 async fn successor(
     client: &L1Client,
     config: &L1Config,
@@ -106,17 +107,17 @@ async fn successor(
     Ok(known.at(client, config.consensus, &latest).await?.present())
 }
 
-/// The contract's parameters at the latest block.
+/// Reads the contract's parameters at the latest block.
 ///
 /// # Errors
-/// When the chain cannot be asked or the values cannot be used.
+/// L1 cannot be read, or the values cannot be used.
 pub async fn read_config(client: &L1Client, consensus: Address) -> Result<ContractConfig, L1Error> {
     let config = client.call(consensus, &AndeConsensus::configCall {}, BlockId::latest()).await?;
     let version = client.call(consensus, &AndeConsensus::versionCall {}, BlockId::latest()).await?;
     let release = ContractRelease::of(&version).ok_or_else(|| L1Error::WrongAnswer {
         address: consensus,
         call: "version()",
-        reason: "another release".to_owned(),
+        reason: "unsupported contract version".to_owned(),
     })?;
     Ok(ContractConfig {
         release,
@@ -134,7 +135,8 @@ pub async fn read_config(client: &L1Client, consensus: Address) -> Result<Contra
 const CONSENSUS: &str = "AndeConsensus";
 const COORDINATOR: &str = "AndeSequencerCoordinator";
 
-/// One contract being asked who it is: any refusal or strange answer means it is something else.
+/// A contract whose identity is being checked. A revert or an unexpected result means that it is
+/// another contract.
 struct Asked<'a> {
     client: &'a L1Client,
     address: Address,
@@ -177,7 +179,7 @@ async fn check_consensus(
 ) -> Result<(), DeploymentError> {
     let asked = Asked { client, address: config.consensus, what: CONSENSUS };
     asked.has_code().await?;
-    // Only the consensus contract knows a domain separator; the version alone both contracts have.
+    // Both contracts have a version, but only the consensus contract has a domain separator.
     let got = asked.call(&AndeConsensus::domainSeparatorCall {}).await?;
     asked.version(&asked.call(&AndeConsensus::versionCall {}).await?)?;
     let served = asked.call(&AndeConsensus::configCall {}).await?.l2ChainId;

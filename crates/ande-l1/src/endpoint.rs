@@ -1,4 +1,4 @@
-//! One endpoint of the settlement chain: what it is asked, and what its errors mean.
+//! One L1 endpoint: sends requests to it, checks its chain id and classifies its errors.
 
 use std::{
     sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering},
@@ -20,30 +20,31 @@ use crate::{
     transport::{Transport, cause},
 };
 
-/// Longest text taken over from an endpoint.
+/// Maximum length of an endpoint's error message that is kept.
 const MAX_MESSAGE: usize = 300;
-/// How the reason of a timeout begins.
-pub(crate) const NO_ANSWER: &str = "no answer in";
+/// Prefix of the error reason for a timeout, which [`LogSpan`](crate::LogSpan) matches.
+pub(crate) const NO_RESPONSE: &str = "no response within";
 
 /// Parameters of a request.
 pub trait Params: Serialize + Clone + core::fmt::Debug + Send + Sync + Unpin {}
 impl<T: Serialize + Clone + core::fmt::Debug + Send + Sync + Unpin> Params for T {}
 
-/// Answer to a request.
+/// The result type of a request.
 pub trait Answer: DeserializeOwned + core::fmt::Debug + Send + Sync + Unpin + 'static {}
 impl<T: DeserializeOwned + core::fmt::Debug + Send + Sync + Unpin + 'static> Answer for T {}
 
-/// How an endpoint compared with the others when it was last asked for its head.
+/// How an endpoint compared with the others when its head was last requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Standing {
-    /// It has the block that a majority has, or was not compared yet.
+    /// The endpoint has the majority's block, or has not been compared yet.
     Agrees,
-    /// It did not answer in time, or with an error.
+    /// The endpoint timed out or returned an error.
     Silent,
-    /// Its chain ends some blocks before that block.
+    /// The endpoint's head is several blocks behind the majority's block.
     Behind,
-    /// It has another block in that place. It is not asked anything that one endpoint answers.
+    /// The endpoint has a different block at that height. It gets no requests that rely on a single
+    /// endpoint.
     Differs,
 }
 
@@ -58,12 +59,12 @@ impl Standing {
     }
 }
 
-/// An endpoint as people see it.
+/// The status of an endpoint, for display.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct EndpointStatus {
     /// Scheme, host and port.
     pub url: String,
-    /// How it compared with the others.
+    /// How the endpoint compared with the others.
     pub standing: Standing,
 }
 
@@ -72,7 +73,7 @@ pub(crate) struct Endpoint {
     /// Scheme, host and port.
     shown: String,
     client: RpcClient,
-    /// Longest wait for one answer.
+    /// Timeout of one request.
     timeout: Duration,
     /// Whether its chain id was checked since it last failed.
     checked: AtomicBool,
@@ -107,24 +108,24 @@ impl Endpoint {
         EndpointStatus { url: self.shown.clone(), standing: self.standing() }
     }
 
-    /// Notes how it compares, and says so when that changed.
+    /// Records the endpoint's standing and logs a change.
     pub(crate) fn set_standing(&self, now: Standing) {
         let before = Standing::of(self.standing.swap(now as u8, Ordering::Relaxed));
         let url = &self.shown;
         match now {
             _ if now == before => {}
             Standing::Differs => {
-                warn!(url, "settlement endpoint has another chain than the majority, not used");
+                warn!(url, "L1 endpoint disagrees with the majority and is not used");
             }
-            Standing::Behind => warn!(url, "settlement endpoint is behind the majority"),
+            Standing::Behind => warn!(url, "L1 endpoint is behind the majority"),
             Standing::Agrees if before != Standing::Silent => {
-                info!(url, "settlement endpoint agrees with the majority again");
+                info!(url, "L1 endpoint agrees with the majority again");
             }
             Standing::Agrees | Standing::Silent => {}
         }
     }
 
-    /// Asks it, unless it serves another chain than this one.
+    /// Sends a request, unless the endpoint serves another chain.
     pub(crate) async fn ask<P, R>(
         &self,
         chain_id: u64,
@@ -154,7 +155,7 @@ impl Endpoint {
         answer
     }
 
-    /// Sends one request, whatever chain it serves.
+    /// Sends a request without checking the chain id.
     pub(crate) async fn send<P, R>(&self, method: &'static str, params: P) -> Result<R, L1Error>
     where
         P: Params,
@@ -169,7 +170,7 @@ impl Endpoint {
         let request = self.client.request::<P, R>(method, params);
         let answer = tokio::time::timeout(self.timeout, request)
             .await
-            .map_err(|_| unreachable(format!("{NO_ANSWER} {:?}", self.timeout)))?;
+            .map_err(|_| unreachable(format!("{NO_RESPONSE} {:?}", self.timeout)))?;
         answer.map_err(|error| match error {
             RpcError::ErrorResp(payload) => match payload.as_revert_data() {
                 Some(data) => L1Error::Reverted(Reverted::decode(data)),
@@ -185,13 +186,13 @@ impl Endpoint {
             RpcError::Transport(TransportErrorKind::HttpError(error)) => {
                 unreachable(format!("HTTP status {}", error.status))
             }
-            RpcError::DeserError { err, .. } => unreachable(format!("unreadable answer: {err}")),
+            RpcError::DeserError { err, .. } => unreachable(format!("malformed response: {err}")),
             other => unreachable(other.to_string()),
         })
     }
 }
 
-/// Whether an endpoint says nothing that could be used.
+/// Whether an error means that the endpoint gave no usable response.
 pub(crate) const fn is_silent(error: &L1Error) -> bool {
     matches!(error, L1Error::Unreachable { .. } | L1Error::WrongChainId { .. })
 }
@@ -205,7 +206,7 @@ fn without_secrets(url: &Url) -> String {
     }
 }
 
-/// A text of an endpoint as it may be shown: short, and without the URLs in it.
+/// Truncates an endpoint's message and removes the URLs in it, so that it can be logged.
 pub(crate) fn bounded(text: &str) -> String {
     let text: String = text.chars().filter(|c| !c.is_control()).take(MAX_MESSAGE).collect();
     // A URL in a foreign text may carry credentials.

@@ -9,9 +9,10 @@ use ande_store::EraStart;
 
 use crate::{Coordinators, L1Block, L1Client, L1Error, LogSpan};
 
-/// A search back through the logs. After a long absence it takes thousands of questions, so it goes on where one failed.
+/// A backward search through the logs. After a long absence it takes thousands of requests, so it
+/// resumes where a request failed.
 pub(crate) struct EraSearch {
-    /// The eras after the first, up to the second.
+    /// The eras to find: those after the first era, up to and including the second.
     pub(crate) wanted: (Era, Era),
     found: BTreeMap<Era, EraStart>,
     /// Last block that was not searched.
@@ -31,11 +32,11 @@ impl EraSearch {
         self.end.is_none()
     }
 
-    /// Their beginnings. A halt and an escape batch begin an era; both events name the last height that a certified
-    /// batch has.
+    /// Finds where the eras begin. A halt or an escape batch begins an era, and both events name
+    /// the last height in a certified batch.
     ///
     /// # Errors
-    /// The chain cannot be asked, or has no event of one of them.
+    /// L1 cannot be read, or the event of an era is missing.
     pub(crate) async fn run(
         &mut self,
         client: &L1Client,
@@ -49,7 +50,7 @@ impl EraSearch {
                 AndeConsensus::Halted::SIGNATURE_HASH,
                 Coordinator::EscapeBatch::SIGNATURE_HASH,
             ]);
-        // The last ones are the nearest.
+        // The search finds the most recent eras first.
         while found.len() < wanted
             && let Some(logs) = span.back(client, &filter, end).await?
         {
@@ -78,7 +79,7 @@ impl EraSearch {
                 address: consensus,
                 call: "era()",
                 reason: format!(
-                    "era {now}, but there are {} events after era {known}; most of l1.rpc_urls must keep the logs of the contracts",
+                    "era {now}, but there are {} events after era {known}; a majority of l1.rpc_urls must keep the logs of the contracts",
                     found.len()
                 ),
             });
@@ -87,7 +88,7 @@ impl EraSearch {
     }
 }
 
-/// A halt gives back no entry that an escape batch consumed before it.
+/// A halt does not restore forced transactions that an earlier escape batch consumed.
 pub(crate) fn keep_consumed(before: Option<&EraStart>, starts: &mut [EraStart]) {
     let mut consumed = before.map_or(0, |start| start.forced_up_to);
     for start in starts {

@@ -1,4 +1,4 @@
-//! What goes wrong on the way to the settlement chain.
+//! Errors of L1 requests and of the deployment check.
 
 use alloy::{
     eips::BlockNumberOrTag,
@@ -6,10 +6,10 @@ use alloy::{
 };
 use ande_contracts::{ConvertError, Reverted};
 
-/// An answer, none when the chain refuses the question.
+/// Turns a JSON-RPC error response into `None`.
 ///
 /// # Errors
-/// The chain was not heard.
+/// Any other error is passed on.
 pub fn unless_refused<T>(answer: Result<T, L1Error>) -> Result<Option<T>, L1Error> {
     match answer {
         Ok(answer) => Ok(Some(answer)),
@@ -18,29 +18,27 @@ pub fn unless_refused<T>(answer: Result<T, L1Error>) -> Result<Option<T>, L1Erro
     }
 }
 
-/// Why a question to the settlement chain has no usable answer.
+/// Why an L1 request has no usable response.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum L1Error {
     /// No endpoint is configured.
-    #[error("no endpoint of the settlement chain is configured")]
+    #[error("no L1 endpoint is configured")]
     NoEndpoint,
-    /// The system gives no randomness or certificates.
-    #[error("no HTTP client can be made: {0}; install ca-certificates, or set SSL_CERT_FILE")]
+    /// The system provides no randomness or no root certificates.
+    #[error("cannot create an HTTP client: {0}; install ca-certificates, or set SSL_CERT_FILE")]
     NoClient(String),
-    /// No endpoint answers.
-    #[error(
-        "the settlement chain cannot be reached ({tried} endpoints tried), last {url}: {reason}"
-    )]
+    /// No endpoint responds.
+    #[error("L1 cannot be reached ({tried} endpoints tried), last {url}: {reason}")]
     Unreachable {
         /// Endpoints tried.
         tried: usize,
-        /// The last one, without path and credentials.
+        /// The last endpoint tried, without path and credentials.
         url: String,
-        /// What it did.
+        /// Why that endpoint failed.
         reason: String,
     },
-    /// An endpoint serves another chain. Not used any further.
-    #[error("{url} serves chain {got}, expected settlement chain {expected}")]
+    /// An endpoint serves another chain and is not used.
+    #[error("{url} serves chain {got}, expected L1 chain {expected}")]
     WrongChainId {
         /// The endpoint, without path and credentials.
         url: String,
@@ -49,65 +47,65 @@ pub enum L1Error {
         /// Chain id of the endpoint.
         got: u64,
     },
-    /// The endpoints contradict each other, or too few answer.
+    /// The endpoints disagree, or too few respond.
     #[error(
-        "{agreeing} of {configured} endpoints of the settlement chain give the same answer to {method}, {needed} must"
+        "{agreeing} of {configured} L1 endpoints agree on the response to {method}, but {needed} are required"
     )]
     NoMajority {
         /// JSON-RPC method.
         method: &'static str,
         /// Configured endpoints.
         configured: usize,
-        /// How many must say the same.
+        /// Number of endpoints that must agree.
         needed: usize,
-        /// How many do.
+        /// Number of endpoints that agree.
         agreeing: usize,
     },
-    /// The endpoint answered with an error.
-    #[error("the settlement chain refused {method}: {message} (code {code})")]
+    /// The endpoint returned a JSON-RPC error.
+    #[error("L1 rejected {method}: {message} (code {code})")]
     Rpc {
         /// JSON-RPC method.
         method: &'static str,
         /// JSON-RPC error code.
         code: i64,
-        /// Message, bounded.
+        /// The error message, truncated.
         message: String,
     },
-    /// A contract refused the call.
-    #[error("the contract refused: {0}")]
+    /// A contract call reverted.
+    #[error("the contract call reverted: {0}")]
     Reverted(Reverted),
     /// No contract at the address.
     #[error("there is no contract at {0}")]
     NoCode(Address),
-    /// A contract answered with something it should not.
-    #[error("the contract at {address} answered {call} with something else: {reason}")]
+    /// A contract returned an unexpected result.
+    #[error("the contract at {address} returned an unexpected result for {call}: {reason}")]
     WrongAnswer {
         /// The contract.
         address: Address,
         /// The call.
         call: &'static str,
-        /// What is wrong.
+        /// Why the result is unexpected.
         reason: String,
     },
     /// The contract's values cannot be used by this software.
     #[error(transparent)]
     Convert(#[from] ConvertError),
-    /// Blobs cannot be had.
+    /// Blobs could not be fetched.
     #[error("blobs cannot be read: {0}")]
     Blobs(String),
-    /// The endpoint does not know the asked block.
-    #[error("the settlement chain does not know block {0}")]
+    /// The endpoint does not know the requested block.
+    #[error("L1 does not know block {0}")]
     UnknownBlock(String),
-    /// A block that counted as final is not in the chain any more.
+    /// A block that counted as final was reorged out.
     #[error(
-        "settlement block {number} was final as {expected} and is now {got:?}; the settlement chain was replaced or the finality setting is too weak"
+        "L1 block {number} was final as {expected} and is now {got:?}; the L1 chain was replaced or the finality setting is too weak"
     )]
     FinalReorg {
         /// Number of the block.
         number: u64,
-        /// Its hash when it was final.
+        /// Hash of the block when it became final.
         expected: B256,
-        /// Hash now, if there is such a block.
+        /// Hash of the block with that number now, if there is one.
         got: Option<B256>,
     },
 }
@@ -130,30 +128,30 @@ impl L1Error {
 /// Why the configured contracts are not the deployment this node belongs to.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum DeploymentError {
-    /// Another chain.
-    #[error("the settlement chain has id {got}, the configuration says {expected}")]
+    /// The endpoint serves another chain.
+    #[error("L1 has chain id {got}, the configuration says {expected}")]
     WrongChainId {
-        /// Configured.
+        /// The configured chain id.
         expected: u64,
-        /// Served.
+        /// The endpoint's chain id.
         got: u64,
     },
-    /// Nothing deployed there.
-    #[error("there is no contract at {0} on the settlement chain")]
+    /// The address has no code.
+    #[error("there is no contract at {0} on L1")]
     NoCode(Address),
-    /// Something else is deployed there.
+    /// Another contract is deployed at the address.
     #[error("the contract at {address} is not {expected}: {why}")]
     WrongContract {
         /// The address.
         address: Address,
-        /// What should be there.
+        /// Name of the expected contract.
         expected: &'static str,
-        /// How that was noticed.
+        /// The check that failed.
         why: String,
     },
-    /// The bridge of the genesis is not there.
+    /// The bridge that the genesis names is not deployed.
     #[error(
-        "the genesis names the bridge {0}, where no AndeBridge of this consensus contract is; deploy it with DeployBridge.s.sol"
+        "the genesis names the bridge {0}, but no AndeBridge of this consensus contract is at that address; deploy it with DeployBridge.s.sol"
     )]
     NoBridge(Address),
     /// The two contracts do not belong together.
@@ -161,9 +159,9 @@ pub enum DeploymentError {
         "the consensus contract works with coordinator {got}, the configuration says {expected}; call setCoordinator or correct the configuration"
     )]
     CoordinatorMismatch {
-        /// Configured.
+        /// The configured coordinator.
         expected: Address,
-        /// In the contract.
+        /// The coordinator according to the consensus contract.
         got: Address,
     },
     /// The coordinator was built for another consensus contract.
@@ -171,63 +169,61 @@ pub enum DeploymentError {
         "the coordinator works with consensus contract {got}, the configuration says {expected}"
     )]
     ConsensusMismatch {
-        /// Configured.
+        /// The configured consensus contract.
         expected: Address,
-        /// In the contract.
+        /// The consensus contract according to the coordinator.
         got: Address,
     },
-    /// Another L2.
+    /// The contracts belong to another L2.
     #[error("the contracts govern L2 chain {got}, the configuration says {expected}")]
     L2ChainMismatch {
-        /// Configured.
+        /// The configured L2 chain id.
         expected: u64,
-        /// In the contract.
+        /// The L2 chain id in the contract.
         got: u64,
     },
-    /// Another L2 genesis.
+    /// The contracts belong to another L2 genesis.
     #[error(
         "the contracts' batch chain starts at {got}, this node's genesis gives {expected}; the node has another genesis"
     )]
     GenesisMismatch {
         /// Genesis batch hash of this node.
         expected: B256,
-        /// Of the contract.
+        /// Genesis batch hash in the contract.
         got: B256,
     },
     /// Votes would be signed for another contract.
     #[error("the contract's EIP-712 domain is {got}, this node's is {expected}")]
     DomainMismatch {
-        /// Computed here.
+        /// The domain separator that this node computes.
         expected: B256,
-        /// Of the contract.
+        /// The contract's domain separator.
         got: B256,
     },
-    /// Nothing would ever be final.
-    #[error(
-        "the settlement chain names no {0} block; if it never does, set l1.finality = {{ depth = N }}"
-    )]
+    /// L1 does not support the configured finality tag, so no block would ever be final.
+    #[error("L1 reports no {0} block; if it never does, set l1.finality = {{ depth = N }}")]
     NoFinalBlock(BlockNumberOrTag),
-    /// Batches could not be posted.
+    /// L1 does not support blobs, so batches could not be posted.
     #[error(
-        "the settlement chain takes no blobs, which batches would need; set batcher.max_blobs = 0 on all validators"
+        "L1 does not support blobs, which batches would need; set batcher.max_blobs = 0 on all validators"
     )]
     NoBlobs,
-    /// The largest batches could not be posted.
+    /// The coordinator cannot stage blobs, so the largest batches could not be posted.
     #[error(
-        "the coordinator takes the blobs of one transaction only; set batcher.max_blobs = 6 on all validators"
+        "the coordinator accepts the blobs of one transaction only; set batcher.max_blobs = 6 on all validators"
     )]
     NoStaging,
     /// One lost batch would let anybody halt the chain.
     #[error(
-        "batches can be {pause_secs} s apart, and after {halt_secs} s without one anybody can halt the chain and void its unposted blocks; keep batcher.interval_ms and idle_interval_ms, with takeover_ms and chain.heartbeat_ms, below half of that"
+        "batches can be {pause_secs} s apart, and after {halt_secs} s without one anybody can halt the chain, which reorgs out its unposted blocks; keep batcher.interval_ms and idle_interval_ms, plus takeover_ms and chain.heartbeat_ms, below half of that timeout"
     )]
     HaltTooSoon {
-        /// Longest time between two batches.
+        /// Maximum time between two batches.
         pause_secs: u64,
         /// The contract's `haltTimeout`.
         halt_secs: u64,
     },
-    /// The chain could not be asked.
+    /// An L1 request failed.
     #[error(transparent)]
     L1(L1Error),
 }

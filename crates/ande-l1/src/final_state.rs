@@ -1,4 +1,5 @@
-//! What is final on the settlement chain, kept in the store: eras, the forced queue, validator sets.
+//! Copies the final state of the contracts into the store: eras, the forced queue and validator
+//! sets.
 
 use std::time::{Duration, Instant};
 
@@ -21,21 +22,22 @@ use crate::{
     view::ForcedView,
 };
 
-/// Sets read again at the start to notice that the settlement chain was replaced.
+/// Number of stored validator sets that are read again at startup, to detect a replaced L1.
 const SETS_CHECKED_AT_START: u64 = 3;
-/// Sets read in one look. Those of an old chain take hours: longer than endpoints keep the state of a block, and meanwhile
-/// the node needs the rest of the view to get its first blocks.
-const SETS_PER_LOOK: u64 = 16;
-/// Entries of the forced queue read in one look at the chain.
-const FORCED_PER_LOOK: u64 = 128;
-/// Time after which a look reads no further entry: the view stands still meanwhile, and posting with it.
-const FORCED_TIME: Duration = Duration::from_secs(10);
+/// Maximum number of validator sets read in one poll. Reading all sets of an old chain takes hours,
+/// which is longer than endpoints keep a block's state. Meanwhile the node needs the rest of the
+/// view to get its first blocks.
+const SETS_PER_POLL: u64 = 16;
+/// Maximum number of forced transactions read in one poll.
+const FORCED_PER_POLL: u64 = 128;
+/// Time limit for reading forced transactions in one poll, which stalls the view and batch posting.
+const FORCED_READ_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Why one look failed.
+/// Why a poll failed.
 pub(crate) enum PollError {
-    /// The chain cannot be read; waiting may help.
+    /// L1 cannot be read, and a retry may help.
     L1(L1Error),
-    /// The store failed, or what is final contradicts it.
+    /// The store failed, or contradicts the final state of L1.
     Store(StoreError),
 }
 
@@ -61,17 +63,17 @@ pub(crate) struct FinalState {
     first: Height,
     /// Era of the first block that the store will have.
     first_era: Era,
-    /// Whether the contract was asked where it begins.
+    /// Whether the contract's first height and era have been read.
     is_beginning_known: bool,
-    /// The last one, which an error may have interrupted.
+    /// The most recent search for eras, which an error may have interrupted.
     era_search: Option<EraSearch>,
     /// First epoch whose set is not stored; none before the stored sets were checked.
     next_epoch: Option<Epoch>,
-    /// Whether the endpoints did not tell the sets of an ended era.
+    /// Whether the endpoints failed to serve the validator sets of an ended era.
     lacks_ended_sets: bool,
     /// Whether the stored forced queue was compared with the contract's.
     forced_checked: bool,
-    /// Whether more entries or sets are final than the last look has read.
+    /// Whether the last poll left final forced transactions or validator sets unread.
     is_behind: bool,
 }
 
@@ -98,13 +100,13 @@ impl FinalState {
         }
     }
 
-    /// Whether there was more than one look reads.
+    /// Whether the last poll left part of the final state unread.
     pub(crate) const fn is_behind(&self) -> bool {
         self.is_behind
     }
 
-    /// The highest final block that was ever seen: `now`, unless the endpoints have fallen behind. A
-    /// final block never goes away. If it did, nothing that is read now may be believed.
+    /// Returns the highest final block ever seen, which is `now` unless the endpoints have fallen
+    /// behind. Fails if a final block was reorged out, because no further read can then be trusted.
     pub(crate) async fn highest(&self, now: L1Block) -> Result<L1Block, PollError> {
         let Some(before) = self.store.l1_cursor().await? else {
             self.store.put_l1_cursor(cursor(&now)).await?;
@@ -130,7 +132,7 @@ impl FinalState {
         }
     }
 
-    /// Stores what is new at a final block, then shows it in the view.
+    /// Stores the new data at a final block, and only then publishes it in the view.
     pub(crate) async fn read(
         &mut self,
         next: &mut L1View,
@@ -140,8 +142,8 @@ impl FinalState {
         let at = BlockId::hash(block.hash);
         (self.is_behind, next.lacks_sets) = (false, false);
         if next.final_tip.is_none() && !self.are_deployed(at).await? {
-            // Deployed a moment ago and not final: nothing is frozen at this block.
-            debug!(block = block.number, "contracts are not in a final block yet");
+            // The deployment is not final yet, so no validator set is frozen at this block.
+            debug!(block = block.number, "the contracts are not in a final L1 block yet");
             return Ok(());
         }
         let coordinators = self.coordinators.at(&client, consensus, block).await?;
@@ -155,7 +157,7 @@ impl FinalState {
         self.skip_eras(next.era, at).await?;
         self.store_eras(next.era, block).await?;
         next.final_tip = Some(read_tip(&client, self.coordinators.present(), block.hash).await?);
-        // Sets that a halt made void are never used again.
+        // Validator sets that a halt invalidated are never used again.
         next.last_frozen_epoch = None;
         let rules = next.config.map(|config| config.rules);
         if let Some(rules) = rules.filter(|_| self.next_epoch.is_none() || self.lacks_ended_sets) {
@@ -166,7 +168,7 @@ impl FinalState {
             next.lacks_sets = !self.store_sets(Epoch(last), &rules, block).await?;
             next.last_frozen_epoch = Some(Epoch(last));
         }
-        // An entry whose event the endpoints have dropped must not hold up the rest.
+        // A forced transaction whose event the endpoints have pruned must not block the rest.
         let failed = match self.store_forced(&mut next.forced, block).await {
             Ok(()) => None,
             Err(PollError::L1(error))
@@ -179,7 +181,7 @@ impl FinalState {
         if let Some(reason) = failed.as_ref().filter(|_| next.forced_error.is_none()) {
             warn!(
                 reason,
-                "the forced queue cannot be read; blocks with its next entry get no vote"
+                "the forced queue cannot be read; this node does not vote for blocks that include the next forced transaction"
             );
         }
         next.forced_error = failed;
@@ -187,7 +189,7 @@ impl FinalState {
         Ok(())
     }
 
-    /// Brings the stored forced queue to that of the final block, then the view.
+    /// Updates the stored forced queue to the final block, and then the view.
     async fn store_forced(
         &mut self,
         view: &mut ForcedView,
@@ -198,8 +200,12 @@ impl FinalState {
         let tail = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?.tail;
         let ForcedPosition { up_to: mut next, mut acc } = self.store.forced_end().await?;
         if tail < next {
-            // Final entries stay; the block of an endpoint that is behind has fewer.
-            debug!(tail, stored = next, "the forced queue of this final block is shorter");
+            // Stored entries are final and stay. An endpoint that is behind reports fewer.
+            debug!(
+                tail,
+                stored = next,
+                "the forced queue at this final block is shorter than the stored queue"
+            );
             return Ok(());
         }
         if !self.forced_checked {
@@ -212,8 +218,8 @@ impl FinalState {
             }
             self.forced_checked = true;
         }
-        let until = tail.min(next.saturating_add(FORCED_PER_LOOK));
-        let deadline = Instant::now() + FORCED_TIME;
+        let until = tail.min(next.saturating_add(FORCED_PER_POLL));
+        let deadline = Instant::now() + FORCED_READ_TIMEOUT;
         while next < until && Instant::now() < deadline {
             let page = next..until.min(next + FORCED_PAGE);
             let page = read_forced(&client, &self.coordinators, page, acc, block, deadline).await?;
@@ -238,7 +244,7 @@ impl FinalState {
         Ok(true)
     }
 
-    /// Contracts for a chain that ran before begin with a later height and era.
+    /// Contracts for an already running chain begin at a later height and era.
     async fn store_beginning(&mut self, at: BlockId) -> Result<(), PollError> {
         if self.is_beginning_known {
             return Ok(());
@@ -255,13 +261,15 @@ impl FinalState {
         Ok(())
     }
 
-    /// To a store the eras up to that of its first block all begin with this block, so it needs no event of them.
+    /// After state sync, all eras up to that of the store's first block are recorded as beginning
+    /// at that block, so their events are not needed.
     async fn skip_eras(&self, now: Era, at: BlockId) -> Result<(), PollError> {
         let (known, first) = (self.store.era(), self.first);
         if self.first_era <= known || self.first_era > now {
             return Ok(());
         }
-        // Whatever the contract counts as consumed and no block has, an escape batch took.
+        // Forced transactions that the contract counts as consumed, but that are in no block, were
+        // consumed by an escape batch.
         let call = Coordinator::forcedStateCall {};
         let forced_up_to = self.client.call(self.coordinators.present(), &call, at).await?.head;
         let start = |era| EraStart { era: Era(era), first, forced_up_to, l1_block: 0 };
@@ -269,7 +277,8 @@ impl FinalState {
         Ok(self.store.put_eras(&starts).await?)
     }
 
-    /// Stores where the eras up to `now` began, before anything of them is stored or shown.
+    /// Stores where the eras up to `now` began, before any other data of those eras is stored or
+    /// published.
     async fn store_eras(&mut self, now: Era, block: &L1Block) -> Result<(), PollError> {
         let known = self.store.era();
         if now <= known {
@@ -285,14 +294,14 @@ impl FinalState {
                 era = start.era.0,
                 first = start.first.0,
                 l1_block = start.l1_block,
-                "a new era is final on the settlement chain; blocks of the old one from this height on are void"
+                "a new era is final on L1; blocks of the old era from this height on are reorged out"
             );
         }
         self.next_epoch = None;
         Ok(())
     }
 
-    /// Stores the next sets; whether all up to `last` are there now.
+    /// Stores the next validator sets. Returns whether all sets up to `last` are stored.
     async fn store_sets(
         &mut self,
         last: Epoch,
@@ -303,7 +312,7 @@ impl FinalState {
             Some(epoch) => epoch,
             None => self.check_stored_sets(rules, block).await?,
         };
-        let until = last.0.min(first.0 + SETS_PER_LOOK - 1);
+        let until = last.0.min(first.0 + SETS_PER_POLL - 1);
         for epoch in first.0..=until {
             let set = self.read_set(Epoch(epoch), block).await?;
             self.store.put_set(&set).await?;
@@ -340,7 +349,8 @@ impl FinalState {
         Ok(next)
     }
 
-    /// Endpoints without old states must not keep the present sets from a node that needs no others.
+    /// A failure is not fatal: endpoints without historical state must still serve the current
+    /// validator sets to a node that needs no older ones.
     async fn try_ended_sets(&mut self, rules: &ScheduleRules) -> Result<(), PollError> {
         let lacked = self.lacks_ended_sets;
         self.lacks_ended_sets = match self.store_ended_sets(rules).await {
@@ -349,8 +359,7 @@ impl FinalState {
                 if !lacked {
                     warn!(
                         %error,
-                        "validator sets of an ended era cannot be read: to follow the chain through it, name archive \
-                         nodes in l1.rpc_urls, or begin with `ande snapshot fetch`"
+                        "validator sets of an ended era cannot be read: to sync through that era, list archive nodes in l1.rpc_urls, or use state sync (`ande snapshot fetch`)"
                     );
                 }
                 true
@@ -360,8 +369,8 @@ impl FinalState {
         Ok(())
     }
 
-    /// Stores the sets of ended eras that are missing: a node that was not there needs them to
-    /// follow the chain through them. The contract had them until the next era began.
+    /// Stores the missing validator sets of ended eras, which a node needs to sync through those
+    /// eras. The contract had them until the next era began.
     async fn store_ended_sets(&self, rules: &ScheduleRules) -> Result<(), PollError> {
         let oldest = self.store.oldest().await?.max(self.first);
         let (mut era, mut first) = (Era(0), Height(0));

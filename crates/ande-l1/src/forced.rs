@@ -16,16 +16,16 @@ use ande_primitives::{Canonical as _, ForcedTransaction};
 
 use crate::{Coordinators, L1Block, L1Client, L1Error};
 
-/// Entries that are read and held together.
+/// Number of forced transactions that are read and held in memory together.
 pub const FORCED_PAGE: u64 = 32;
 
-/// Reads the entries `from..to` at `block`, which must be final. `previous` is the accumulator
-/// before `from`. The bytes are in events; the accumulator of the contract proves that they are the
-/// queued ones, in order, whoever answered. So many as `from..to` are read and held at once, fewer when
-/// the `deadline` passes.
+/// Reads the forced transactions `from..to` at `block`, which must be final. `previous` is the
+/// accumulator before `from`. The bytes come from events and are verified against the contract's
+/// accumulator, so the endpoint need not be trusted. The whole range is held in memory. Fewer
+/// entries are returned if the `deadline` passes.
 ///
 /// # Errors
-/// When the chain cannot be asked, or what it answers is not the queue.
+/// L1 cannot be read, or its response does not match the queue.
 pub async fn read_forced(
     client: &L1Client,
     coordinators: &Coordinators,
@@ -37,7 +37,7 @@ pub async fn read_forced(
     let at = BlockId::hash(block.hash);
     let coordinator = coordinators.present();
     let mut entries = Vec::new();
-    // Entries of one block come with one question.
+    // One request returns all entries of a block.
     let mut logs = Vec::new();
     for index in from..to {
         let stored = client.call(coordinator, &Coordinator::forcedEntryCall { index }, at).await?;
@@ -45,7 +45,8 @@ pub async fn read_forced(
         if log_of(index, &logs).is_none() && number <= block.number {
             logs = match enqueued_in(client, coordinators, index..to, number..=number).await {
                 Err(error @ L1Error::Rpc { .. }) => {
-                    // The number may be of another chain, and only name a block here whose logs are long gone.
+                    // The stored number may be that of another chain, and name an L1 block whose
+                    // logs are pruned.
                     let there = client.block(number.into()).await.ok().flatten();
                     if there.is_some_and(|block| block.timestamp == stored.enqueuedAt) {
                         return Err(error);
@@ -56,7 +57,8 @@ pub async fn read_forced(
             };
         }
         if log_of(index, &logs).is_none() {
-            // Contracts on Arbitrum's chains see the number of another chain's block, which many share.
+            // On Arbitrum chains, contracts see the parent chain's block number, which many blocks
+            // share.
             let blocks = blocks_at(client, stored.enqueuedAt, block).await?;
             logs = enqueued_in(client, coordinators, index..to, blocks).await?;
         }
@@ -72,7 +74,8 @@ pub async fn read_forced(
         };
         entry.check_bounds().map_err(|error| wrong(coordinator, error.to_string()))?;
         if !entry.extends(previous) {
-            let reason = format!("the accumulator of entry {index} is not that of its content");
+            let reason =
+                format!("the accumulator of forced transaction {index} does not match its content");
             return Err(wrong(coordinator, reason));
         }
         previous = entry.acc;
@@ -99,8 +102,8 @@ async fn blocks_at(
     Ok(first..=after.saturating_sub(1).max(first))
 }
 
-/// The first block below `high` that is not older than `timestamp`, or `high`. Most are near it, so the steps back double
-/// until halving can take over.
+/// Finds the first block below `high` that is not older than `timestamp`, or `high`. The result is
+/// usually near `high`, so this is an exponential search followed by a binary search.
 async fn first_from<F: Future<Output = Result<u64, L1Error>>>(
     timestamp: u64,
     mut high: u64,
@@ -119,8 +122,8 @@ async fn first_from<F: Future<Output = Result<u64, L1Error>>>(
     Ok(low)
 }
 
-/// The events of entries in some blocks. Their number is bounded by `entries`: anybody can fill a block
-/// with them.
+/// Fetches the events of forced transactions in a block range. `entries` bounds their number,
+/// because anybody can fill a block with such events.
 async fn enqueued_in(
     client: &L1Client,
     coordinators: &Coordinators,
@@ -142,12 +145,15 @@ fn event_of(
     logs: &[Log],
 ) -> Result<Coordinator::ForcedEnqueued, L1Error> {
     let log = log_of(index, logs).ok_or_else(|| {
-        let remedy = "most of l1.rpc_urls must keep the logs of the contracts";
-        wrong(coordinator, format!("there is no event of entry {index}; {remedy}"))
+        let remedy = "a majority of l1.rpc_urls must keep the logs of the contracts";
+        wrong(
+            coordinator,
+            format!("the event of forced transaction {index} was not found; {remedy}"),
+        )
     })?;
-    Coordinator::ForcedEnqueued::decode_log(&log.inner)
-        .map(|log| log.data)
-        .map_err(|error| wrong(coordinator, format!("event of entry {index}: {error}")))
+    Coordinator::ForcedEnqueued::decode_log(&log.inner).map(|log| log.data).map_err(|error| {
+        wrong(coordinator, format!("event of forced transaction {index}: {error}"))
+    })
 }
 
 fn log_of(index: u64, logs: &[Log]) -> Option<&Log> {

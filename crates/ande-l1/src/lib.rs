@@ -1,20 +1,53 @@
-//! Settlement chain: what is final there, which validators the contract froze, and a transaction
-//! manager that never loses or repeats a transaction.
+//! Access to the settlement chain (L1): reading the contracts and sending transactions.
 //!
-//! * [`L1Client`] asks the chain over several endpoints: one of them, or a majority.
-//! * [`L1Reader::check_deployment`] refuses contracts that are not this node's; [`check_timing`] refuses
-//!   times with which the chain would stop at every epoch.
-//! * [`L1Reader`] follows the chain, stores frozen sets by epoch and the forced queue, and publishes
-//!   an [`L1View`].
-//! * [`ForkContract`] reads when forks begin, and signals that a validator is ready.
-//! * [`TxManager`] sends the transactions of one key.
-//! * [`BlobBundle`] computes what EIP-4844 blobs are sent with, [`BlobSource`] reads them back.
+//! # Quorum reads
+//!
+//! [`L1Client`] spreads requests over several JSON-RPC endpoints. By default it fails over from one
+//! endpoint to the next. A client made with [`L1Client::by_majority`] accepts a block, call or log
+//! only if more than half of the *configured* endpoints return the same result. Endpoints that are
+//! down count against the majority, so a minority can never decide. [`LogSpan`] adapts log requests
+//! to each provider's range limit.
+//!
+//! # Reading the contracts
+//!
+//! [`L1Reader`] polls L1 with quorum reads and publishes an [`L1View`]. It copies eras, frozen
+//! validator sets and forced transactions into the store.
+//!
+//! * Consensus data is stored only from final L1 blocks, as [`Finality`] defines them, and is
+//!   stored before the view shows it.
+//! * Stored data is immutable. If L1 later contradicts it, the reader fails with a [`ReaderError`]
+//!   and the node must exit.
+//! * An L1 outage is not fatal. The view reports it, and the reader keeps retrying.
+//!
+//! Before a node signs anything, [`L1Reader::check_deployment`] verifies that the contracts match
+//! its configuration and genesis. [`check_timing`] rejects settings with which the chain would
+//! stall at every epoch. [`ForkContract`] reads hard fork times and signals readiness, and
+//! [`BridgeView`] holds the bridge's withdrawal roots.
+//!
+//! # Sending transactions
+//!
+//! [`TxManager`] sends the transactions of one key, which no other program may use.
+//!
+//! * **Nonce management.** Each signed transaction is written to a journal, with its nonce and a
+//!   *purpose* string, before it is broadcast. After a crash, a call with the same purpose and
+//!   content resumes that transaction instead of sending a duplicate. A transaction that is reorged
+//!   out is broadcast again. A [`TxTurn`] keeps several nonces in flight, in order.
+//! * **Fee bumping.** A transaction that is not mined in time is replaced at the same nonce
+//!   (replace-by-fee) with fees at least a tenth higher, or doubled if it has blobs. Fees never
+//!   exceed the [`FeePolicy`]; at that limit the transaction waits.
+//! * **Cancellation.** L1 mempools do not mix blob and regular transactions of one account. A stuck
+//!   transaction of the other kind is replaced with an empty one.
+//!
+//! # Blobs
+//!
+//! [`BlobBundle`] computes the KZG commitments and proofs for EIP-4844 blobs. [`BlobSource`]
+//! fetches blobs from beacon nodes and verifies them against their versioned hashes.
 
 mod backlog;
 mod beginning;
 mod blobs;
 mod block;
-mod bridge;
+mod cached_view;
 mod client;
 mod config;
 mod coordinators;
@@ -27,7 +60,6 @@ mod final_state;
 mod forced;
 mod forks;
 mod heads;
-mod kept;
 mod log_span;
 mod pace;
 mod poller;
@@ -43,6 +75,7 @@ mod transport;
 mod tx;
 mod validators;
 mod view;
+mod withdrawal_roots;
 
 pub use backlog::ForcedBacklog;
 pub use beginning::read_beginning;
@@ -51,7 +84,7 @@ pub use blobs::{
     staged_until, versioned_hash,
 };
 pub use block::L1Block;
-pub use bridge::BridgeView;
+pub use cached_view::stored_owner;
 pub use client::L1Client;
 pub use config::{Finality, L1Config};
 pub use coordinators::Coordinators;
@@ -60,7 +93,6 @@ pub use endpoint::{Answer, EndpointStatus, Params, Standing};
 pub use error::{DeploymentError, L1Error, unless_refused};
 pub use forced::{FORCED_PAGE, read_forced};
 pub use forks::{AnnouncedFork, ContractForks, ForkContract};
-pub use kept::stored_owner;
 pub use log_span::LogSpan;
 pub use pace::Pace;
 pub use reader::{L1Reader, ReaderError};
@@ -74,3 +106,4 @@ pub use tx::{
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};
 pub use view::{ForcedView, L1View};
+pub use withdrawal_roots::BridgeView;

@@ -1,5 +1,5 @@
-//! How many blocks a question for logs may reach over. Providers allow from 5 blocks to any number, and
-//! say so in words of their own.
+//! Adapts the block range of `eth_getLogs` requests to the provider's limit. Limits range from 5
+//! blocks to unlimited, and each provider words its error differently.
 
 use std::time::Duration;
 
@@ -7,46 +7,47 @@ use tracing::debug;
 
 use alloy::rpc::types::{Filter, Log};
 
-use crate::{L1Client, L1Error, endpoint::NO_ANSWER, transport::TOO_LARGE};
+use crate::{L1Client, L1Error, endpoint::NO_RESPONSE, transport::TOO_LARGE};
 
-/// Blocks of the first question, and of any other at most.
-const WIDEST: u64 = 10_000;
-/// A question over so few blocks that gets no answer in time is not too wide.
-const QUICK: u64 = 200;
-/// First pause after a refusal for too many questions; each further one is twice as long.
-const PAUSE: Duration = Duration::from_millis(500);
-const LONGEST_PAUSE: Duration = Duration::from_secs(8);
-/// Refusals in a row for too many questions after which the question is given up, after a minute.
-const PATIENCE: u32 = 11;
+/// The initial and maximum block range.
+const MAX_RANGE: u64 = 10_000;
+/// A timeout for a range up to this size is not blamed on the range.
+const SMALL_RANGE: u64 = 200;
+/// Initial delay of the exponential backoff after a rate limit error.
+const INITIAL_RETRY_DELAY: Duration = Duration::from_millis(500);
+const MAX_RETRY_DELAY: Duration = Duration::from_secs(8);
+/// Number of consecutive rate limit errors after which the request fails, which takes a minute.
+const MAX_THROTTLED_RETRIES: u32 = 11;
 
-/// The width of the next question for logs: narrower after a refusal, wider after an answer.
+/// The block range of the next log request. It shrinks after a rejection and grows after a success.
 #[derive(Clone, Copy, Debug)]
 pub struct LogSpan {
     blocks: u64,
-    /// What a provider said that it allows, or is expected to answer in time.
+    /// The range that a provider says it allows, or is expected to serve in time.
     allowed: u64,
-    /// Refusals in a row for too many questions.
+    /// Number of consecutive rate limit errors.
     throttled: u32,
     /// Lowest block of a search backwards.
     floor: u64,
-    /// Whether any question was answered.
+    /// Whether any request has succeeded.
     has_answer: bool,
 }
 
 impl Default for LogSpan {
     fn default() -> Self {
-        Self { blocks: WIDEST, allowed: WIDEST, throttled: 0, floor: 0, has_answer: false }
+        Self { blocks: MAX_RANGE, allowed: MAX_RANGE, throttled: 0, floor: 0, has_answer: false }
     }
 }
 
 impl LogSpan {
-    /// For a search backwards that ends with this block.
+    /// Starts a backward search that ends at block `floor`.
     #[must_use]
     pub fn down_to(floor: u64) -> Self {
         Self { floor, ..Self::default() }
     }
 
-    /// The logs of the blocks up to `end` that one question gets; `end` moves below them. None after the lowest block.
+    /// Fetches one range of logs up to block `end`, and moves `end` below that range. Returns
+    /// `None` after the lowest block.
     ///
     /// # Errors
     /// See [`refused`](Self::refused).
@@ -70,11 +71,11 @@ impl LogSpan {
         }
     }
 
-    /// As [`back`](Self::back), and none also below the blocks that the endpoints have told of, where they say that
-    /// they keep no older logs. `end` is the first refused block then.
+    /// Like [`back`](Self::back), but also returns `None` when the endpoints, after serving newer
+    /// logs, report that older logs are pruned. `end` is then the first rejected block.
     ///
     /// # Errors
-    /// Any other refusal.
+    /// Any other rejection.
     pub async fn back_while_kept(
         &mut self,
         client: &L1Client,
@@ -83,66 +84,67 @@ impl LogSpan {
     ) -> Result<Option<Vec<Log>>, L1Error> {
         match self.back(client, filter, end).await {
             Err(error) if self.has_answer && is_pruned(&error) => {
-                debug!(%error, block = end, "no older logs are kept");
+                debug!(%error, block = end, "the L1 endpoint has pruned older logs");
                 Ok(None)
             }
             logs => logs,
         }
     }
 
-    /// Blocks that the next question may reach over, at least one.
+    /// The block range of the next request, at least 1.
     #[must_use]
     pub const fn blocks(self) -> u64 {
         self.blocks
     }
 
-    /// Notes an answer.
+    /// Records a successful request.
     pub fn answered(&mut self) {
         (self.throttled, self.has_answer) = (0, true);
         self.blocks = self.blocks.saturating_mul(2).min(self.allowed);
     }
 
-    /// Learns from a refusal; returns the time to wait before the next question.
+    /// Adapts to a rejected request, and returns the delay before the next request.
     ///
     /// # Errors
-    /// The refusal, when neither a narrower question nor waiting helps.
+    /// Returns `error` if neither a smaller range nor a delay helps.
     pub fn refused(&mut self, error: L1Error) -> Result<Duration, L1Error> {
         if is_throttled(&error) {
-            if self.throttled == PATIENCE {
+            if self.throttled == MAX_THROTTLED_RETRIES {
                 return Err(error);
             }
-            let pause = PAUSE.saturating_mul(1 << self.throttled).min(LONGEST_PAUSE);
+            let pause =
+                INITIAL_RETRY_DELAY.saturating_mul(1 << self.throttled).min(MAX_RETRY_DELAY);
             self.throttled += 1;
-            debug!(%error, ?pause, "the settlement chain wants fewer questions");
+            debug!(%error, ?pause, "the L1 endpoint is rate limiting log requests");
             return Ok(pause);
         }
         let narrower = (self.blocks / 4).max(1);
         let allowed = match &error {
             L1Error::Rpc { message, .. } if self.blocks > 1 => stated(message, self.blocks),
             L1Error::Unreachable { reason, .. }
-                if self.blocks > QUICK && reason.starts_with(NO_ANSWER)
+                if self.blocks > SMALL_RANGE && reason.starts_with(NO_RESPONSE)
                     || self.blocks > 1 && reason == TOO_LARGE =>
             {
                 Some(narrower)
             }
-            // One of them may be too slow for so many.
-            L1Error::NoMajority { .. } if self.blocks > QUICK => None,
+            // One of the endpoints may be too slow for this range.
+            L1Error::NoMajority { .. } if self.blocks > SMALL_RANGE => None,
             _ => return Err(error),
         };
         self.allowed = allowed.unwrap_or(self.allowed);
         self.blocks = allowed.unwrap_or(narrower);
-        debug!(%error, blocks = self.blocks, "logs are asked for in narrower ranges");
+        debug!(%error, blocks = self.blocks, "requesting logs in smaller block ranges");
         Ok(Duration::ZERO)
     }
 }
 
-/// Whether an endpoint refuses because it no longer keeps what was asked for (EIP-4444).
+/// Whether an error says that the endpoint has pruned the requested history (EIP-4444).
 pub(crate) fn is_pruned(error: &L1Error) -> bool {
     let L1Error::Rpc { code, message, .. } = error else { return false };
     *code == 4_444 || message.to_ascii_lowercase().contains("prun")
 }
 
-/// Whether an endpoint refuses because it was asked too often, whatever was asked.
+/// Whether an error is a rate limit, which does not depend on the request.
 pub(crate) fn is_throttled(error: &L1Error) -> bool {
     let text = match error {
         L1Error::Rpc { message, .. } => message,
@@ -155,7 +157,7 @@ pub(crate) fn is_throttled(error: &L1Error) -> bool {
         .any(|words| text.contains(words))
 }
 
-/// The number of blocks that a refusal allows, when it names one: the largest number below `blocks`.
+/// Extracts the allowed block range from an error message: its largest number below `blocks`.
 fn stated(message: &str, blocks: u64) -> Option<u64> {
     let numbers = message.split(|c: char| !(c.is_ascii_alphanumeric() || c == ','));
     numbers
@@ -180,13 +182,13 @@ mod tests {
             ("eth_getLogs is limited to a 5 range", 5),
             ("range 12345 exceeds limit of 1,000", 1_000),
             ("exceed maximum block range: 5000", 5_000),
-            ("query returned more than 10000 results", WIDEST / 4),
+            ("query returned more than 10000 results", MAX_RANGE / 4),
         ] {
             let mut span = LogSpan::default();
             span.refused(refusal(message)).unwrap();
             assert_eq!(span.blocks(), next, "{message}");
             span.answered();
-            let wider = if next == WIDEST / 4 { WIDEST / 2 } else { next };
+            let wider = if next == MAX_RANGE / 4 { MAX_RANGE / 2 } else { next };
             assert_eq!(span.blocks(), wider, "{message}");
         }
         let mut span = LogSpan::default();
@@ -198,22 +200,22 @@ mod tests {
     }
 
     #[test]
-    fn a_question_that_takes_too_long_gets_narrower_and_stays_so() {
+    fn a_timeout_shrinks_the_range_permanently() {
         let late = || L1Error::Unreachable {
             tried: 1,
             url: String::new(),
-            reason: format!("{NO_ANSWER} 10s"),
+            reason: format!("{NO_RESPONSE} 10s"),
         };
         let mut span = LogSpan::default();
         span.refused(late()).unwrap();
         span.answered();
-        assert_eq!(span.blocks(), WIDEST / 4);
+        assert_eq!(span.blocks(), MAX_RANGE / 4);
         let further = std::iter::from_fn(|| span.refused(late()).ok()).count();
         assert_eq!(further, 2, "an endpoint that hangs is given up");
     }
 
     #[test]
-    fn too_many_questions_are_no_reason_for_narrower_ones() {
+    fn rate_limiting_does_not_shrink_the_range() {
         let limited = || refusal("429 Too Many Requests");
         let mut span = LogSpan::default();
         let mut waited = Duration::ZERO;
@@ -221,12 +223,12 @@ mod tests {
             waited += pause;
         }
         assert!(waited >= Duration::from_secs(60), "{waited:?}");
-        assert_eq!(span.blocks(), WIDEST);
+        assert_eq!(span.blocks(), MAX_RANGE);
         span.answered();
-        assert_eq!(span.refused(limited()).unwrap(), PAUSE);
+        assert_eq!(span.refused(limited()).unwrap(), INITIAL_RETRY_DELAY);
         let status = "HTTP status 429".to_owned();
         let silent = L1Error::Unreachable { tried: 1, url: String::new(), reason: status };
-        assert_eq!(span.refused(silent).unwrap(), 2 * PAUSE);
+        assert_eq!(span.refused(silent).unwrap(), 2 * INITIAL_RETRY_DELAY);
         let down = L1Error::Unreachable { tried: 1, url: String::new(), reason: "x".to_owned() };
         assert!(span.refused(down).is_err());
     }

@@ -1,4 +1,4 @@
-//! Looks at the settlement chain again and again, and publishes what it sees.
+//! Polls L1 and publishes the result as an [`L1View`].
 
 use std::{
     collections::VecDeque,
@@ -18,24 +18,23 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use crate::{
-    BridgeView, Coordinators, L1Block, L1Client, L1Config, L1Error, L1View, Pace,
+    BridgeView, Coordinators, L1Block, L1Client, L1Config, L1Error, L1View, Pace, cached_view,
     final_state::{FinalState, PollError},
-    kept::{keep, kept},
     read_config, read_tip,
     validators::read_validators,
 };
 
-/// Everything is read again after this time even when no event asked for it.
-const FULL_READ_EVERY: Duration = Duration::from_secs(600);
-/// Times between blocks that are remembered.
+/// Interval at which all contract state is read again, even without events.
+const FULL_READ_INTERVAL: Duration = Duration::from_secs(600);
+/// Number of recent block intervals that are kept.
 const BLOCK_TIMES: usize = 8;
-/// Longest pause while the chain cannot be read.
-const MAX_PAUSE: Duration = Duration::from_secs(5);
+/// Maximum retry delay while L1 cannot be read.
+const MAX_RETRY_DELAY: Duration = Duration::from_secs(5);
 
 struct Events {
-    /// Digest of all of them: changes when something happened, also by a reorganisation.
+    /// Digest of all the events. It changes with every new event and with a reorg.
     latest: B256,
-    /// Whether one of them is in a block that became final.
+    /// Whether any of the events is in a block that became final.
     any_final: bool,
 }
 
@@ -53,17 +52,17 @@ pub(crate) struct Poller {
     events: Option<B256>,
     /// Number of the final block up to which the final state was read.
     final_read: Option<u64>,
-    /// Whether the last look did not read all of the final state.
+    /// Whether the last poll left part of the final state unread.
     final_due: bool,
-    /// So many blocks at once no endpoint told the events of.
+    /// A number of blocks for which no endpoint returned the events in one request.
     refused_span: Option<u64>,
-    /// Whether the last question for events failed.
+    /// Whether the last request for events failed.
     events_failed: bool,
     /// When the latest state was read as a whole.
     read_at: Option<Instant>,
     /// Times between the last blocks.
     block_times: VecDeque<Duration>,
-    /// The view of which the store has what a start needs.
+    /// The view as it was last cached in the store.
     stored: L1View,
     /// Last error written to the log.
     reported: Option<String>,
@@ -100,9 +99,10 @@ impl Poller {
         }
     }
 
-    /// Polls until `shutdown`; ends before only when the store failed or what is final contradicts it.
+    /// Polls until `shutdown`. Ends earlier only if the store fails or contradicts the final state
+    /// of L1.
     pub(crate) async fn run(mut self, shutdown: CancellationToken) -> Result<(), StoreError> {
-        self.stored = kept(&self.store).await?;
+        self.stored = cached_view::load(&self.store).await?;
         self.view.send_replace(self.stored.clone());
         let mut failures = 0u32;
         loop {
@@ -128,7 +128,7 @@ impl Poller {
                     return self.pace.pause(config, &view).await;
                 }
                 let interval = config.poll_interval;
-                let longest = interval.max(MAX_PAUSE);
+                let longest = interval.max(MAX_RETRY_DELAY);
                 tokio::time::sleep(interval.saturating_mul(1 << failures.min(5)).min(longest))
                     .await;
             };
@@ -141,10 +141,11 @@ impl Poller {
     fn failed(&mut self, error: &L1Error) {
         let text = error.to_string();
         if self.reported.as_ref() != Some(&text) {
-            warn!(error = %text, "settlement chain cannot be read, trying again");
+            warn!(error = %text, "L1 cannot be read, trying again");
             self.reported = Some(text.clone());
         }
-        // The next success must read everything: events may have been missed. It needs no events then.
+        // Events may have been missed, so the next successful poll reads all state and needs no
+        // events.
         self.read_at = None;
         self.final_read = None;
         let endpoints = self.client.endpoints();
@@ -159,7 +160,7 @@ impl Poller {
     async fn poll(&mut self) -> Result<(), PollError> {
         let latest = self.client.latest_block().await?;
         let fresh = !self.final_state.is_behind()
-            && self.read_at.is_some_and(|at| at.elapsed() < FULL_READ_EVERY);
+            && self.read_at.is_some_and(|at| at.elapsed() < FULL_READ_INTERVAL);
         if fresh && self.view.borrow().latest_hash == latest.hash {
             self.view.send_if_modified(|view| {
                 view.last_ok = Some(Instant::now());
@@ -170,7 +171,7 @@ impl Poller {
         }
         let final_block = self.config.finality.final_block(&self.client, &latest).await?;
         let final_block = self.final_state.highest(final_block).await?;
-        // Where blocks are final at once, one may have come between the two questions.
+        // On a chain with instant finality, a block may have arrived between the two requests.
         let latest = if final_block.number > latest.number { final_block } else { latest };
         let before = self.view.borrow().clone();
         let mut next = before.clone();
@@ -196,7 +197,7 @@ impl Poller {
             self.read_at = Some(Instant::now());
         }
         if self.reported.take().is_some() {
-            info!(latest = latest.number, "settlement chain can be read again");
+            info!(latest = latest.number, "L1 can be read again");
         }
         next.block_time = self.block_time(&next, &latest);
         if latest.hash != before.latest_hash {
@@ -208,21 +209,21 @@ impl Poller {
         next.last_ok = Some(Instant::now());
         next.endpoints = self.client.endpoints();
         next.error = None;
-        // Without the final state it is as launched as it was.
+        // If the final state was not read, the previous launch status stays.
         let is_launched = next.launched || (self.final_due && before.accepted_at.is_some());
         next.accepted_at = next.tip.map(|tip| tip.accepted_at).filter(|at| is_launched && *at != 0);
-        match keep(&self.store, &self.stored, &next).await {
+        match cached_view::save(&self.store, &self.stored, &next).await {
             Ok(()) => self.stored = next.clone(),
             Err(error) => {
-                warn!(%error, "what the settlement chain says cannot be stored for the next start")
+                warn!(%error, "cannot cache the L1 view for the next start")
             }
         }
         self.view.send_replace(next);
         Ok(())
     }
 
-    /// The shortest of the last few times: a chain that makes blocks only for transactions, or
-    /// that was down, has long ones in between.
+    /// Estimates the L1 block time as the shortest recent interval. A chain that was down, or that
+    /// makes blocks only for transactions, has long intervals in between.
     fn block_time(&mut self, before: &L1View, latest: &L1Block) -> Option<Duration> {
         let blocks = latest.number.saturating_sub(before.latest);
         if before.latest_time > 0 && blocks > 0 {
@@ -236,8 +237,9 @@ impl Poller {
         self.block_times.iter().min().copied()
     }
 
-    /// Reads what is final. Ordinary nodes keep the state of the last 128 blocks only: when finality is
-    /// further behind, the view keeps what was final before, says so, and what is latest goes on.
+    /// Reads the final state. Full nodes keep the state of only the last 128 blocks. If finality
+    /// lags further, the view keeps the previous final state and reports the error, and the latest
+    /// state is still updated.
     async fn read_final(
         &mut self,
         next: &mut L1View,
@@ -251,7 +253,7 @@ impl Poller {
         };
         if let Some(reason) = failed.as_ref().filter(|_| next.final_error.is_none()) {
             let block = final_block.number;
-            warn!(block, reason, "the state of the final settlement block cannot be read");
+            warn!(block, reason, "the state of the final L1 block cannot be read");
         }
         next.lacks_sets = read.lacks_sets;
         self.final_due = failed.is_some() || read.lacks_sets;
@@ -262,10 +264,12 @@ impl Poller {
         Ok(())
     }
 
-    /// What the contracts said since the final state was read. Their state changes with events
-    /// only, so without one nothing else is asked. None when no endpoint tells of so many blocks
-    /// in time: some plans of providers allow five. Then everything is read, which costs less than to ask
-    /// piece by piece.
+    /// Fetches the contracts' events since the final state was last read. Contract state changes
+    /// only with an event, so a poll without events needs no further requests.
+    ///
+    /// Returns `None` if no endpoint serves that block range in time; some provider plans allow
+    /// only five blocks. The caller then reads all state, which costs less than paging through the
+    /// logs.
     async fn events(&mut self, final_block: &L1Block, latest: &L1Block) -> Option<Events> {
         let config = &self.config;
         let from = self.final_read.unwrap_or(final_block.number).min(final_block.number);
@@ -283,9 +287,9 @@ impl Poller {
         let failed_before = std::mem::replace(&mut self.events_failed, logs.is_err());
         let logs = match logs {
             Ok(logs) => logs,
-            // Many deposits make an answer that comes too late. Of an outage the next question tells.
+            // Many deposits can make this request time out. The next request detects an outage.
             Err(error) => {
-                debug!(span, %error, "no endpoint tells the events of so many blocks");
+                debug!(span, %error, "cannot fetch the events of this block range");
                 if failed_before || matches!(error, L1Error::Rpc { .. }) {
                     self.refused_span = Some(span);
                 }
@@ -321,7 +325,7 @@ impl Poller {
         let queue = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?;
         next.queued = queue.tail;
         next.forced_due_at = (queue.head < queue.tail).then_some(queue.firstDueAt);
-        // Otherwise the question reverts, which endpoints do not all say alike.
+        // Before the launch the epoch call reverts, and endpoints report reverts in different ways.
         next.latest_frozen_epoch =
             match client.call(consensus, &AndeConsensus::launchedCall {}, at).await? {
                 true => Some(Epoch(

@@ -1,4 +1,4 @@
-//! The entrance to the settlement chain: checks the deployment and starts to follow the chain.
+//! The [`L1Reader`], which checks the deployment and starts the polling task.
 
 use alloy::primitives::{Address, B256};
 use ande_primitives::{Era, Height};
@@ -8,7 +8,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     ContractConfig, Coordinators, DeploymentError, L1Block, L1Client, L1Config, L1Error, L1View,
-    Pace, bridge::check_bridge, deployment::check_deployment, poller::Poller,
+    Pace, deployment::check_deployment, poller::Poller, withdrawal_roots::check_bridge,
 };
 
 /// Why the reader stopped. The node must exit: its validator sets are in doubt.
@@ -19,8 +19,8 @@ pub enum ReaderError {
     Store(#[from] StoreError),
 }
 
-/// Reads the settlement chain: its heads, the contracts' state, and the set of every frozen epoch
-/// once the block that froze it is final.
+/// Reads the heads of L1, the contracts' state, and the validator set of every frozen epoch once
+/// the block that froze it is final.
 #[derive(Clone, Debug)]
 pub struct L1Reader {
     client: L1Client,
@@ -32,7 +32,7 @@ pub struct L1Reader {
 }
 
 impl L1Reader {
-    /// Prepares a reader; asks nothing yet.
+    /// Creates a reader without sending a request.
     ///
     /// # Errors
     /// [`L1Error::NoEndpoint`].
@@ -43,26 +43,27 @@ impl L1Reader {
         Ok(Self { client, config, pace: Pace::new(), first, coordinators, bridge: None })
     }
 
-    /// Begins with the coordinators that an earlier reader has left in the store.
+    /// Starts from the list of coordinators that an earlier reader saved in the store.
     ///
     /// # Errors
-    /// When the store cannot be read.
+    /// The store cannot be read.
     pub async fn remembering(mut self, store: &Store) -> Result<Self, StoreError> {
         self.coordinators = Coordinators::stored(store, self.config.coordinator).await?;
         Ok(self)
     }
 
-    /// The same for a tool, beside a node that may be running.
+    /// Like [`remembering`](Self::remembering), for a tool that runs beside a node.
     ///
     /// # Errors
-    /// When its database cannot be read.
+    /// The node's database cannot be read.
     pub async fn beside(mut self, chain: &ChainReader) -> Result<Self, StoreError> {
         self.coordinators = Coordinators::read(chain, self.config.coordinator).await?;
         Ok(self)
     }
 
-    /// For a store that will begin with a block of this height and era. Leaves out the sets and eras that end
-    /// before it, and needs no event of them or of the coordinators of their time.
+    /// Prepares for state sync to a block of this height and era. The reader skips the validator
+    /// sets and eras that end before that block, and needs no events from them or from their
+    /// coordinators.
     #[must_use]
     pub fn beginning_with(mut self, first: Height, era: Era) -> Self {
         self.first = (first, era);
@@ -70,30 +71,31 @@ impl L1Reader {
         self
     }
 
-    /// Checks and follows the bridge too, if the chain has one.
+    /// Also checks and tracks the bridge, if the chain has one.
     #[must_use]
     pub const fn with_bridge(mut self, bridge: Option<Address>) -> Self {
         self.bridge = bridge;
         self
     }
 
-    /// The client, for other questions.
+    /// The client, for other requests.
     #[must_use]
     pub const fn client(&self) -> &L1Client {
         &self.client
     }
 
-    /// Says how often to look.
+    /// Returns the handle that controls the polling interval.
     #[must_use]
     pub fn pace(&self) -> Pace {
         self.pace.clone()
     }
 
-    /// Asks the contracts who they are and compares with what the node expects. Nothing may be signed
-    /// before this succeeded once: a wrong contract address means a wrong signing domain.
+    /// Compares the contracts' identity and parameters with what the node expects. Nothing may be
+    /// signed before this has succeeded once, because a wrong contract address means a wrong
+    /// signing domain.
     ///
     /// # Errors
-    /// The first thing that differs; [`DeploymentError::L1`] when the chain cannot be asked.
+    /// The first mismatch, or [`DeploymentError::L1`] if L1 cannot be read.
     pub async fn check_deployment(
         &self,
         l2_chain_id: u64,
@@ -114,19 +116,19 @@ impl L1Reader {
         Ok(contract)
     }
 
-    /// The final block now, as a majority of the endpoints has it.
+    /// Returns the final block according to a majority of the endpoints.
     ///
     /// # Errors
-    /// When they do not answer or do not agree.
+    /// Too few endpoints respond or agree.
     pub async fn final_block(&self) -> Result<L1Block, L1Error> {
         let client = self.client.by_majority();
         let latest = client.latest_block().await?;
         self.config.finality.final_block(&client, &latest).await
     }
 
-    /// Follows the chain until `shutdown`, believing a majority of the endpoints. An unreachable or
-    /// misbehaving chain is shown in the view and tried again for ever; the task ends with an error
-    /// only when the stored sets are in doubt or cannot be written.
+    /// Polls L1 with quorum reads until `shutdown`. L1 errors are reported in the view and retried
+    /// indefinitely. The task fails only if the stored validator sets are in doubt or cannot be
+    /// written.
     #[must_use]
     pub fn spawn(
         self,

@@ -67,7 +67,7 @@ impl Anvil {
     pub async fn start() -> Self {
         ande_http_client::install_tls();
         let mut anvil = Self {
-            port: ande_ports::reserve().unwrap(),
+            port: ande_test_ports::reserve().unwrap(),
             dir: tempfile::tempdir().unwrap(),
             child: None,
         };

@@ -1,4 +1,4 @@
-//! Whether the configured times can work together.
+//! Checks that an epoch is long enough for the next validator set to become final on L1.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use alloy::eips::BlockNumberOrTag;
 
 use crate::{Finality, L1Client, L1Error, unless_refused};
 
-/// Blocks over which the settlement chain's block time is measured.
+/// Number of blocks over which the L1 block time is measured.
 const SAMPLE: u64 = 8;
 
 /// The times of a deployment that depend on each other.
@@ -16,16 +16,17 @@ pub struct Timing {
     pub block_time: Duration,
     /// Time between batches.
     pub batch_interval: Duration,
-    /// Time between two settlement blocks.
+    /// Time between two L1 blocks.
     pub l1_block_time: Duration,
-    /// Settlement blocks from the latest to the final one.
+    /// Number of L1 blocks from the latest to the final one.
     pub l1_final_depth: u64,
-    /// Pause between two looks at the settlement chain.
+    /// Interval between two polls of L1.
     pub poll_interval: Duration,
 }
 
 impl Timing {
-    /// On a settlement chain whose blocks come at once and are final at once: times that do not fit there fit nowhere.
+    /// Assumes an L1 with instant blocks and instant finality. Settings that fail here fail on any
+    /// L1.
     #[must_use]
     pub const fn at_best(
         block_time: Duration,
@@ -41,10 +42,10 @@ impl Timing {
         }
     }
 
-    /// The same with the settlement chain's block time and finality depth, as they are now.
+    /// Replaces the L1 block time and finality depth with measured values.
     ///
     /// # Errors
-    /// The chain cannot be asked.
+    /// L1 cannot be read.
     pub async fn measured(self, client: &L1Client, finality: Finality) -> Result<Self, L1Error> {
         let latest = client.block(BlockNumberOrTag::Latest).await?;
         let latest = latest.ok_or_else(|| L1Error::UnknownBlock("latest".to_owned()))?.number;
@@ -64,28 +65,31 @@ impl Timing {
     }
 }
 
-/// The usual time between blocks: an outage or a pause of the chain must not count.
+/// The median time between blocks, which ignores outages of the chain.
 fn median_gap(times: &[u64]) -> Duration {
     let mut gaps: Vec<u64> = times.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).collect();
     gaps.sort_unstable();
     Duration::from_secs(gaps.get(gaps.len() / 2).copied().unwrap_or(0))
 }
 
-/// Times with which the chain would stop at every epoch boundary.
+/// Settings with which the chain would stall at every epoch boundary.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "an epoch of {epoch_blocks} blocks lasts {epoch_ms} ms, but the set of the epoch after the next is final on the settlement chain only {need_ms} ms after an epoch began ({batch_ms} ms until its first batch, {post_ms} ms until that batch is in a settlement block, {final_ms} ms until that block is final); use more or longer windows per epoch, or a shorter batch interval"
+    "an epoch of {epoch_blocks} blocks lasts {epoch_ms} ms, but the validator set of the epoch \
+         after the next is final on L1 only {need_ms} ms after an epoch began ({batch_ms} ms until \
+         its first batch, {post_ms} ms until that batch is in an L1 block, {final_ms} ms until that \
+         block is final); use more or longer windows per epoch, or a shorter batch interval"
 )]
 pub struct TimingError {
     /// Blocks per epoch.
     pub epoch_blocks: u64,
     /// Shortest duration of an epoch.
     pub epoch_ms: u64,
-    /// Longest time until the first batch of an epoch is cut and certified.
+    /// Maximum time until the first batch of an epoch is cut and certified.
     pub batch_ms: u64,
-    /// Longest time until it is in a settlement block.
+    /// Maximum time until that batch is in an L1 block.
     pub post_ms: u64,
-    /// Longest time until that block is final and read.
+    /// Maximum time until that block is final and read.
     pub final_ms: u64,
     /// Sum of the three.
     pub need_ms: u64,
@@ -100,7 +104,7 @@ pub fn check_timing(epoch_blocks: u64, timing: &Timing) -> Result<(), TimingErro
     let ms = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     let epoch_ms = epoch_blocks.saturating_mul(ms(timing.block_time));
     let batch_ms = ms(timing.batch_interval).saturating_add(ms(timing.block_time));
-    // One settlement block may just have been missed.
+    // The batch may have just missed an L1 block.
     let post_ms = ms(timing.l1_block_time).saturating_mul(2);
     let final_ms = ms(timing.l1_block_time)
         .saturating_mul(timing.l1_final_depth)

@@ -1,4 +1,5 @@
-//! JSON-RPC over HTTP. The library's own transport reads answers of any size, so one bad endpoint could fill the memory.
+//! JSON-RPC over HTTP with a response size limit. Alloy's transport has none, so one faulty
+//! endpoint could exhaust memory.
 
 use std::{
     task::{Context, Poll},
@@ -11,10 +12,10 @@ use alloy::{
 };
 use url::Url;
 
-/// Far above a block with its transactions, or a trace.
+/// Maximum response size, far above that of a full block or a trace.
 const MAX_ANSWER_BYTES: usize = 128 << 20;
-/// The reason for an answer beyond that.
-pub(crate) const TOO_LARGE: &str = "the answer is too large";
+/// The error reason for a larger response, which [`LogSpan`](crate::LogSpan) matches.
+pub(crate) const TOO_LARGE: &str = "the response is too large";
 
 #[derive(Clone, Debug)]
 pub(crate) struct Transport {
@@ -35,13 +36,13 @@ impl Transport {
         let status = response.status();
         let body = match ande_http_client::body(response, self.limit).await {
             Ok(Some(body)) => body,
-            // The status says enough.
+            // The status is enough to report the error.
             _ if !status.is_success() => Vec::new(),
             Ok(None) => return Err(TransportErrorKind::custom_str(TOO_LARGE)),
             Err(error) => return Err(failed(error)),
         };
         match serde_json::from_slice::<ResponsePacket>(&body) {
-            // Providers send errors of JSON-RPC with any status.
+            // Providers send JSON-RPC errors with any HTTP status.
             Ok(answer) if status.is_success() || answer.is_error() => Ok(answer),
             Err(error) if status.is_success() => Err(TransportError::deser_err(error, "")),
             _ => Err(TransportErrorKind::http_error(status.as_u16(), String::new())),
@@ -63,10 +64,11 @@ impl tower::Service<RequestPacket> for Transport {
     }
 }
 
-/// What is behind an error, such as an unknown name or certificate. Not the URL, which may carry credentials.
+/// Describes the cause of an error, such as a DNS or certificate failure. Omits the URL, which may
+/// contain credentials.
 pub(crate) fn cause(error: reqwest::Error) -> String {
     if error.is_timeout() {
-        return "the time is up".to_owned();
+        return "the request timed out".to_owned();
     }
     let error = error.without_url();
     let mut cause: &dyn std::error::Error = &error;

@@ -1,18 +1,18 @@
-//! What an alert is.
+//! The definition of an alert, its runbook and its test.
 
-/// Who is told.
+/// How urgently an alert is routed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Severity {
-    /// Somebody is woken: blocks stop, or soon will.
+    /// Needs an immediate response, typically because the chain has stalled or soon will.
     Page,
-    /// Somebody looks in working hours.
+    /// Can wait for working hours.
     Ticket,
-    /// Nobody: the alert always fires, and its absence is the news.
+    /// Always fires, as a dead man's switch for the alerting pipeline.
     Heartbeat,
 }
 
 impl Severity {
-    /// Value of the label.
+    /// Returns the value of the `severity` label.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -23,36 +23,36 @@ impl Severity {
     }
 }
 
-/// An alert with its page and its test.
+/// An alert rule with its runbook and its unit test.
 #[derive(Clone, Copy, Debug)]
 pub struct Alert {
     /// Name.
     pub name: &'static str,
-    /// Who is told.
+    /// The urgency.
     pub severity: Severity,
-    /// Condition.
+    /// The condition, in PromQL.
     pub expr: &'static str,
-    /// How long it must hold.
+    /// How long the condition must hold before the alert fires (Prometheus's `for`).
     pub hold: &'static str,
     /// One line; `{{ $labels.x }}` stands for a label.
     pub summary: &'static str,
-    /// What it means, in a few sentences.
+    /// The description, in a few sentences. It must not contain templates or relative links.
     pub meaning: &'static str,
-    /// Commands that show more. `$OPS` and so on are explained in the index of the runbooks.
+    /// Diagnostic commands. The runbook index explains `$OPS` and the other variables.
     pub look: &'static [&'static str],
-    /// What to do, in order.
+    /// The runbook's numbered steps. Links are relative to `docs/runbooks/`.
     pub act: &'static [&'static str],
-    /// Alerts that say nothing new while this one fires.
+    /// The alerts that Alertmanager suppresses while this alert fires.
     pub hides: &'static [&'static str],
-    /// A fault under which it fires.
+    /// A fault that must trigger the alert.
     pub case: Case,
 }
 
 /// A fault in an otherwise healthy network, for the unit test of an alert.
 #[derive(Clone, Copy, Debug)]
 pub struct Case {
-    /// Series that differ from the healthy network, in the notation of `promtool`; no values
-    /// remove a series. A name without labels is that of every node that runs.
+    /// Series that differ from the healthy network, in `promtool` notation. Empty values remove a
+    /// series. A name without labels applies to every running node.
     pub set: &'static [(&'static str, &'static str)],
     /// Nodes that are down.
     pub down: &'static [&'static str],
@@ -60,6 +60,6 @@ pub struct Case {
     pub at: &'static str,
     /// Labels of each firing alert, apart from the severity.
     pub fires: &'static [&'static [(&'static str, &'static str)]],
-    /// Pages that the fault rightly raises too.
+    /// Other `page` alerts that the same fault may trigger.
     pub also: &'static [&'static str],
 }

@@ -1,4 +1,4 @@
-//! What the definitions must keep to.
+//! Consistency checks of the alert, rule and dashboard definitions.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::{
     names::{faults as name_faults, shown, table_name},
 };
 
-/// Everything that is wrong.
+/// Returns one message per inconsistency.
 pub(crate) fn faults() -> Vec<String> {
     let mut faults = Vec::new();
     let mut names = BTreeSet::new();
@@ -34,10 +34,10 @@ pub(crate) fn faults() -> Vec<String> {
             }
         }
         if alert.case.at.strip_suffix('m').is_none_or(|at| at.parse::<usize>().is_err()) {
-            fault("its test is not looked at after whole minutes".into());
+            fault("the `at` time of its test is not a whole number of minutes".into());
         }
         if alert.act.is_empty() || alert.case.fires.is_empty() {
-            fault("says not what to do, or its test fires nothing".into());
+            fault("has no runbook steps, or its test expects no alert".into());
         }
         for text in alert.look.iter().chain(alert.act) {
             text_faults(text).into_iter().for_each(&mut fault);
@@ -59,12 +59,12 @@ pub(crate) fn faults() -> Vec<String> {
         }
     }
     for metric in METRICS.iter().filter(|metric| !on_panels.contains(metric.name)) {
-        faults.push(format!("{} is on no panel", metric.name));
+        faults.push(format!("{} is not shown on any panel", metric.name));
     }
     faults
 }
 
-/// Metrics in the running text of a runbook, and the expressions in its commands.
+/// Checks the metric names in a runbook's prose and the queries in its commands.
 fn text_faults(text: &str) -> Vec<String> {
     let mut faults = Vec::new();
     for word in text.split(|c: char| !(c.is_ascii_alphanumeric() || c == '_' || c == ':')) {
@@ -72,7 +72,7 @@ fn text_faults(text: &str) -> Vec<String> {
         let recorded = word.starts_with("ande:");
         let known = table_name(word).is_some() || RECORDINGS.iter().any(|rule| rule.name == word);
         if (ours || recorded) && !known {
-            faults.push(format!("`{word}` is no metric"));
+            faults.push(format!("`{word}` is not a known metric"));
         }
     }
     if let Some((_, query)) = text.split_once("promtool query instant $PROM '") {

@@ -1,9 +1,9 @@
-//! Why no files can be made.
+//! The error of [`files`](crate::files).
 
-/// The definitions contradict themselves or the table of metrics.
+/// The definitions are inconsistent with each other or with the metrics table.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("monitoring definitions:\n  {}", faults.join("\n  "))]
 pub struct MonitoringError {
-    /// One line each.
+    /// One message per problem.
     pub faults: Vec<String>,
 }

@@ -1,8 +1,22 @@
-//! Recording rules, alerts, runbooks and dashboards as data, and the files made from them.
+//! Prometheus rules, alerts, runbooks and Grafana dashboards, defined as Rust data.
 //!
-//! [`files`] is what `cargo xtask gen` writes. It fails when an expression names a metric that is
-//! neither in the table of `ande-telemetry` nor one of the exporters', or when a metric of the table
-//! is shown on no dashboard.
+//! [`files`] renders the definitions, and `cargo xtask gen` writes the result to `monitoring/`,
+//! `docs/runbooks/` and `docs/metrics.md`. Edit the definitions here, never the generated files.
+//!
+//! An [`Alert`] in [`ALERTS`] holds its PromQL condition, its runbook and a test [`Case`]. A
+//! [`Recording`] in [`RECORDINGS`] is a recording rule that several alerts or panels share. A
+//! [`Dashboard`] in [`DASHBOARDS`] consists of [`Row`]s of [`Panel`]s.
+//!
+//! # Invariants
+//!
+//! [`files`] fails if a query or runbook names an unknown metric, or if a metric of
+//! `ande-telemetry` appears on no dashboard.
+//!
+//! Each [`Case`] becomes a `promtool` unit test, which injects one fault into the series of a
+//! healthy four-node network. The fault must fire the alert, and no other `page` alert except those
+//! in [`Case::also`]. Without a fault, only the heartbeat alert may fire.
+//!
+//! Alert names and dashboard UIDs are a stable interface, because operators route and link by them.
 
 mod alert;
 mod alerts;
@@ -34,10 +48,10 @@ pub const GENERATED_DIRS: [&str; 5] = [
     "docs/runbooks",
 ];
 
-/// Every file by its path from the root of the repository.
+/// Returns the text of every generated file, keyed by its path in the repository.
 ///
 /// # Errors
-/// When the definitions contradict themselves or the table of metrics.
+/// The definitions are inconsistent with each other or with the metrics table.
 pub fn files() -> Result<BTreeMap<String, String>, MonitoringError> {
     let faults = check::faults();
     if !faults.is_empty() {
@@ -66,8 +80,8 @@ pub fn files() -> Result<BTreeMap<String, String>, MonitoringError> {
     Ok(files)
 }
 
-/// Every query of every panel and every recording rule: where it stands, and the expression with
-/// the variables of Grafana filled in.
+/// Returns `(location, expression)` for every panel query and recording rule, with Grafana's
+/// variables substituted.
 #[must_use]
 pub fn live_queries() -> Vec<(String, String)> {
     let rules = RECORDINGS.iter().map(|rule| (rule.name.to_owned(), rule.name.to_owned()));

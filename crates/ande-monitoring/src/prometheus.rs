@@ -20,7 +20,8 @@ pub(crate) fn prometheus() -> String {
             "  - job_name: {job}\n    file_sd_configs:\n      - files: [targets/{job}.yml]\n"
         );
         if job == "sequencer" {
-            // 24 series for each peer that ever sent a block, which no rule and no panel reads.
+            // Malachite exports 24 series per peer that ever sent a block. No rule or panel uses
+            // them.
             out.push_str(
                 "    metric_relabel_configs:\n      - source_labels: [__name__]\n        \
                  regex: malachitebft_sync_scores_.*\n        action: drop\n",
@@ -39,7 +40,7 @@ pub(crate) fn prometheus() -> String {
     out
 }
 
-/// A file of targets: instance and `host:port` of each, after the lines of the header.
+/// Renders a Prometheus target file: `header`, then one target per `(instance, host:port)` pair.
 #[must_use]
 pub fn targets_file(header: &str, targets: &[(impl AsRef<str>, impl AsRef<str>)]) -> String {
     let mut out = header.to_owned();
@@ -50,7 +51,7 @@ pub fn targets_file(header: &str, targets: &[(impl AsRef<str>, impl AsRef<str>)]
     out
 }
 
-/// The target of a node without a vote: where validators are counted it does not count.
+/// Renders the target of a follower. Its `role` label excludes it from the count of validators.
 #[must_use]
 pub fn follower_target(instance: &str, address: &str) -> String {
     format!("{}    role: follower\n", targets_file("", &[(instance, address)]))
@@ -60,7 +61,7 @@ pub fn follower_target(instance: &str, address: &str) -> String {
 pub(crate) fn targets() -> Vec<(&'static str, String)> {
     let file = |what: &str, targets: &[(&str, &str)]| {
         let header = format!(
-            "{HEADER}# {what} of a local network (`cargo xtask devnet`). Elsewhere, put your own here.\n"
+            "{HEADER}# {what} on a local devnet (`cargo xtask devnet`). List your own targets here.\n"
         );
         targets_file(&header, targets)
     };
@@ -80,10 +81,11 @@ pub(crate) fn targets() -> Vec<(&'static str, String)> {
 
 pub(crate) fn alertmanager() -> String {
     let mut out = format!(
-        "{HEADER}# The receivers are empty: alerts show in Alertmanager and nobody is told. Copy this file and add\n\
-         # webhook_configs, email_configs or others to `page`, `ticket` and `heartbeat`.\n\
-         route:\n  receiver: ticket\n  group_by: [alertname]\n  group_wait: 10s\n  group_interval: 1m\n  \
-         repeat_interval: 12h\n  routes:\n"
+        "{HEADER}# The receivers are empty, so Alertmanager shows alerts but sends nothing.\n\
+         # Copy this file and add webhook_configs, email_configs or others to `page`, `ticket`\n\
+         # and `heartbeat`.\n\
+         route:\n  receiver: ticket\n  group_by: [alertname]\n  group_wait: 10s\n  \
+         group_interval: 1m\n  repeat_interval: 12h\n  routes:\n"
     );
     for (severity, repeat) in
         [(Severity::Page, "1h"), (Severity::Ticket, "24h"), (Severity::Heartbeat, "1m")]
@@ -96,9 +98,11 @@ pub(crate) fn alertmanager() -> String {
         );
     }
     out.push_str("receivers:\n  - name: page\n  - name: ticket\n  - name: heartbeat\n");
-    out.push_str("# An alert says nothing new while one fires that explains it.\ninhibit_rules:\n");
+    out.push_str(
+        "# Suppress an alert while another alert that explains it fires.\ninhibit_rules:\n",
+    );
     for alert in all() {
-        // What is said of one node explains nothing about another.
+        // An alert about one node must not suppress alerts about other nodes.
         let (same_node, anywhere): (Vec<&str>, Vec<&str>) =
             alert.hides.iter().partition(|hidden| {
                 is_per_node(alert.expr)
@@ -120,7 +124,7 @@ pub(crate) fn alertmanager() -> String {
     out
 }
 
-/// Whether each alert of this condition is about one node.
+/// Returns whether the expression yields one alert per node.
 fn is_per_node(expr: &str) -> bool {
     ![
         "changes(ande:chain_height:max",

@@ -1,4 +1,4 @@
-//! Command line of the node and its exit codes.
+//! The command line of `ande-node`.
 
 use std::{
     io::Write as _,
@@ -7,22 +7,25 @@ use std::{
     sync::atomic::{AtomicUsize, Ordering},
 };
 
+use ande_config::{NodeConfig, Overrides, genesis_hash};
+use ande_keys::without_secrets;
+use ande_membership::{check_fallback, present};
 use ande_primitives::with_causes;
+use ande_sync::{rebuild_state, rewind};
+use ande_telemetry::init_tracing;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::{
-    config::{self, NodeConfig, Overrides},
+    LONG_VERSION,
     error::{EXIT_CODES, NodeError},
-    fallback::check_fallback,
     node::{self, Sockets},
-    phases::present,
-    probe, restart, resync, rewind,
+    preflight, restart,
 };
 
-/// Stack of a thread, of which only what is used takes memory. Futures are large where they are not
-/// optimised.
-const STACK: usize = 16 << 20;
+/// Stack size of each thread. Only the pages in use take memory. Futures are large in unoptimised
+/// builds.
+const STACK_BYTES: usize = 16 << 20;
 
 const AFTER_HELP: &str = "Every key of the file can be set by the environment: \
     ANDE_L1__CHAIN_ID=1 sets chain_id of [l1].\n\n\
@@ -32,14 +35,14 @@ const AFTER_HELP: &str = "Every key of the file can be set by the environment: \
     ande-node --config node.toml resync\n  \
     ande-node --config node.toml rewind 1200";
 
-/// Exit codes as a line of help.
+/// Formats exit codes as one line of help.
 #[must_use]
 pub fn exit_codes(table: &[(u8, &str)]) -> String {
     let codes: Vec<_> = table.iter().map(|(code, meaning)| format!("{code} {meaning}")).collect();
     format!("Exit codes: {}.", codes.join(", "))
 }
 
-/// The command without variables that are set to nothing, as compose files and scripts set them.
+/// Makes the command ignore empty environment variables, which compose files and scripts often set.
 #[must_use]
 pub fn without_empty_variables(command: clap::Command) -> clap::Command {
     let is_empty = |name: &std::ffi::OsStr| std::env::var_os(name).is_some_and(|it| it.is_empty());
@@ -51,11 +54,10 @@ pub fn without_empty_variables(command: clap::Command) -> clap::Command {
         .mut_subcommands(without_empty_variables)
 }
 
-/// Runs one node of a validator-set sequencer.
+/// Run an ANDE node, as a validator or as a follower
 #[derive(Debug, Parser)]
 #[command(
-    version,
-    about,
+    version = LONG_VERSION,
     after_help = format!("{}\n\n{AFTER_HELP}", exit_codes(&EXIT_CODES))
 )]
 struct Cli {
@@ -65,38 +67,40 @@ struct Cli {
     /// Check configuration and keys, then exit
     #[arg(long)]
     check_config: bool,
-    /// Obey a `[cluster.fallback]` although this node lacks the data to verify it; a failed check still rejects it
+    /// Accept a `[cluster.fallback]` that this node lacks the data to verify; a fallback that fails
+    /// a check is still rejected
     #[arg(long)]
     trust_fallback: bool,
     #[command(flatten)]
     overrides: Overrides,
-    /// What to do instead of running the node
+    /// A maintenance task to run instead of the node
     #[command(subcommand)]
     command: Option<Command>,
 }
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Makes the state of the EVM again from the stored blocks
+    /// Rebuild the EVM state by replaying the stored blocks
     ///
-    /// For a node that reports a damaged state. Every block is executed again and its result compared
-    /// with what the validators certified. The node must be stopped; an interrupted run is continued
-    /// by the next start of the node.
+    /// Use this when a node reports a damaged state. The command executes every block again and
+    /// compares the result with what the validators certified. Stop the node first. If the command
+    /// is interrupted, the next start of the node continues the replay.
     Resync,
-    /// Drops the blocks after the last honest one, and keeps the node there
+    /// Drop the blocks after the last honest one, and pin the node to that block
     ///
-    /// For a node that has found a forgery. It then proves the state of that block, takes no later one, and ignores new
-    /// eras. It must be stopped. Copy its data directory first. See docs/guardian.md.
+    /// Use this when a node has detected a forgery. The node then serves proofs of that block's
+    /// state, accepts no later block, and ignores new eras. Stop the node and copy its data
+    /// directory first. See docs/chain-owners/bridge-incident.md.
     Rewind {
         /// The last honest block
         block: u64,
-        /// Also without a finding, for a rollup that ends
+        /// Rewind although the node has detected no forgery, for a rollup that is shutting down
         #[arg(long)]
         force: bool,
     },
 }
 
-/// Parses the command line, runs the node, and gives the exit code.
+/// Parses the command line, runs the node, and returns the exit code.
 #[must_use]
 pub fn main() -> ExitCode {
     let matches = without_empty_variables(Cli::command()).get_matches();
@@ -107,7 +111,7 @@ pub fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             if matches!(error, NodeError::NewEra(_)) {
-                // Where that fails a supervisor does it.
+                // This returns only if `exec` fails. The process supervisor then restarts the node.
                 report(&NodeError::Runtime(restart::start_again(&sockets)));
             }
             report(&error);
@@ -117,19 +121,19 @@ pub fn main() -> ExitCode {
 }
 
 fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
-    let config = config::load(&cli.config, &cli.overrides)?;
-    say(&probe::remarks(&config));
+    let config = ande_config::load(&cli.config, &cli.overrides)?;
+    say(&preflight::remarks(&config));
     raise_open_files();
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let started = AtomicUsize::new(0);
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(cores)
-        // The threads that serve are the first ones; those after them do what takes long.
+        // Tokio starts its workers first. Later threads belong to the blocking pool.
         .thread_name_fn(move || match started.fetch_add(1, Ordering::Relaxed) {
             index if index < cores => "ande-serve".to_owned(),
             _ => "ande-work".to_owned(),
         })
-        .thread_stack_size(STACK)
+        .thread_stack_size(STACK_BYTES)
         .enable_all()
         .build()
         .map_err(NodeError::Runtime)?;
@@ -149,34 +153,37 @@ fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
     result
 }
 
-/// Shells begin with 1,024, of which clients could leave none to the database.
+/// Raises the soft limit of open files to the hard limit. With the usual 1,024, client connections
+/// could leave no file descriptors for the database.
 fn raise_open_files() {
     let limit = getrlimit(Resource::Nofile);
     if limit.current != limit.maximum
         && let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit })
     {
-        say(&[format!("the limit of open files cannot be raised: {error}; see `ande doctor`")]);
+        say(&[format!("cannot raise the limit of open files: {error}; see `ande doctor`")]);
     }
 }
 
 #[allow(clippy::print_stdout, reason = "the answer belongs on standard output")]
 async fn resync_only(config: &NodeConfig) -> Result<(), NodeError> {
-    let height = resync::resync(config).await?;
-    println!("the state was made again up to block {height}");
+    init_tracing(&config.log)?;
+    let height = rebuild_state(config).await?;
+    println!("rebuilt the state up to block {height}");
     Ok(())
 }
 
 #[allow(clippy::print_stdout, reason = "the answer belongs on standard output")]
 async fn rewind_only(config: &NodeConfig, block: u64, force: bool) -> Result<(), NodeError> {
-    rewind::rewind(config, ande_primitives::Height(block), force).await?;
-    println!("the chain ends with block {block} now");
+    init_tracing(&config.log)?;
+    rewind(config, ande_primitives::Height(block), force).await?;
+    println!("rewound the chain to block {block}");
     Ok(())
 }
 
 #[allow(clippy::print_stdout, reason = "the answer of --check-config belongs on standard output")]
 async fn check_only(config: &NodeConfig) -> Result<(), NodeError> {
     let keys = node::Keys::read(config)?;
-    let genesis = probe::genesis_hash(config)?;
+    let genesis = genesis_hash(config)?;
     check_fallback(config).await?;
     println!("configuration is usable");
     println!("genesis   {genesis}");
@@ -191,7 +198,8 @@ async fn check_only(config: &NodeConfig) -> Result<(), NodeError> {
     Ok(())
 }
 
-/// Prints what an operator should know while there may be no log. A full disk changes neither start nor exit code.
+/// Prints to standard error, because logging may not be set up. Ignores write errors, so that a
+/// full disk changes neither the start nor the exit code.
 fn say(remarks: &[String]) {
     for remark in remarks {
         let _ = writeln!(std::io::stderr(), "ande-node: {remark}");
@@ -200,5 +208,5 @@ fn say(remarks: &[String]) {
 
 /// Prints an error with its causes, once.
 fn report(error: &NodeError) {
-    say(&[crate::without_secrets(&with_causes(error))]);
+    say(&[without_secrets(&with_causes(error))]);
 }

@@ -1,64 +1,52 @@
-//! One node: configuration, keys, assembly, supervision and shutdown.
+//! The ANDE node: the `ande-node` binary, which assembles the services and supervises them.
+//!
+//! Other crates do the work. `ande-config` and `ande-keys` load the settings, `ande-membership`
+//! determines the validators, and `ande-sync` prepares the data directory. This crate connects
+//! them to the chain, the consensus engine, the batcher and the RPC servers.
+//!
+//! # Start-up
+//!
+//! [`main`] parses the command line and loads the configuration. `assemble` in `node/mod.rs` then
+//! does the following:
+//!
+//! 1. It enters the phase that applies to the next block: a configured cluster or L1 contracts.
+//! 2. It opens the database and the slashing protection file (`node/storage.rs`).
+//! 3. It connects to the settlement chain (L1), if there is one, and checks the deployment
+//!    (`node/l1.rs`, `preflight/`).
+//! 4. It opens the executor, the mempool and the chain (`node/chain.rs`).
+//! 5. It starts the batcher (`node/batches.rs`), the watchers, and the servers (`node/servers.rs`).
+//! 6. It starts an engine (`node/consensus.rs`). A validator runs Tendermint consensus. A follower
+//!    runs the follower engine (`node/follower.rs`) and relays its clients' transactions to the
+//!    validators (`node/tx_relay.rs`).
+//!
+//! Tools run the start-up checks without starting a node: see [`check_settlement`],
+//! [`check_client`], [`check_celestia`] and [`remarks`].
+//!
+//! # Invariants
+//!
+//! * Supervision is fail-stop. If one service fails or ends early, the node stops all services and
+//!   exits with a [`NodeError`]. Its [exit code](EXIT_CODES) tells the process supervisor whether a
+//!   restart can help.
+//! * When a new era requires a restart, the node replaces its process with `exec` and passes on its
+//!   listening sockets. Nothing of the old era stays in memory, and clients that connect meanwhile
+//!   wait instead of being rejected.
+//! * A validator's engine starts only after slashing protection has been reconciled with the
+//!   consensus WAL and the chain (`node/slashing_protection.rs`).
+//! * A node that detects bridge fraud stops taking blocks but keeps running, so that it can raise
+//!   alerts and serve proofs (`node/fraud_alarm.rs`).
 
 mod cli;
-mod cluster;
-pub mod config;
-mod contract_start;
-mod data_dir;
-mod data_layer;
-mod deposits;
-mod draft_dir;
-mod eras;
 mod error;
-mod execution;
-mod fallback;
-mod file_error;
-mod findings;
-mod forks;
-mod keyfile;
-mod keystore;
 mod node;
-mod phases;
-mod probe;
+mod preflight;
 mod restart;
-mod restore;
-mod resync;
-mod rewind;
-mod risks;
-mod secrets;
-mod settled_sets;
-mod settlement;
-mod snapshot;
-mod text_file;
 
-pub use ande_rpc::ERROR_CODES;
 pub use cli::{exit_codes, main, without_empty_variables};
-pub use cluster::{CLUSTER_ADDRESS, ClusterChange, known_clusters};
-pub use deposits::DepositCheck;
-pub use draft_dir::DataDirError;
 pub use error::{EXIT_CODES, NodeError};
-pub use fallback::{
-    Agreement, FallbackFault, agreement, check_fallback, has_fallback, last_named_height,
-    propose_fallback, sign_fallback,
+pub use preflight::{
+    check_celestia, check_client, check_client_secret, check_settlement, remarks,
+    risks::{FORCED_PACE, MIN_PROPOSE_TIMEOUT, REACHABLE_GAS_LIMIT, genesis_risk},
 };
-pub use file_error::FileError;
-pub use keyfile::{
-    KeyFileError, create_node_key, create_password, create_validator_key, guard_beside,
-    parse_node_key, parse_validator_key, random_validator_key, read_node_key, read_password,
-    read_secret, read_validator_key, write_node_key, write_secret, write_validator_key,
-};
-pub use keystore::{is_keystore, read_configured_key, read_keystore, write_keystore};
-pub use phases::{ERA_ROOM, present};
-pub use probe::{
-    check_celestia, check_client, check_client_secret, check_settlement, genesis_hash, remarks,
-};
-pub use restore::{Progress, Rebuilt, Restored, rebuild, restore};
-pub use risks::{FORCED_PACE, MIN_PROPOSE_TIMEOUT, REACHABLE_GAS_LIMIT, genesis_risk};
-pub use secrets::without_secrets;
-#[cfg(feature = "fuzzing")]
-pub use snapshot::fuzzing;
-pub use snapshot::{
-    Exported, FormatError, Imported, Refusal, SnapshotError, export_snapshot, export_state,
-    fetch_snapshot, import_snapshot,
-};
-pub use text_file::{read_text, replace_text};
+
+/// The version and the commit, as `--version` prints them: `0.3.0 (abcdef123456)`.
+pub const LONG_VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("ANDE_GIT_SHA"), ")");

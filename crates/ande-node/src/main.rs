@@ -1,6 +1,7 @@
 //! The node binary.
 
-/// Made for threads that free what others have allocated, as those that serve requests do.
+/// jemalloc handles threads that free memory allocated by other threads well, as the threads that
+/// serve requests do.
 #[cfg(feature = "jemalloc")]
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;

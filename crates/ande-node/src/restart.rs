@@ -1,10 +1,11 @@
-//! A node that starts again by itself, in a new era.
+//! Restarts the node in place when a new era begins.
 
 use std::{os::unix::process::CommandExt as _, process::Command};
 
 use crate::node::Sockets;
 
-/// Replaces this process by a fresh one with the same arguments and sockets. Returns only when it cannot.
+/// Replaces this process with a new one that has the same arguments and listening sockets. Returns
+/// only if that fails.
 pub(crate) fn start_again(sockets: &Sockets) -> std::io::Error {
     let program = match std::env::current_exe() {
         Ok(program) => program,

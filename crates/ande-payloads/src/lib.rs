@@ -1,8 +1,12 @@
-//! The HTTP interface of the "conductor" of arturo, for sequencers outside of the nodes that want
-//! their payloads ordered and stored by a quorum.
+//! Orders and stores the execution payloads of an external sequencer.
 //!
-//! Nothing is stored here. The payloads are in the log of a contract on the rollup, so an adapter
-//! beside any node gives the same answers, and what it calls certified is in a certified block.
+//! [`serve`] provides the HTTP interface of arturo's "conductor", for sequencers that want a quorum
+//! to order and store each [`Payload`]. `POST /commit` can require a [`Token`]. The routes and the
+//! texts of a [`Refusal`] are those that existing clients match, and must not change.
+//!
+//! The adapter stores nothing itself. [`Log`] appends payloads to the `PayloadLog` contract on the
+//! rollup. An adapter beside any node therefore gives the same responses, and a payload that it
+//! calls certified is in a certified block.
 
 mod http;
 mod log;

@@ -1,6 +1,7 @@
 //! The hash by which a request names its body.
 //!
-//! BLAKE3 is faster than SHA-256, above all on processors without instructions for that. The first release knows only SHA-256.
+//! BLAKE3 is faster than SHA-256, above all on processors without instructions for that. v0.1.0
+//! knows only SHA-256.
 
 use std::collections::HashSet;
 
@@ -11,7 +12,8 @@ use parking_lot::Mutex;
 
 use crate::content_digest;
 
-/// Header in the answers of a node that takes BLAKE3. It is not signed: who forges it can only have a request refused.
+/// Header in the answers of a node that takes BLAKE3. It is not signed: who forges it can only have
+/// a request refused.
 pub const HEADER_BLAKE3: &str = "x-ande-blake3";
 
 /// BLAKE3.

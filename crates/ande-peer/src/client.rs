@@ -1,4 +1,4 @@
-//! The asking side.
+//! The client, which signs requests and verifies responses.
 
 use std::{
     sync::{
@@ -30,9 +30,9 @@ const MESSAGE_BYTES: usize = 2 << 20;
 /// A peer as the contract registers it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct PeerTarget {
-    /// Its identity.
+    /// The peer's node id.
     pub node_id: NodeId,
-    /// Its public endpoint.
+    /// The peer's public endpoint.
     pub url: Url,
 }
 
@@ -50,14 +50,14 @@ impl PeerTarget {
     }
 }
 
-/// Time limits of the client.
+/// Timeouts of the client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PeerTimeouts {
-    /// To open a connection, TLS included. The addresses of a name share it.
+    /// Timeout for opening a connection, including TLS. The addresses of one host name share it.
     pub connect: Duration,
-    /// From the start of a small request to the end of its answer.
+    /// Timeout of a small request, including its response.
     pub request: Duration,
-    /// The same for a checkpoint, which the peer has to check first.
+    /// Timeout of a checkpoint request, for which the peer has to verify a batch.
     pub checkpoint: Duration,
 }
 
@@ -71,21 +71,22 @@ impl Default for PeerTimeouts {
     }
 }
 
-/// A client for node endpoints that the operator named. `connect` is the time to open a connection.
+/// Creates a client for node endpoints that the operator named. `connect` is the connection
+/// timeout.
 ///
 /// # Errors
-/// [`PeerError::Setup`] when the system gives no randomness or certificates.
+/// [`PeerError::Setup`] if the system provides no randomness or no root certificates.
 pub fn http_client(connect: Duration) -> Result<reqwest::Client, PeerError> {
     EndpointPolicy::default().http_client(connect)
 }
 
-/// The beginning of a peer's text, which gets into the log.
+/// Shortens a peer's text to one line for the log.
 fn one_line(text: &[u8], chars: usize) -> String {
     let text = String::from_utf8_lossy(text);
     text.chars().take(chars).map(|c| if c.is_control() { ' ' } else { c }).collect()
 }
 
-/// Asks other nodes. Cheap to clone; keeps connections open.
+/// Sends signed requests to other nodes. Cheap to clone; keeps connections open.
 #[derive(Clone, Debug)]
 pub struct PeerClient {
     key: NodeKey,
@@ -115,16 +116,17 @@ impl PeerClient {
         &self.policy
     }
 
-    /// Transactions that peers took from this client and its clones, once per peer.
+    /// Number of transactions that peers accepted from this client and its clones, counted per
+    /// peer.
     #[must_use]
     pub fn transactions_sent(&self) -> u64 {
         self.sent.load(Ordering::Relaxed)
     }
 
-    /// Asks `url` who it is and requires the answer to be signed by `expected`.
+    /// Requests the [`Hello`] of the node at `url`, which must be signed by `expected`.
     ///
     /// # Errors
-    /// Any [`PeerError`]; [`PeerError::WrongPeer`] and [`PeerError::WrongChain`] name both sides.
+    /// Any [`PeerError`]. [`PeerError::WrongPeer`] and [`PeerError::WrongChain`] name both values.
     pub async fn hello(&self, url: &Url, expected: NodeId) -> Result<Hello, PeerError> {
         self.policy.check(url)?;
         let nonce = rand::random();
@@ -166,10 +168,10 @@ impl PeerClient {
         Ok(Hello { clock_differs, ..hello })
     }
 
-    /// Hands over transactions, in as many messages as their size needs, in order.
+    /// Sends transactions in order, split into as many messages as their size needs.
     ///
     /// # Errors
-    /// The first failure; earlier messages were taken.
+    /// The first failure. Earlier messages were accepted.
     pub async fn send_transactions(
         &self,
         peer: &PeerTarget,
@@ -186,7 +188,7 @@ impl PeerClient {
         Ok(())
     }
 
-    /// Hands the peer's consensus engine a share of a block, to be passed on.
+    /// Sends a block share for the peer's consensus engine to publish.
     ///
     /// # Errors
     /// Any [`PeerError`].
@@ -194,17 +196,18 @@ impl PeerClient {
         self.post(peer, PATH_SHARE, share, self.timeouts.request).await.map(drop)
     }
 
-    /// Asks whether the peer has cut the same batch. Of a release that does not know the question that is assumed.
+    /// Asks whether the peer has cut the same batch. A peer whose version lacks this route is
+    /// assumed to agree.
     ///
     /// # Errors
-    /// Any [`PeerError`]; [`PeerError::Refused`] with what differs.
+    /// Any [`PeerError`]. [`PeerError::Refused`] says what differs.
     pub async fn compare_batch(
         &self,
         peer: &PeerTarget,
         header: &BatchHeader,
     ) -> Result<(), PeerError> {
         match self.post(peer, PATH_BATCH, header.to_canonical(), self.timeouts.checkpoint).await {
-            // A load balancer in place of the node says that too.
+            // A load balancer in front of the node can also return 404.
             Err(PeerError::Unsigned { status: 404, .. }) => {
                 self.hello(&peer.url, peer.node_id).await.map(drop)
             }
@@ -212,11 +215,11 @@ impl PeerClient {
         }
     }
 
-    /// Asks for the signature of a checkpoint. Whose it is must be checked by the caller, who
-    /// knows the committee.
+    /// Requests a checkpoint signature. The caller, which knows the validator set, must check the
+    /// signer.
     ///
     /// # Errors
-    /// Any [`PeerError`]; [`PeerError::Refused`] with the peer's reason.
+    /// Any [`PeerError`]. [`PeerError::Refused`] carries the peer's reason.
     pub async fn request_checkpoint(
         &self,
         peer: &PeerTarget,
@@ -224,9 +227,9 @@ impl PeerClient {
     ) -> Result<Signature, PeerError> {
         let body = request.to_canonical();
         let answer = self.post(peer, PATH_CHECKPOINT, body, self.timeouts.checkpoint).await?;
-        <[u8; 65]>::try_from(answer.as_slice())
-            .map(Signature::from_bytes)
-            .map_err(|_| PeerError::Malformed(format!("{} bytes are no signature", answer.len())))
+        <[u8; 65]>::try_from(answer.as_slice()).map(Signature::from_bytes).map_err(|_| {
+            PeerError::Malformed(format!("a signature cannot have {} bytes", answer.len()))
+        })
     }
 
     async fn post(
@@ -259,7 +262,7 @@ impl PeerClient {
         self.read(&peer.url, peer.node_id, head.digest(), response).await
     }
 
-    /// Reads an answer and believes it only when `expected` signed it for this request.
+    /// Reads a response and verifies that `expected` signed it for this request.
     async fn read(
         &self,
         url: &Url,
@@ -273,7 +276,7 @@ impl PeerClient {
         let signature = signature_header(response.headers());
         let body = ande_http_client::body(response, MAX_ANSWER_BYTES).await;
         let body = body.map_err(|source| unreachable(url, source))?.ok_or_else(|| {
-            PeerError::Malformed(format!("the answer exceeds {MAX_ANSWER_BYTES} bytes"))
+            PeerError::Malformed(format!("the response exceeds {MAX_ANSWER_BYTES} bytes"))
         })?;
         let Some(signature) = signature else {
             let text = one_line(&body, 200);
@@ -302,7 +305,7 @@ fn unreachable(url: &Url, source: reqwest::Error) -> PeerError {
     PeerError::Unreachable { url: url.to_string(), source: source.without_url() }
 }
 
-/// Where a path is on an endpoint, which may have a path of its own in front of ours.
+/// Appends `path` to an endpoint, which may have a path prefix of its own.
 #[must_use]
 pub fn join(endpoint: &Url, path: &str) -> Url {
     let mut url = endpoint.clone();
@@ -312,7 +315,7 @@ pub fn join(endpoint: &Url, path: &str) -> Url {
     url
 }
 
-/// How many of the transactions go into the next message; at least one.
+/// Number of transactions that fit into the next message, at least one.
 fn message_length(transactions: &[Bytes]) -> usize {
     let mut bytes = 0;
     transactions

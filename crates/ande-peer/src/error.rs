@@ -1,17 +1,17 @@
-//! Refusals of the asked node and failures of the asking one.
+//! Errors of the server and the client.
 
 use ande_primitives::{DecodeError, NodeId};
 
-/// Why a node does not do what an authenticated peer asks.
+/// Why a node rejects the request of an authenticated peer.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PeerRefusal {
-    /// The content is wrong; asking again does not help.
+    /// The request is invalid, and a retry does not help.
     #[error("{0}")]
     Invalid(String),
-    /// It contradicts something this node already signed.
+    /// The request conflicts with something that this node has already signed.
     #[error("{0}")]
     Conflict(String),
-    /// Not now: this node is behind, starting or overloaded.
+    /// This node is behind, starting or overloaded, and a retry may succeed.
     #[error("{0}")]
     Unavailable(String),
 }
@@ -28,14 +28,14 @@ impl PeerRefusal {
     pub(crate) fn from_status(status: u16, reason: String) -> Self {
         match status {
             409 => Self::Conflict(reason),
-            // A server that is busy or draining says 5xx or 429; everything else is a verdict.
+            // A busy or draining server returns 5xx or 429. Any other status is final.
             429 | 500..=599 => Self::Unavailable(reason),
             _ => Self::Invalid(reason),
         }
     }
 }
 
-/// Why a question to a peer has no answer.
+/// Why a request to a peer failed.
 #[derive(Debug, thiserror::Error)]
 pub enum PeerError {
     /// The registered endpoint is no http(s) URL.
@@ -49,12 +49,12 @@ pub enum PeerError {
     /// The HTTP client could not be set up.
     #[error("the HTTP client cannot be set up")]
     Setup(#[source] reqwest::Error),
-    /// No connection, a broken one, or no answer in time.
-    #[error("{url} does not answer")]
+    /// The connection failed or broke, or the request timed out.
+    #[error("{url} does not respond")]
     Unreachable {
-        /// Endpoint asked.
+        /// The requested endpoint.
         url: String,
-        /// What the transport says.
+        /// The transport error.
         #[source]
         source: reqwest::Error,
     },
@@ -66,48 +66,48 @@ pub enum PeerError {
         /// Limit.
         limit: usize,
     },
-    /// Something answered that did not prove to be the peer: a proxy, another program, or a peer
-    /// that does not accept this node. The text is not authenticated.
-    #[error("{url} answered {status} without a signature: {text}")]
+    /// The response is not signed. It may come from a proxy, another program, or a peer that does
+    /// not accept this node. Its text is not authenticated.
+    #[error("{url} returned {status} without a signature: {text}")]
     Unsigned {
-        /// Endpoint asked.
+        /// The requested endpoint.
         url: String,
         /// HTTP status.
         status: u16,
         /// First part of the body.
         text: String,
     },
-    /// Another node answered.
+    /// Another node responded.
     #[error("{url} is node {got}, expected {expected}")]
     WrongPeer {
-        /// Endpoint asked.
+        /// The requested endpoint.
         url: String,
         /// Registered node.
         expected: NodeId,
-        /// Node that answered.
+        /// The node that responded.
         got: String,
     },
-    /// The answer is not signed by the peer for this request.
-    #[error("{url} sent an answer whose signature is wrong")]
+    /// The response is not signed by the peer for this request.
+    #[error("{url} sent a response with an invalid signature")]
     BadSignature {
-        /// Endpoint asked.
+        /// The requested endpoint.
         url: String,
     },
     /// The peer serves another L2.
     #[error("{url} serves chain {got}, this node serves {expected}")]
     WrongChain {
-        /// Endpoint asked.
+        /// The requested endpoint.
         url: String,
         /// Chain of this node.
         expected: u64,
         /// Chain of the peer.
         got: u64,
     },
-    /// The peer refused.
-    #[error("the peer refused: {0}")]
+    /// The peer rejected the request.
+    #[error("the peer rejected the request: {0}")]
     Refused(#[source] PeerRefusal),
-    /// An authentic answer that cannot be read.
-    #[error("the peer's answer cannot be read: {0}")]
+    /// An authentic response cannot be decoded.
+    #[error("the peer's response is malformed: {0}")]
     Malformed(String),
 }
 

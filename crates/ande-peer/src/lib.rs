@@ -1,12 +1,24 @@
 //! Authenticated node-to-node HTTP.
 //!
-//! Nodes talk to each other under `/peer/v1/` on the listener that also serves clients; no second
-//! port and no certificate authority is needed. Every request is signed with the sender's node key
-//! and every answer with the receiver's, the same ed25519 keys that the contract registers.
+//! Nodes exchange introductions ([`Hello`]), transactions, block shares and checkpoint signatures
+//! under `/peer/v1/`, on the listener that also serves clients. [`PeerClient`] sends the requests.
+//! [`router`] authenticates them and calls the node's [`PeerHandler`].
 //!
-//! A request is bound to sender, receiver, L2 chain, method, path, body, time and a nonce; an
-//! answer is bound to the request, its status and its body. Requests are judged from their headers
-//! before a byte of the body is read: allowed sender, clock, signature, nonce, limits.
+//! # Authentication
+//!
+//! Requests and responses are signed with the ed25519 node keys that the contract registers, so no
+//! second port and no certificate authority is needed. Signatures do not encrypt the traffic.
+//!
+//! * A request's signature covers the sender, the receiver, the L2 chain id, the method, the path,
+//!   the body hash, the time and a nonce ([`RequestHead`]).
+//! * A response's signature covers the request, the status and the body.
+//! * For replay protection, the server rejects a request that is outside [`CLOCK_WINDOW_MS`],
+//!   predates the server's start or repeats a nonce.
+//! * The server checks the sender ([`AllowedPeers`]), clock, signature, nonce and [`PeerLimits`]
+//!   from the headers, before it reads any of the body. Only `hello` is open to anybody.
+//!
+//! Anyone can register an endpoint, so [`EndpointPolicy`] guards against server-side request
+//! forgery. [`MemberClaims`] weighs the unverified claims in introductions by stake.
 
 mod body_budget;
 mod body_hash;

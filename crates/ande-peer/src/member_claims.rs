@@ -1,7 +1,7 @@
 //! The claims that the members of a validator set make about their chain, weighted by stake.
 //!
-//! A greeting proves nothing. A claim counts only when more stake makes it than may be Byzantine: a third of the set,
-//! or none where one operator's nodes decide by majority.
+//! A greeting proves nothing. A claim counts only when more stake makes it than may be Byzantine: a
+//! third of the set, or none where one operator's nodes decide by majority.
 
 use std::cmp::Reverse;
 
@@ -40,14 +40,15 @@ impl<'a> MemberClaims<'a> {
         vouched.map_or(Height(0), |(hello, _)| hello.height)
     }
 
-    /// A warning for a node at height `latest` that is behind, when no member ahead of it still serves its next block.
+    /// A warning for a node at height `latest` that is behind, when no member ahead of it still
+    /// serves its next block.
     #[must_use]
     pub fn history_warning(&self, latest: Height) -> Option<String> {
         let ahead = self.claims.iter().filter(|(hello, _)| hello.height > latest);
         let oldest = ahead.map(|(hello, _)| hello.votes_from).min()?;
         (self.height() > latest && oldest > latest.next()).then(|| {
             format!(
-                "the other validators give no blocks before {oldest}: name a node that has them in follow.sources, or \
+                "the other validators serve no blocks before {oldest}: list a node that has them in follow.sources, or \
                  move the data directory away and run `ande snapshot fetch`"
             )
         })

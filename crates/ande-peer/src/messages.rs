@@ -11,14 +11,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::MAX_BODY_BYTES;
 
-/// Most transactions in one message.
+/// Maximum number of transactions in one message.
 pub const MAX_TRANSACTIONS_PER_MESSAGE: usize = 4096;
 
 /// A node introduces itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Hello {
-    /// Node identity; the answer is signed by it.
+    /// The node id, whose key signs the response.
     pub node_id: NodeId,
     /// Name that its operator gave it, also in its `x-ande-node` header. Chosen freely: read it
     /// through [`Hello::plain_name`].
@@ -29,33 +29,34 @@ pub struct Hello {
     pub p2p_address: String,
     /// Version of the software.
     pub version: String,
-    /// Chain id of the L2 it serves.
+    /// Chain id of the L2 that the node serves.
     pub l2_chain_id: u64,
     /// Height of its latest block.
     pub height: Height,
-    /// First height of the blocks that it gives with their votes. The first release has all.
+    /// Lowest height from which the node serves blocks with signed certificates. v0.1.0 has all.
     #[serde(default)]
     pub votes_from: Height,
-    /// The forks that it would follow. Programs from before there were any do not say it.
+    /// The node's fork schedule. Versions without forks omit it.
     #[serde(default)]
     pub forks: ForkSchedule,
-    /// Entries of the forced queue that are final there. The first release does not say it.
+    /// Number of forced transactions that are final on the node. v0.1.0 omits it.
     #[serde(default)]
     pub forced: u64,
-    /// Whether it understands blocks that travel in shares. The first release does not, and `takesShares` meant shares
-    /// with SHA-256.
+    /// Whether the node accepts block shares. v0.1.0 does not. The older field `takesShares` meant
+    /// shares hashed with SHA-256.
     #[serde(default, rename = "takesBlake3Shares")]
     pub takes_shares: bool,
-    /// Whether it wants hints to their signers in front of transactions. The first release would refuse those.
+    /// Whether the node accepts signer hints in front of transactions. v0.1.0 would reject them.
     #[serde(default)]
     pub takes_hints: bool,
-    /// Era of its latest block. The first release does not say it.
+    /// Era of the node's latest block. v0.1.0 omits it.
     #[serde(default)]
     pub era: Era,
-    /// Its clock, milliseconds since 1970. The first release does not say it: 0.
+    /// The node's clock in Unix milliseconds. v0.1.0 omits it, which reads as 0.
     #[serde(default)]
     pub time_ms: u64,
-    /// Noted by who asked: the two clocks are so far apart that the nodes refuse each other's requests.
+    /// Set by the requester: the two clocks differ so much that the nodes reject each other's
+    /// requests.
     #[serde(skip)]
     pub clock_differs: bool,
 }
@@ -75,7 +76,8 @@ pub fn is_plain_name(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
 }
 
-/// Signed transactions in EIP-2718 form; for a node that [takes hints](Hello::takes_hints) each may have one in front.
+/// Signed transactions in EIP-2718 form; for a node that [takes hints](Hello::takes_hints) each may
+/// have one in front.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TransactionList(pub Vec<Bytes>);
 
@@ -126,7 +128,7 @@ impl Canonical for TransactionList {
 /// Asks a validator to check a batch and to sign its checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]
 pub struct CheckpointRequest {
-    /// What is to be signed.
+    /// The checkpoint to sign.
     pub checkpoint: Checkpoint,
     /// Header of the batch; its hash is the checkpoint's content hash.
     pub header: BatchHeader,
@@ -134,7 +136,8 @@ pub struct CheckpointRequest {
     pub da: DaPointer,
     /// Encoded skip records; their hash is in the header.
     pub skips: Bytes,
-    /// The batch data that the pointer commits to, or its beginning: the rest is that of the validator's own batch.
+    /// The batch data that the pointer commits to, or only its beginning. The validator takes the
+    /// rest from its own batch.
     pub data: Bytes,
     /// Commitment and proof of each of its blobs, 96 bytes each; empty when it is not in blobs.
     pub proofs: Bytes,
@@ -146,24 +149,24 @@ impl Canonical for CheckpointRequest {
 }
 
 impl CheckpointRequest {
-    /// Whether it has more than the beginning of the data.
+    /// Whether the request carries all of the data.
     #[must_use]
     pub fn is_whole(&self) -> bool {
         self.data.len() >= self.da.size as usize
     }
 
-    /// Whether the parts hash to what the checkpoint and the header name. The content itself is
-    /// for the caller to check against its own chain.
+    /// Checks that the parts hash to the values in the checkpoint and the header. The caller checks
+    /// the content against its own chain.
     ///
     /// # Errors
-    /// Names the first part that does not fit.
+    /// Names the first part that does not match.
     pub fn check_hashes(&self) -> Result<(), &'static str> {
         let Self { checkpoint, header, da, skips, data, proofs } = self;
         if checkpoint.content_hash != header.content_hash() {
-            return Err("the content hash is not the header's");
+            return Err("the content hash does not match the header");
         }
         if checkpoint.da_hash != da.da_hash() {
-            return Err("the data hash is not the pointer's");
+            return Err("the data hash does not match the data pointer");
         }
         if (checkpoint.era, checkpoint.epoch, checkpoint.batch_index, checkpoint.parent_batch_hash)
             != (header.era, header.epoch, header.batch_index, header.parent_batch_hash)
@@ -171,10 +174,10 @@ impl CheckpointRequest {
             return Err("checkpoint and header name different batches");
         }
         if header.skips_hash != alloy_primitives::keccak256(skips) {
-            return Err("the skip records are not the header's");
+            return Err("the skip records do not match the header");
         }
         if da.kind != DaKind::Blobs && !proofs.is_empty() {
-            return Err("there are proofs of blobs and no blobs");
+            return Err("the request has blob proofs but no blobs");
         }
         if data.len() > da.size as usize {
             return Err("the data is larger than the pointer says");

@@ -1,4 +1,4 @@
-//! The answering side.
+//! The server, which authenticates requests and signs responses.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -33,30 +33,32 @@ use crate::{
     wire::{hex_header, node_id_header, number_header, signature_header},
 };
 
-/// Nodes whose requests are served: the members of the validator sets in use. Updated while running.
+/// Nodes whose requests are served: the members of the validator sets in use. Updated while
+/// running.
 pub type AllowedPeers = watch::Receiver<Arc<HashSet<NodeId>>>;
 
-/// Above every share with its proof: they wait for the engine outside the budget of bodies.
+/// Maximum size of a share with its proof. Shares wait for the engine outside the body budget.
 const MAX_SHARE_MESSAGE_BYTES: usize = 160 << 10;
-/// States kept of peers before those that are no longer allowed are dropped.
+/// Number of peer states at which those of peers that are not allowed any more are dropped.
 const STATES_BEFORE_CLEANING: usize = 1024;
 
 /// What the node does for its peers.
 #[async_trait]
 pub trait PeerHandler: Send + Sync + 'static {
-    /// Introduces this node, to anybody.
+    /// Returns this node's [`Hello`], which anybody may request.
     async fn hello(&self) -> Hello;
 
     /// Takes transactions that `from` already acknowledged to its clients.
     async fn transactions(&self, from: NodeId, transactions: Vec<Bytes>)
     -> Result<(), PeerRefusal>;
 
-    /// Takes a share of a block for the consensus engine; only a node whose [`Hello`] says so does.
+    /// Passes a block share to the consensus engine. Only a node whose [`Hello`] says so accepts
+    /// shares.
     async fn share(&self, _from: NodeId, _share: bytes::Bytes) -> Result<(), PeerRefusal> {
-        Err(invalid("this node takes no shares"))
+        Err(invalid("this node does not accept shares"))
     }
 
-    /// Says whether this node has cut the same batch. That binds it to nothing.
+    /// Checks whether this node has cut the same batch, without signing anything.
     async fn compare_batch(&self, _from: NodeId, _header: BatchHeader) -> Result<(), PeerRefusal> {
         Err(invalid("this node has no batches"))
     }
@@ -69,16 +71,16 @@ pub trait PeerHandler: Send + Sync + 'static {
     ) -> Result<Signature, PeerRefusal>;
 }
 
-/// Who this node is and whom it serves.
+/// The server's identity and access policy.
 #[derive(Clone, Debug)]
 pub struct PeerAuth {
-    /// Signs the answers.
+    /// The node key, which signs responses.
     pub key: NodeKey,
     /// Chain id of the L2.
     pub l2_chain_id: u64,
-    /// Who may ask.
+    /// The nodes that may send requests.
     pub allowed: AllowedPeers,
-    /// How much they may ask.
+    /// Limits on their requests.
     pub limits: PeerLimits,
 }
 
@@ -115,14 +117,15 @@ pub fn router(auth: PeerAuth, handler: Arc<dyn PeerHandler>) -> Router {
         .with_state(server)
 }
 
-/// When the server began.
+/// The time at which the server started.
 struct Start {
     ms: u64,
     at: Instant,
 }
 
 impl Start {
-    /// A clock that was ahead then and has been set back would have it in the future.
+    /// Returns the start time by the current clock. If the clock has been set back, the recorded
+    /// start time would lie in the future.
     fn by_clock(&self, now_ms: u64) -> u64 {
         let running = u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.ms.min(now_ms.saturating_sub(running))
@@ -132,7 +135,7 @@ impl Start {
 struct Server {
     auth: PeerAuth,
     me: NodeId,
-    /// Nonces of requests made before the start are forgotten, so those requests are refused.
+    /// The nonces of requests made before the start are unknown, so those requests are rejected.
     started: Start,
     handler: Arc<dyn PeerHandler>,
     peers: Mutex<HashMap<NodeId, PeerState>>,
@@ -147,7 +150,7 @@ struct PeerState {
     bodies: BodyBudget,
 }
 
-/// An authentic request. The permits are held until the answer is made.
+/// An authenticated request. The permits are held until the response is ready.
 struct Accepted {
     from: NodeId,
     digest: B256,
@@ -155,10 +158,10 @@ struct Accepted {
     permits: Vec<OwnedSemaphorePermit>,
 }
 
-/// A request that is turned away before its sender is believed; answered without a signature.
+/// A request that is rejected before it is handled. Its response is not signed.
 struct TurnedAway(u16, &'static str);
 
-/// Status and body of an answer.
+/// Status and body of a response.
 type Answer = (u16, Vec<u8>);
 
 async fn hello(State(server): State<Arc<Server>>, request: Request) -> Response<Body> {
@@ -166,15 +169,15 @@ async fn hello(State(server): State<Arc<Server>>, request: Request) -> Response<
     // Anybody can use up the shared limit. An allowed peer then gets through with its signature.
     let has_token = server.hellos.lock().take(Instant::now());
     if !has_token && server.accept(PATH_HELLO, request).await.is_err() {
-        return unsigned(&TurnedAway(429, "too many introductions, ask again in a second"));
+        return unsigned(&TurnedAway(429, "too many hello requests, try again in a second"));
     }
     let Some(nonce) = nonce else {
-        return unsigned(&TurnedAway(400, "an introduction needs a nonce of 16 bytes in hex"));
+        return unsigned(&TurnedAway(400, "a hello request needs a nonce of 16 bytes in hex"));
     };
     let hello = server.handler.hello().await;
     match serde_json::to_vec(&hello) {
         Ok(body) => server.signed(hello_digest(&nonce), (200, body)),
-        Err(_) => unsigned(&TurnedAway(500, "the introduction cannot be encoded")),
+        Err(_) => unsigned(&TurnedAway(500, "the hello response cannot be encoded")),
     }
 }
 
@@ -191,7 +194,7 @@ async fn share(State(server): State<Arc<Server>>, request: Request) -> Response<
     server
         .serve(PATH_SHARE, request, |handler, from, body| async move {
             if body.len() > MAX_SHARE_MESSAGE_BYTES {
-                return Err(invalid("no share is that long"));
+                return Err(invalid("the share is too large"));
             }
             handler.share(from, body).await.map(|()| Vec::new())
         })
@@ -230,13 +233,18 @@ impl Server {
         let accepted = match self.accept(path, request).await {
             Ok(accepted) => accepted,
             Err(refused) => {
-                tracing::debug!(path, status = refused.0, reason = refused.1, "peer turned away");
+                tracing::debug!(
+                    path,
+                    status = refused.0,
+                    reason = refused.1,
+                    "peer request rejected before it was handled"
+                );
                 return unsigned(&refused);
             }
         };
         let Accepted { from, digest, body, permits } = accepted;
         let work = act(self.handler.clone(), from, body);
-        // In a task of its own: a peer that hangs up must not cancel work half way.
+        // The work runs in its own task, so that a peer that disconnects cannot cancel it halfway.
         let task = tokio::spawn(async move {
             let result = work.await;
             drop(permits);
@@ -245,7 +253,7 @@ impl Server {
         let answer = match tokio::time::timeout(self.auth.limits.answer_timeout, task).await {
             Ok(Ok(Ok(body))) => (200, body),
             Ok(Ok(Err(refusal))) => {
-                tracing::debug!(path, peer = %from, reason = %refusal, "peer refused");
+                tracing::debug!(path, peer = %from, reason = %refusal, "peer request rejected");
                 (refusal.status(), refusal.to_string().into_bytes())
             }
             Ok(Err(_)) => (500, b"the request could not be handled".to_vec()),
@@ -254,7 +262,8 @@ impl Server {
         self.signed(digest, answer)
     }
 
-    /// Judges a request. Everything that costs memory or time comes after the signature.
+    /// Authenticates a request. Everything that costs memory or time comes after the signature
+    /// check.
     async fn accept(&self, path: &'static str, request: Request) -> Result<Accepted, TurnedAway> {
         let (parts, body) = request.into_parts();
         let headers = &parts.headers;
@@ -269,14 +278,17 @@ impl Server {
             return Err(malformed);
         };
         if parts.uri.query().is_some() {
-            return Err(TurnedAway(400, "peer routes take no query"));
+            return Err(TurnedAway(400, "peer routes do not accept a query string"));
         }
         if !self.auth.allowed.borrow().contains(&sender) {
             return Err(TurnedAway(403, "not the node of a registered validator with a seat"));
         }
         let now = now_ms();
         if time_ms.abs_diff(now) > CLOCK_WINDOW_MS {
-            return Err(TurnedAway(401, "the request's time is more than 30 s from this clock"));
+            return Err(TurnedAway(
+                401,
+                "the request's timestamp differs from this node's clock by more than 30 s",
+            ));
         }
         if time_ms < self.started.by_clock(now) {
             return Err(TurnedAway(401, "the request was made before this node started"));
@@ -301,7 +313,10 @@ impl Server {
             nonce,
         };
         if sender.verify(&head.message(), &signature).is_err() {
-            return Err(TurnedAway(401, "the signature does not fit this request and this node"));
+            return Err(TurnedAway(
+                401,
+                "the signature is not valid for this request and this node",
+            ));
         }
         let (slot, bodies) = self.admit(sender, nonce, time_ms, now)?;
         let full = TurnedAway(503, "too many large requests at the same time");
@@ -311,7 +326,7 @@ impl Server {
         Ok(Accepted { from: sender, digest: head.digest(), body, permits })
     }
 
-    /// Rate, replay and concurrency of an authentic request.
+    /// Applies the rate limit, replay protection and concurrency limit to an authenticated request.
     fn admit(
         &self,
         sender: NodeId,
@@ -331,7 +346,8 @@ impl Server {
             in_flight: Arc::new(Semaphore::new(limits.in_flight_per_peer)),
             bodies: BodyBudget::new(self.bodies.clone()),
         });
-        // Whoever has seen a request can send it again: that must not cost its signer anything.
+        // Anyone who has seen a request can replay it, so a replay must not use up the signer's
+        // rate limit.
         if !state.replay.knows(&nonce) && !state.bucket.take(Instant::now()) {
             return Err(TurnedAway(429, "too many requests"));
         }
@@ -360,7 +376,7 @@ impl Server {
                 .map_err(|_| TurnedAway(408, "the body did not arrive in time"))?
                 .map_err(|_| TurnedAway(400, "the body cannot be read"))?;
         if !is_hash_of(content, &body) {
-            return Err(TurnedAway(401, "the body is not the signed one"));
+            return Err(TurnedAway(401, "the body does not match the signed hash"));
         }
         Ok(body)
     }

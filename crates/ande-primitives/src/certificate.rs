@@ -78,7 +78,7 @@ pub enum CertificateError {
     #[error("signatures are not in strictly ascending order of their signers at index {0}")]
     Order(usize),
     /// Signed by somebody outside the committee.
-    #[error("{0} is not in the committee")]
+    #[error("{0} is not in the validator set")]
     NotAMember(Address),
     /// A signature that is not the named signer's.
     #[error("signature {index} is not by {signer}")]
@@ -89,7 +89,7 @@ pub enum CertificateError {
         signer: Address,
     },
     /// Not enough weight.
-    #[error("signed weight {signed} of {total} is no quorum")]
+    #[error("signed weight {signed} of {total} is below the quorum")]
     NoQuorum {
         /// Weight that signed.
         signed: u64,

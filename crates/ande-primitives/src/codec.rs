@@ -17,7 +17,7 @@ pub enum DecodeError {
     #[error("empty input")]
     Empty,
     /// A version this software does not know.
-    #[error("unknown version {got}, this software reads version {expected}")]
+    #[error("unknown version {got}, this binary reads version {expected}")]
     Version {
         /// Version byte received.
         got: u8,

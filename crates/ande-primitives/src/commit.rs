@@ -80,7 +80,7 @@ pub enum CommitError {
         got: B256,
     },
     /// Too many blocks in a row that nobody voted for.
-    #[error("there are no votes for it, nor for the {0} blocks before it")]
+    #[error("it has no signed certificate, nor have the {0} blocks before it")]
     NoVotes(usize),
 }
 

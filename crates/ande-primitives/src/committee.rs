@@ -36,7 +36,7 @@ pub struct Committee {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CommitteeError {
     /// Nobody in it.
-    #[error("a committee needs at least one member")]
+    #[error("a validator set needs at least one member")]
     Empty,
     /// More than the bitmap holds.
     #[error("{0} members exceed the limit of {MAX_COMMITTEE}")]
@@ -57,7 +57,7 @@ pub enum CommitteeError {
     #[error("total weight exceeds the limit of {MAX_TOTAL_WEIGHT}")]
     TooHeavy,
     /// Somebody in jail who is no member.
-    #[error("the members in jail are more than the {0} of the committee")]
+    #[error("more members are jailed than the {0} in the validator set")]
     Jailed(usize),
 }
 
@@ -190,7 +190,7 @@ impl Committee {
 
 impl Decodable for Committee {
     fn decode(buf: &mut &[u8]) -> alloy_rlp::Result<Self> {
-        let wrong = |_| alloy_rlp::Error::Custom("members do not form a committee");
+        let wrong = |_| alloy_rlp::Error::Custom("the members do not form a valid validator set");
         let mut rest = Header::decode_bytes(buf, true)?;
         let mut members = Vec::new();
         while rest.first().is_some_and(|first| *first >= EMPTY_LIST_CODE) {
@@ -202,7 +202,7 @@ impl Decodable for Committee {
         }
         let jailed = U256::decode(&mut rest)?;
         if jailed.is_zero() || !rest.is_empty() {
-            return Err(alloy_rlp::Error::Custom("the members in jail are not canonical"));
+            return Err(alloy_rlp::Error::Custom("the jailed members are not canonically encoded"));
         }
         committee.with_jailed(jailed).map_err(wrong)
     }

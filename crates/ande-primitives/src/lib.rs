@@ -1,8 +1,28 @@
-//! The nouns of the sequencer: heights, blocks, certificates, committees, batches; their canonical
-//! bytes and EIP-712 digests; validator and node keys; quorum arithmetic and the proposer schedule;
-//! errors in one line.
+//! The consensus types that all other crates share, with their encodings, signatures and rules.
 //!
-//! Pure by rule: no I/O, no clock, no randomness, nothing asynchronous.
+//! * **Blocks.** A [`Block`] wraps an Ethereum block in a consensus [`Header`], whose hash
+//!   validators vote on. A [`Commit`] is a block with its [`Certificate`]: the precommits of a
+//!   quorum.
+//! * **Validator sets.** A [`Committee`] is a weighted validator set. An [`EpochSet`] adds
+//!   everything else that an epoch needs, including the [`ScheduleRules`] that name each height's
+//!   proposer.
+//! * **Batches.** [`BatchHeader`], [`DaPointer`] and [`QuorumCertificate`] are what the L1
+//!   contracts see of a batch. [`inclusion_root`] is a position-binding binary Merkle tree over its
+//!   transactions.
+//! * **Forced inclusion.** A [`ForcedTransaction`] is queued on L1, and its block records a
+//!   [`ForcedOutcome`] for it.
+//! * **Signatures.** A [`ValidatorKey`] (secp256k1) signs each [`Vote`] and [`Checkpoint`] as
+//!   EIP-712 typed data under a [`Domain`]. A [`NodeKey`] (Ed25519) identifies a peer.
+//! * **Counters.** [`Height`], [`Round`], [`Epoch`] and [`Era`] are distinct types, so one cannot
+//!   be passed for another.
+//!
+//! # Invariants
+//!
+//! * The crate is pure: no I/O, no clock, no randomness and nothing asynchronous.
+//! * A [`Canonical`] value has exactly one encoding, of bounded size: a version byte, then strict
+//!   RLP.
+//! * The digests, the Merkle tree and the schedule must equal their Solidity counterparts. Shared
+//!   test vectors check this.
 
 mod batch;
 mod block;

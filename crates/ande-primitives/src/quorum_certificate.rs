@@ -24,7 +24,7 @@ pub struct QuorumCertificate {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QuorumCertificateError {
     /// No bit set, or a bit beyond the committee.
-    #[error("bitmap {bitmap:#x} does not name members of a committee of {size}")]
+    #[error("bitmap {bitmap:#x} does not name members of a validator set of {size}")]
     Bitmap {
         /// The bitmap.
         bitmap: U256,
@@ -32,7 +32,7 @@ pub enum QuorumCertificateError {
         size: usize,
     },
     /// Not 64 bytes per set bit.
-    #[error("{got} bytes of signatures, the bitmap asks for {expected}")]
+    #[error("{got} bytes of signatures, the bitmap requires {expected}")]
     Length {
         /// Bytes that the bitmap asks for.
         expected: usize,
@@ -40,13 +40,13 @@ pub enum QuorumCertificateError {
         got: usize,
     },
     /// A signature that is not its member's.
-    #[error("the signature of member {0} is not its own")]
+    #[error("the signature of member {0} is by another key")]
     Signer(usize),
     /// A signer outside the committee.
-    #[error("{0} is not in the committee")]
+    #[error("{0} is not in the validator set")]
     NotAMember(Address),
     /// Not enough weight.
-    #[error("signed weight {signed} of {total} is no quorum")]
+    #[error("signed weight {signed} of {total} is below the quorum")]
     NoQuorum {
         /// Weight that signed.
         signed: u64,

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Instant};
 
 use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::{B256, keccak256};
-use ande_consensus::Heads;
+use ande_consensus_api::Heads;
 use ande_http::AnswerBudget;
 use ande_peer::MemberClaims;
 use ande_primitives::{Commit, EpochSet, Height};

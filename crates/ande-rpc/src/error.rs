@@ -1,7 +1,7 @@
-//! Errors of calls, with geth's codes and strings.
+//! JSON-RPC errors, with geth's codes and messages.
 
 use alloy_primitives::{B256, Bytes};
-use ande_consensus::SubmitError;
+use ande_consensus_api::SubmitError;
 use ande_execution::{CallError, ReadError, SimulationError};
 use ande_store::StoreError;
 use jsonrpsee::types::ErrorObjectOwned;
@@ -9,16 +9,16 @@ use serde_json::{Value, json};
 
 use crate::error_codes;
 
-/// Why a call has no result.
+/// The reason a call failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RpcError {
     /// The parameters are wrong.
     #[error("{0}")]
     InvalidParams(String),
-    /// The transaction was refused.
+    /// The transaction was rejected.
     #[error("{0}")]
     Rejected(String),
-    /// The call is well-formed and cannot be answered: unknown block, failed execution.
+    /// The call is well-formed but failed: unknown block, failed execution.
     #[error("{0}")]
     Failed(String),
     /// The called code reverted.
@@ -26,38 +26,38 @@ pub enum RpcError {
     Reverted {
         /// `execution reverted`, with the reason where the code gave one.
         message: String,
-        /// What the code returned.
+        /// The revert data.
         data: Bytes,
     },
     /// A simulated block or message cannot be in a chain.
     #[error("{message}")]
     Simulation {
-        /// What the specification of `eth_simulateV1` calls the reason.
+        /// The error code from the specification of `eth_simulateV1`.
         code: i32,
         /// The reason.
         message: String,
     },
-    /// The transaction is in the pool and was in no block in time (EIP-7966).
+    /// The transaction is in the mempool but was not included before the timeout (EIP-7966).
     #[error("{message}")]
     NotYetIncluded {
-        /// How long was waited.
+        /// Message that states the timeout.
         message: String,
-        /// Its hash.
+        /// Hash of the transaction.
         hash: B256,
     },
     /// The node is configured not to do this.
     #[error("{0}")]
     NotServed(String),
-    /// Not now; another node may.
+    /// The node is temporarily unable to serve the call; another node may be able to.
     #[error("{0}")]
     Unavailable(String),
-    /// The node no longer keeps it (EIP-4444); a node that keeps more does.
+    /// The node has pruned the data (EIP-4444); a node with longer retention has it.
     #[error("pruned history unavailable: {0}")]
     Pruned(String),
-    /// What was asked for is larger than this node serves.
+    /// The request exceeds a limit of this node.
     #[error("{0}")]
     TooLarge(String),
-    /// The node's own fault. The cause is in its log.
+    /// An internal error. The node's log has the cause.
     #[error("{0}")]
     Internal(&'static str),
 }
@@ -90,7 +90,7 @@ impl RpcError {
         }
     }
 
-    /// Geth's answer for a block that does not exist.
+    /// Returns geth's error for a block that does not exist.
     pub(crate) fn header_not_found() -> Self {
         Self::Failed("header not found".into())
     }
@@ -113,7 +113,7 @@ impl From<SubmitError> for RpcError {
 
 impl From<StoreError> for RpcError {
     fn from(error: StoreError) -> Self {
-        tracing::error!(%error, "the store cannot be read");
+        tracing::error!(%error, "cannot read the database");
         Self::Internal("the node's database cannot be read")
     }
 }
@@ -127,7 +127,7 @@ impl From<ReadError> for RpcError {
             }
             ReadError::NoRecord { .. } => Self::Pruned(error.to_string()),
             ReadError::State(_) => {
-                tracing::error!(%error, "the state cannot be read");
+                tracing::error!(%error, "cannot read the state");
                 Self::Internal("the node's state cannot be read")
             }
         }

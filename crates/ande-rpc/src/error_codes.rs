@@ -1,14 +1,14 @@
-//! The error codes of JSON-RPC answers.
+//! The JSON-RPC error codes, from which `docs/errors.md` is generated.
 
 use ande_execution::simulation_code;
 use jsonrpsee::types::error;
 
-/// A code, and what is behind it.
+/// An error code and its documentation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ErrorCode {
     /// `code` of the error object.
     pub code: i32,
-    /// When it is answered, and what is in `data`, if anything is.
+    /// The cases in which the code is returned, and the content of `data`, if any.
     pub meaning: &'static str,
     /// Whether, when and where the same request may succeed.
     pub again: &'static str,
@@ -18,9 +18,9 @@ const fn code(code: i32, meaning: &'static str, again: &'static str) -> ErrorCod
     ErrorCode { code, meaning, again }
 }
 
-/// A reason for which `eth_simulateV1` simulates nothing.
+/// Describes an error code of `eth_simulateV1`.
 const fn simulation(number: i32, meaning: &'static str) -> ErrorCode {
-    code(number, meaning, "`eth_simulateV1`: with another simulation")
+    code(number, meaning, "`eth_simulateV1`: with different input")
 }
 
 pub(crate) const REVERTED: i32 = 3;
@@ -33,42 +33,43 @@ pub(crate) const NOT_SERVED: i32 = error::METHOD_NOT_FOUND_CODE;
 pub(crate) const INVALID_PARAMS: i32 = error::INVALID_PARAMS_CODE;
 pub(crate) const INTERNAL: i32 = error::INTERNAL_ERROR_CODE;
 
-/// Every code that a node answers with.
+/// Every code that a node returns.
 pub const ERROR_CODES: &[ErrorCode] = &[
     code(
         REVERTED,
-        "`execution reverted`, with the reason where the code gave one; `data` is what it returned",
+        "`execution reverted`, with the revert reason if there is one; `data` is the revert data",
         "when the state has changed",
     ),
     code(
         NOT_YET_INCLUDED,
-        "`eth_sendRawTransactionSync`: the transaction is in the pool and was in no block in time \
-         (EIP-7966); `data` is its hash",
-        "no need: it waits for a block; ask for its receipt",
+        "`eth_sendRawTransactionSync`: the transaction is in the mempool but was not included \
+         before the timeout (EIP-7966); `data` is its hash",
+        "not needed: the transaction is still pending; poll for its receipt",
     ),
     code(
         PRUNED,
-        "`pruned history unavailable`: the node does not have that forced transaction or deposit, or \
-         receipts or logs of that block (EIP-4444)",
-        "at a node that keeps more (`evm.receipt_blocks`)",
+        "`pruned history unavailable`: the node does not have that forced transaction or deposit, \
+         or the receipts or logs of that block (EIP-4444)",
+        "on a node with longer retention (`evm.receipt_blocks`)",
     ),
     code(
         FAILED,
-        "geth's code for nearly everything: a refused transaction (`nonce too low`), an unknown \
-         block (`header not found`), a pruned state (`required historical state unavailable`), a failed call. The message is geth's where geth has one",
-        "when what the message names has changed",
+        "geth's generic code: a rejected transaction (`nonce too low`), an unknown block (`header \
+         not found`), pruned state (`required historical state unavailable`), a failed call. The \
+         message is geth's where geth has one",
+        "when the condition in the message has changed",
     ),
     code(
         UNAVAILABLE,
-        "the node cannot now: it is full, is stopping, or the call took too long",
-        "later, or at another node",
+        "temporarily unavailable: the node is at capacity or shutting down, or the call timed out",
+        "later, or on another node",
     ),
     code(
         LIMIT_EXCEEDED,
-        "more than the node serves: a search over too many blocks or logs, too many filters, too \
-         many requests at the same time (whole HTTP requests with status 429), too many large \
-         answers that wait for their clients",
-        "with less, or later",
+        "limit exceeded: a query over too many blocks or logs, too many filters, too many \
+         concurrent requests (HTTP status 429 if the whole request is rejected), or too many \
+         large responses that clients have not read yet",
+        "with a smaller request, or later",
     ),
     simulation(simulation_code::NONCE_TOO_LOW, "`nonce too low`"),
     simulation(simulation_code::NONCE_TOO_HIGH, "`nonce too high`"),
@@ -80,33 +81,37 @@ pub const ERROR_CODES: &[ErrorCode] = &[
     simulation(simulation_code::BLOCK_TIMESTAMP, "`block timestamps must be in order`"),
     simulation(simulation_code::INITCODE_TOO_LARGE, "`max initcode size exceeded`"),
     simulation(simulation_code::TOO_MUCH, "`too many blocks` or calls"),
-    code(error::TOO_MANY_SUBSCRIPTIONS_CODE, "too many subscriptions of one connection", "later"),
-    code(error::OVERSIZED_REQUEST_CODE, "a request above `rpc.body_bytes`", "with less"),
-    code(error::OVERSIZED_RESPONSE_CODE, "an answer above `rpc.answer_bytes`", "with less"),
+    code(error::TOO_MANY_SUBSCRIPTIONS_CODE, "too many subscriptions on one connection", "later"),
+    code(
+        error::OVERSIZED_REQUEST_CODE,
+        "the request is larger than `rpc.body_bytes`",
+        "with a smaller request",
+    ),
+    code(
+        error::OVERSIZED_RESPONSE_CODE,
+        "the response is larger than `rpc.answer_bytes`",
+        "with a narrower query",
+    ),
     code(
         error::TOO_BIG_BATCH_REQUEST_CODE,
-        "more calls in one batch than `rpc.batch_calls`",
-        "with less",
+        "the batch has more calls than `rpc.batch_calls`",
+        "with a smaller batch",
     ),
     code(
         error::TOO_BIG_BATCH_RESPONSE_CODE,
-        "answers of a batch above `rpc.answer_bytes`",
-        "with less",
+        "the responses of a batch are larger than `rpc.answer_bytes`",
+        "with a smaller batch",
     ),
-    code(error::INVALID_REQUEST_CODE, "JSON that is no request", "no"),
+    code(error::INVALID_REQUEST_CODE, "the JSON is not a valid request", "no"),
     code(
         NOT_SERVED,
-        "an unknown method, one whose namespace is not served here, a subscription over HTTP, or a \
-         transaction at a node for reads (HTTP status 403)",
-        "at a node that serves it (`rpc.namespaces`, `rpc.read_only`), or over WebSocket",
+        "an unknown method, a method of a disabled namespace, a subscription over HTTP, or a \
+         transaction sent to a read-only node (HTTP status 403)",
+        "on a node that serves the method (`rpc.namespaces`, `rpc.read_only`), or over WebSocket",
     ),
-    code(
-        INVALID_PARAMS,
-        "the parameters do not fit the method; the message names the argument",
-        "no",
-    ),
-    code(INTERNAL, "the node's own fault; the cause is in its log", "at another node"),
-    code(error::PARSE_ERROR_CODE, "no JSON", "no"),
+    code(INVALID_PARAMS, "invalid parameters; the message names the argument", "no"),
+    code(INTERNAL, "internal error; the node's log has the cause", "on another node"),
+    code(error::PARSE_ERROR_CODE, "the request is not valid JSON", "no"),
 ];
 
 #[cfg(test)]

@@ -1,20 +1,41 @@
-//! HTTP and WebSocket surface of a node.
+//! The JSON-RPC server, health endpoints and status page of a node.
 //!
-//! Two kinds of listeners. The **public** ones serve clients, the load balancer and other nodes:
-//! JSON-RPC over HTTP and WebSocket, `/tx`, `/batch`, `/healthz`, `/readyz`, `/lbz`, `/peer/v1`. The
-//! **ops** one serves operators: `/metrics`, `/status`, the health endpoints, a page, and JSON-RPC
-//! with the `debug` and `admin` namespaces. It belongs on a private address. Every answer says which
-//! node gave it (`x-ande-node`) and who proposes now (`x-ande-proposer`).
+//! The node passes its store, mempool, state and consensus view to this crate as [`RpcServices`],
+//! and starts two servers:
 //!
-//! | Where | What |
+//! - [`serve_public`] serves clients, load balancers and other nodes: JSON-RPC over HTTP and
+//!   WebSocket, `/tx`, `/batch`, `/healthz`, `/readyz`, `/lbz` and `/peer/v1`.
+//! - [`serve_ops`] serves operators: `/metrics`, `/status`, the health endpoints, the status page,
+//!   and JSON-RPC with the `debug` and `admin` namespaces. Bind it to a private address.
+//!
+//! [`RpcApis`] selects the [`Namespace`]s of each server, and [`RpcLimits`] bounds the work and
+//! memory that clients can cause. [`Draining`] takes the node out of the load balancer.
+//! [`openrpc()`] describes the `ande_*` methods, and [`ERROR_CODES`] documents every error code.
+//!
+//! # Invariants
+//!
+//! - Clients see only certified blocks. `latest` is the last certified block, `safe` the last one
+//!   in a batch accepted on the settlement chain (L1), and `finalized` the last one whose batch is
+//!   in a final L1 block.
+//! - Error codes and messages follow geth's where geth has one, because clients match on them.
+//! - Client requests run on their own runtime ([`Threads`]), so they cannot queue ahead of
+//!   consensus, peer requests or liveness probes.
+//! - An overloaded node sheds load: it rejects requests and closes subscriptions that fall behind,
+//!   instead of buffering without bound.
+//! - Every response names the node that served it ([`HEADER_NODE`]) and the current proposer
+//!   ([`HEADER_PROPOSER`]).
+//!
+//! # Modules
+//!
+//! | Module | Purpose |
 //! |---|---|
-//! | `server` | listeners, paths, limits: how a request comes in and its answer goes out |
-//! | `methods` | the methods of JSON-RPC: a file for each group, and the table of them |
-//! | `chain` | blocks, transactions, logs and state as clients see them |
-//! | `views` | the documents that methods and endpoints answer with |
-//! | `context` | what every method gets |
-//! | `services`, `namespaces`, `draining` | what the node gives the surface, and what it may serve |
-//! | `error`, `error_codes` | errors of calls, with geth's codes and strings |
+//! | `server` | listeners, routing, limits and the status page |
+//! | `methods` | the JSON-RPC methods, one file per group, and their registration |
+//! | `chain` | reads of blocks, transactions, logs and state in Ethereum's JSON form |
+//! | `views` | ANDE's own response types, such as status, readiness and certificates |
+//! | `context` | the state shared by all methods |
+//! | `services`, `namespaces`, `draining` | inputs from the node |
+//! | `error`, `error_codes` | JSON-RPC errors |
 
 mod chain;
 mod context;

@@ -11,15 +11,15 @@ pub enum Namespace {
     Net,
     /// Client version and hashing.
     Web3,
-    /// What Ethereum's methods cannot say.
+    /// ANDE's extensions: certificates, validator sets, batches and the bridge.
     Ande,
-    /// Content of the transaction pool.
+    /// Content of the mempool.
     Txpool,
     /// Traces and raw data. Expensive: a single call may run a whole block again.
     Debug,
-    /// What transactions call, in Parity's form. As expensive as `debug`.
+    /// Call traces in Parity's format. As expensive as `debug`.
     Trace,
-    /// What the explorer Otterscan asks. As expensive as `debug`.
+    /// Methods for the Otterscan explorer. As expensive as `debug`.
     Ots,
     /// The node's own peers and identity.
     Admin,
@@ -73,7 +73,7 @@ impl fmt::Display for Namespace {
 
 /// A name that is no namespace.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is none of eth, net, web3, ande, txpool, debug, trace, ots, admin")]
+#[error("{0:?} is not one of eth, net, web3, ande, txpool, debug, trace, ots, admin")]
 pub struct UnknownNamespace(pub String);
 
 impl FromStr for Namespace {
@@ -87,7 +87,7 @@ impl FromStr for Namespace {
     }
 }
 
-/// What the listeners serve.
+/// The namespaces that each listener serves.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RpcApis {
     /// Namespaces of the public listeners.
@@ -96,7 +96,7 @@ pub struct RpcApis {
     pub ops: BTreeSet<Namespace>,
     /// Whether clients may watch transactions come in (`newPendingTransactions`).
     pub pending_transactions: bool,
-    /// Whether transactions of clients are refused.
+    /// Whether transactions of clients are rejected.
     pub read_only: bool,
 }
 

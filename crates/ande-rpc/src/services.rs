@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, Bytes};
-use ande_consensus::{TransactionIngress, Transfer, View};
+use ande_consensus_api::{TransactionIngress, Transfer, View};
 use ande_execution::{ClientStatus, EvmReader};
 use ande_forks::ForkOutlook;
 use ande_http::IpNet;

@@ -18,10 +18,10 @@ use alloy::{
 };
 use alloy_primitives::{Address, Bytes, TxKind, keccak256};
 use ande_execution::{EmbeddedExecutor, EvmConfig, EvmGenesis, state::StateOptions};
-use ande_pool::{Pool, PoolLimits};
 use ande_sequencer::{EvmAccounts, SenderCache, SequencerConfig, TransactionPool};
 use ande_store::{ChainIdentity, Store};
 use ande_telemetry::Metrics;
+use ande_txpool::{Pool, PoolLimits};
 
 const CHAIN: u64 = 6174;
 const SENDERS: u64 = 500;

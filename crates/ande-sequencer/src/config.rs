@@ -5,37 +5,38 @@ use std::time::Duration;
 use crate::{ClockTolerance, Ordering};
 use alloy_primitives::Address;
 use ande_execution::COURIER;
-use ande_pool::SigningChain;
 use ande_primitives::{CLOCK_AHEAD_MS, MAX_BLOCK_BYTES, MAX_BLOCK_TRANSACTIONS};
+use ande_txpool::SigningChain;
 
-/// How this node builds and judges blocks.
+/// Settings for building and validating blocks.
 #[derive(Clone, Debug)]
 pub struct SequencerConfig {
     /// Chain id of the L2.
     pub l2_chain_id: u64,
     /// Whether blocks may have legacy transactions without a chain id; must be equal on all validators.
     pub takes_unprotected: bool,
-    /// Whose entries of the forced queue are messages for the gate, as the genesis says.
+    /// The L1 bridge contract that the genesis names. Its items in the forced queue are messages
+    /// for the gate, such as deposits.
     pub bridge: Option<Address>,
-    /// Who gets the tips of blocks built here from Prague on, in place of the signer.
+    /// The account that gets the tips of this node's blocks from Prague on, in place of the signer.
     pub fee_recipient: Option<Address>,
-    /// Longest time without a block on an idle chain.
+    /// Maximum time without a block on an idle chain.
     pub heartbeat: Duration,
-    /// Most transactions in a block built here.
+    /// Maximum number of transactions in a block that this node builds.
     pub max_block_transactions: usize,
     /// Most bytes of RLP-encoded transactions in a block. A larger proposal is invalid, so it must
     /// be equal on all validators: a block that no batch can hold could never be settled.
     pub max_block_bytes: usize,
-    /// Bytes of blocks that are not in an accepted batch from which on blocks built here get smaller.
+    /// Size of unposted blocks above which this node shrinks its blocks (DA throttling).
     pub max_unposted_bytes: usize,
-    /// The same from which on they end where a batch is full.
+    /// Size of unposted blocks above which this node ends a block where the batch is full.
     pub fill_from_bytes: usize,
     /// Order inside blocks; must be equal on all validators.
     pub ordering: Ordering,
     /// How far from the local clock a proposal's timestamp may be before this node abstains.
     pub clock_tolerance: ClockTolerance,
-    /// How long this node has known a forced transaction to be final before it puts it into a
-    /// block though some of the others do not say that they know it.
+    /// How long this node waits after a forced transaction is final on L1 before it proposes the
+    /// transaction, if some validators have not reported reading it.
     pub forced_settling: Duration,
     /// Whether each block that this node builds or votes for has a second of its own, which external
     /// execution clients insist on. For block times of at least a second.

@@ -1,4 +1,4 @@
-//! Errors of the sequencer at start; while it runs they become [`AppError`](ande_consensus::AppError)s.
+//! Errors of the sequencer at start; while it runs they become [`AppError`](ande_consensus_api::AppError)s.
 
 use ande_execution::ExecutionError;
 use ande_store::StoreError;
@@ -7,13 +7,13 @@ use ande_store::StoreError;
 #[derive(Debug, thiserror::Error)]
 pub enum SequencerError {
     /// The database.
-    #[error("opening the chain failed in the store")]
+    #[error("cannot open the chain: the store failed")]
     Store(#[from] StoreError),
     /// The executor.
-    #[error("opening the chain failed in the executor")]
+    #[error("cannot open the chain: the executor failed")]
     Execution(#[from] ExecutionError),
     /// The threads that recover signatures cannot be started.
-    #[error("starting the threads that recover signatures: {0}")]
+    #[error("cannot start the signature recovery threads: {0}")]
     Threads(String),
     /// Database and executor contradict each other.
     #[error("{0}")]

@@ -1,12 +1,48 @@
-//! The sequencer of a node: one chain behind whatever consensus engine orders it.
+//! The sequencer of a node: accepts transactions, and builds, validates and commits blocks for the
+//! consensus engine.
 //!
-//! | Folder | What is in it |
-//! |---|---|
-//! | `chain/` | building, judging, committing and replaying blocks, with the rules that they obey |
-//! | `pool/` | transactions from their arrival until a block has them, and who signed them |
-//! | `network/` | gossip of transactions, quotas of peers and where the peers are |
+//! | Folder | Main types | Job |
+//! |---|---|---|
+//! | `pool/` | [`Ingress`], [`TransactionPool`] | the durable mempool, around `ande-txpool` |
+//! | `network/` | [`Gossip`], [`PeerDirectory`] | transaction gossip, peer quotas and discovery |
+//! | `chain/` | [`Chain`], [`Replay`] | building, validating, committing and replaying blocks |
 //!
-//! The chain takes its transactions from the pool, and the pool passes them on to the network.
+//! # The life of a transaction
+//!
+//! 1. [`Ingress`] receives it from a client or a peer. Each peer has a token-bucket quota.
+//! 2. The checks run cheapest first: encoding and policy, then signature recovery on low-priority
+//!    threads, then the mempool's rules. [`SenderCache`] remembers the sender, so block execution
+//!    need not recover it again.
+//! 3. A client's transaction is written to the journal on disk before the client gets its hash. A
+//!    peer's transaction is journaled only if no block includes it soon.
+//! 4. [`Gossip`] sends it to the other validators. Under overload, only the transactions that the
+//!    next blocks can reach are sent at once. Transactions that stay pending too long are
+//!    rebroadcast.
+//!
+//! # The life of a block
+//!
+//! [`Chain`] implements [`Application`](ande_consensus_api::Application), the trait that the
+//! consensus engine calls.
+//!
+//! 1. **Build.** The proposer takes forced transactions first, then the mempool's best. The block
+//!    ends early when time runs short, and shrinks when too much of the chain is unposted (DA
+//!    throttling).
+//! 2. **Validate.** Each validator checks the header, the timestamp, forced inclusion and the
+//!    [`Ordering`], executes the block, and stores it before voting.
+//! 3. **Commit.** The certified block is stored with its certificate, then applied to the executor,
+//!    and then its transactions leave the mempool.
+//!
+//! # Invariants
+//!
+//! * A block is durable in the store before the executor commits it. [`Chain::open`] replays the
+//!   blocks that the executor missed in a crash.
+//! * A proposer stores its block before sending it, and returns the same block for the same height
+//!   and round after a restart.
+//! * A node that has not read a forced transaction from L1 yet abstains on a block that includes
+//!   it. The node does not declare that block invalid, and imports it if it is certified.
+//! * Before a block is declared invalid, libsecp256k1 recovers its senders again, so a fault in a
+//!   cache or in SIMD code cannot cause the rejection.
+//! * Building and validating never wait in the signature recovery queue of clients and peers.
 
 mod chain;
 mod config;
@@ -22,4 +58,4 @@ pub use error::SequencerError;
 pub use network::{Gossip, GossipPace, PeerDirectory};
 #[cfg(feature = "fuzzing")]
 pub use pool::fuzzing;
-pub use pool::{EvmAccounts, Ingress, Novelty, Refusal, SenderCache, Taken, TransactionPool};
+pub use pool::{EvmAccounts, Ingress, InsertOutcome, Refusal, SenderCache, Taken, TransactionPool};

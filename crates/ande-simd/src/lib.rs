@@ -1,7 +1,13 @@
 //! The switch between ANDE's own SIMD cryptography and the reference libraries.
 //!
-//! `ande-ecdsa`, `ande-keccak` and `ande-kzg` share one switch for the whole process, because a CPU or a compiler that
-//! miscomputes one primitive cannot be trusted with the others. The switch only goes from on to off.
+//! `ande-ecdsa`, `ande-keccak` and `ande-kzg` share one switch for the whole process, because a CPU
+//! or a compiler that miscomputes one primitive cannot be trusted with the others. The switch only
+//! goes from on to off.
+//!
+//! Each primitive runs a known-answer [`SelfTest`] before its first use, and calls
+//! [`report_mismatch`] when a result differs from its reference library. Both turn the switch off
+//! on a wrong result. [`disable`] turns it off for the setting `crypto.simd = false`. [`Backend`]
+//! names the instruction set that a primitive uses.
 
 use std::{
     panic::catch_unwind,

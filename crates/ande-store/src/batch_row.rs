@@ -249,7 +249,7 @@ fn decode_with<Data>(
     let record = Record::decode(&mut record.as_slice())
         .map_err(|error| checksum.corrupt(index, error.to_string()))?;
     if record.header.content_hash() != columns.content {
-        return Err(checksum.corrupt(index, "the header is not the one the row names"));
+        return Err(checksum.corrupt(index, "the header does not match the row"));
     }
     let state = BatchState::from_sql(columns.state)
         .ok_or_else(|| checksum.corrupt(index, format!("unknown state {}", columns.state)))?;

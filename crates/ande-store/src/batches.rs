@@ -97,7 +97,7 @@ impl Store {
         let before = to_sql("batch index", from)?.saturating_sub(1);
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
         if has_final_after(&mut tx, before).await? {
-            let reason = "a final batch stands there".into();
+            let reason = "a final batch would be dropped".into();
             return Err(StoreError::BatchRefused { index: from, reason });
         }
         drop_after(&mut tx, before).await?;

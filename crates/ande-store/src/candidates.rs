@@ -1,7 +1,7 @@
 //! Blocks that are proposed and not decided.
 
 use alloy_primitives::B256;
-use ande_consensus::Candidate;
+use ande_consensus_api::Candidate;
 use ande_primitives::{Canonical as _, Height, Round};
 use sqlx::{Row as _, Sqlite, SqliteConnection, Transaction, sqlite::SqliteRow};
 
@@ -36,10 +36,10 @@ impl Store {
     ) -> Result<(), StoreError> {
         let latest = self.latest();
         if candidate.block.height() <= latest {
-            tracing::debug!(height = %candidate.block.height(), "candidate of a decided height not stored");
+            tracing::debug!(height = %candidate.block.height(), "not storing a proposed block for a height that is already decided");
             return Ok(());
         }
-        let failed = || StoreError::sql("store a candidate");
+        let failed = || StoreError::sql("store a proposed block");
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
         let written = insert(&mut tx, candidate, built_here).await?;
         if written != Written::Nothing {
@@ -61,7 +61,7 @@ impl Store {
         height: Height,
         round: Round,
     ) -> Result<(), StoreError> {
-        let failed = || StoreError::sql("drop a candidate");
+        let failed = || StoreError::sql("drop a proposed block");
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
         *self.inner.written.lock() = None;
         let dropped = sqlx::query(
@@ -89,7 +89,7 @@ impl Store {
         .bind(to_sql("block height", height.0)?)
         .fetch_all(self.readers())
         .await
-        .map_err(StoreError::sql("read candidates"))?;
+        .map_err(StoreError::sql("read proposed blocks"))?;
         rows.iter().map(decode).collect()
     }
 
@@ -109,7 +109,7 @@ impl Store {
         .bind(i64::from(round.0))
         .fetch_optional(self.readers())
         .await
-        .map_err(StoreError::sql("read candidates"))?;
+        .map_err(StoreError::sql("read proposed blocks"))?;
         row.as_ref().map(decode).transpose()
     }
 
@@ -118,7 +118,7 @@ impl Store {
     /// # Errors
     /// The database cannot be written.
     pub async fn drop_candidates(&self, height: Height) -> Result<(), StoreError> {
-        let failed = || StoreError::sql("drop candidates");
+        let failed = || StoreError::sql("drop proposed blocks");
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
         prune(&mut tx, to_sql("block height", height.0)?).await?;
         tx.commit().await.map_err(failed())
@@ -127,7 +127,7 @@ impl Store {
 
 /// Drops candidates up to a height.
 pub(crate) async fn prune(tx: &mut SqliteConnection, height: i64) -> Result<(), StoreError> {
-    let failed = || StoreError::sql("drop candidates");
+    let failed = || StoreError::sql("drop proposed blocks");
     let rows = sqlx::query("DELETE FROM candidates WHERE height <= ? RETURNING body_id")
         .bind(height)
         .fetch_all(&mut *tx)
@@ -174,7 +174,7 @@ async fn insert(
     candidate: &Candidate,
     built_here: bool,
 ) -> Result<Written, StoreError> {
-    let failed = || StoreError::sql("store a candidate");
+    let failed = || StoreError::sql("store a proposed block");
     let hash = candidate.block.hash();
     let height = sql::height_to_sql(&candidate.block)?;
     let round = i64::from(candidate.round.0);

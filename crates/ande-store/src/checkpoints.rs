@@ -1,7 +1,7 @@
 //! Signatures of checkpoints that this node saw, and those that contradict each other.
 
 use alloy_primitives::Address;
-use ande_consensus::{CheckpointEvidence, SignedCheckpoint};
+use ande_consensus_api::{CheckpointEvidence, SignedCheckpoint};
 use ande_primitives::{Canonical as _, Checkpoint};
 use sqlx::{SqliteConnection, sqlite::SqliteRow};
 
@@ -51,7 +51,7 @@ impl Store {
         .bind(to_sql("time", before_ms)?)
         .execute(&self.inner.writer)
         .await
-        .map_err(StoreError::sql("forget signatures of checkpoints"))?;
+        .map_err(StoreError::sql("prune signatures of checkpoints"))?;
         Ok(())
     }
 
@@ -70,7 +70,7 @@ impl Store {
         .bind(clamped(limit))
         .fetch_all(&self.inner.readers)
         .await
-        .map_err(StoreError::sql("read contradicting checkpoints"))?;
+        .map_err(StoreError::sql("read equivocating checkpoints"))?;
         rows.iter().map(decode_evidence).collect()
     }
 
@@ -86,7 +86,7 @@ impl Store {
             .bind(slot_of(evidence.signer, &evidence.first.checkpoint))
             .execute(&self.inner.writer)
             .await
-            .map_err(StoreError::sql("mark contradicting checkpoints"))?;
+            .map_err(StoreError::sql("mark equivocating checkpoints"))?;
         Ok(())
     }
 }
@@ -168,6 +168,6 @@ fn decode_evidence(row: &SqliteRow) -> Result<CheckpointEvidence, StoreError> {
     if slot_of(evidence.signer, &evidence.first.checkpoint) == slot {
         Ok(evidence)
     } else {
-        Err(checksum.corrupt(id, "the checkpoints are not of the slot the row names"))
+        Err(checksum.corrupt(id, "the checkpoints do not match the slot of the row"))
     }
 }

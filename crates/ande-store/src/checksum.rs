@@ -37,7 +37,8 @@ impl Checksum<'_> {
         mut bytes: Vec<u8>,
     ) -> Result<Vec<u8>, StoreError> {
         let Some(length) = bytes.len().checked_sub(SUM_BYTES) else {
-            return Err(self.corrupt(row, format!("{} bytes hold no checksum", bytes.len())));
+            return Err(self
+                .corrupt(row, format!("{} bytes are too short to hold a checksum", bytes.len())));
         };
         let stored = bytes.split_off(length);
         if stored == self.sum(&bytes) {

@@ -118,7 +118,7 @@ async fn bind(
     let mut eras = meta::load_eras(writer).await?;
     eras.retain(|start| start.first < first);
     extend(&mut eras, first, era)?;
-    let failed = || StoreError::sql("bind the database to who makes the chain now");
+    let failed = || StoreError::sql("bind the database to the chain's current phase");
     let mut tx = writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
     meta::store_identity(&mut *tx, identity).await?;
     if let Some(start) = start {

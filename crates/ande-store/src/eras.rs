@@ -112,7 +112,7 @@ impl Store {
             .bind(i64::from(from.0))
             .execute(&self.inner.writer)
             .await
-            .map_err(StoreError::sql("take back validator sets"))?;
+            .map_err(StoreError::sql("roll back validator sets"))?;
         self.inner.sets.lock().clear();
         Ok(())
     }
@@ -144,7 +144,7 @@ impl Store {
     }
 
     async fn drop_above(&self, to: Height) -> Result<(), StoreError> {
-        let failed = || StoreError::sql("drop void blocks");
+        let failed = || StoreError::sql("drop blocks that a new era reorged out");
         let height = to_sql("block height", to.0)?;
         let _tip = self.inner.tip.lock().await;
         self.journal_above(to).await?;
@@ -181,7 +181,7 @@ impl Store {
                 }
                 if let Err(error) = self.journal_append(&raws).await {
                     // Their senders can send them again; the chain cannot wait for that.
-                    tracing::warn!(%error, height = %commit.block.height(), "transactions of void blocks do not wait again");
+                    tracing::warn!(%error, height = %commit.block.height(), "cannot return the transactions of reorged blocks to the mempool journal");
                     return Ok(());
                 }
             }

@@ -7,10 +7,11 @@ use ande_primitives::{Epoch, Era, Height, Round};
 
 use crate::{BatchState, ChainIdentity, KvError, STORAGE_VERSION};
 
-/// An old log of the engine may not know the last vote.
-const AFTER_DAMAGE: &str = "keep the sign guard, and move the data directory away. Then let the node fetch the \
-    chain from its peers, or restore a backup without its directory `engine`. If no other node has the blocks, \
-    see \"When something is lost\" in the operator's guide";
+/// The remedy for a corrupt database. An old consensus WAL may lack the last vote, so it must not
+/// be restored.
+const AFTER_DAMAGE: &str = "keep the slashing protection file, and move the data directory away. Then let the node sync \
+     the chain from its peers, or restore a backup without its directory `engine` (the consensus \
+     WAL). If no other node has the blocks, see docs/operators/backup-and-recovery.md";
 
 /// Why the store did not do what it was asked to.
 #[derive(Debug, thiserror::Error)]
@@ -58,7 +59,7 @@ pub enum StoreError {
     },
     /// Written by a newer version of this software.
     #[error(
-        "the database has storage version {found}, this software reads up to {STORAGE_VERSION}: \
+        "the database has storage version {found}, this version reads up to {STORAGE_VERSION}: \
          run the version that wrote it, or a newer one"
     )]
     NewerVersion {
@@ -66,13 +67,15 @@ pub enum StoreError {
         found: u32,
     },
     /// A file that is no database of this software.
-    #[error("{path} is a database of another program: move it away, or use another data directory")]
+    #[error(
+        "{path} is a database of another application: move it away, or use another data directory"
+    )]
     Foreign {
         /// The database file.
         path: PathBuf,
     },
     /// The schema could not be brought up to date.
-    #[error("the database schema cannot be brought up to date")]
+    #[error("the database schema cannot be migrated")]
     Migrate(#[source] sqlx::migrate::MigrateError),
     /// The database failed.
     #[error("the database failed to {doing}")]
@@ -124,7 +127,7 @@ pub enum StoreError {
         parent: B256,
     },
     /// A commit that contradicts itself.
-    #[error("the commit of block {height} contradicts itself: {reason}")]
+    #[error("the commit of block {height} is inconsistent: {reason}")]
     InvalidCommit {
         /// Height of the block.
         height: Height,
@@ -133,8 +136,8 @@ pub enum StoreError {
     },
     /// Entries that do not extend the stored forced queue.
     #[error(
-        "entry {got} does not extend the stored forced queue, which expects {expected}; the \
-         settlement chain was replaced or an endpoint lies"
+        "forced transaction {got} does not extend the stored forced queue, which expects \
+         {expected}; the L1 was replaced or an L1 endpoint returns false data"
     )]
     ForcedQueue {
         /// Index of the next entry.
@@ -145,8 +148,7 @@ pub enum StoreError {
     /// The set of an epoch changed.
     #[error(
         "the validator set of era {era} epoch {epoch} differs from the stored one: sets are \
-         immutable, so the settlement node answers for another chain or reorganised beyond \
-         finality"
+         immutable, so the L1 endpoint serves another chain or L1 had a reorg of finalized blocks"
     )]
     SetChanged {
         /// Era of the set.
@@ -155,7 +157,7 @@ pub enum StoreError {
         epoch: Epoch,
     },
     /// An era without the one before it.
-    #[error("era {got} is said to follow era {last}")]
+    #[error("era {got} cannot follow era {last}")]
     EraGap {
         /// Last known era.
         last: Era,
@@ -164,8 +166,8 @@ pub enum StoreError {
     },
     /// An era that the chain has had.
     #[error(
-        "the contract begins with era {got}, and this chain has had era {last}: votes of both could be taken \
-         for each other. Deploy contracts that begin with a higher era"
+        "the contract begins with era {got}, and this chain has had era {last}: a vote of one \
+         could be replayed in the other. Deploy contracts that begin with a higher era"
     )]
     EraInUse {
         /// Last era of the chain.
@@ -184,7 +186,7 @@ pub enum StoreError {
         stored: B256,
     },
     /// More different proposals for one round than are kept.
-    #[error("height {height} round {round} has {limit} candidates already")]
+    #[error("height {height} round {round} already has {limit} proposed blocks")]
     TooManyCandidates {
         /// Height of the candidate.
         height: Height,
@@ -225,7 +227,7 @@ pub enum StoreError {
         to: BatchState,
     },
     /// No such settlement transaction.
-    #[error("there is no settlement transaction {0}")]
+    #[error("there is no L1 transaction {0}")]
     UnknownL1Tx(i64),
     /// Another settlement transaction of the sender is final for this nonce.
     #[error("nonce {nonce} of {sender} is used by a final transaction")]

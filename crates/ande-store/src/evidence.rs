@@ -1,6 +1,6 @@
 //! Proofs of misbehaviour, kept until they are reported and for ever after.
 
-use ande_consensus::Evidence;
+use ande_consensus_api::Evidence;
 use ande_primitives::Canonical as _;
 use sqlx::sqlite::SqliteRow;
 
@@ -97,6 +97,6 @@ fn decode(row: &SqliteRow) -> Result<Evidence, StoreError> {
     if slot_of(&evidence) == slot {
         Ok(evidence)
     } else {
-        Err(checksum.corrupt(id, "the votes are not of the slot the row names"))
+        Err(checksum.corrupt(id, "the votes do not match the slot of the row"))
     }
 }

@@ -215,7 +215,7 @@ impl Writer {
             unsynced %= SYNC_EVERY;
         }
         if let Err(error) = self.kv.sync() {
-            tracing::warn!(error = %describe(&error), "the transaction index is replayed at the next start");
+            tracing::warn!(error = %describe(&error), "the transaction index will be caught up at the next start");
         }
     }
 
@@ -289,8 +289,8 @@ fn decode_location(hash: B256, value: &[u8]) -> Result<Location, StoreError> {
 /// Failure of the hot store, with the way out: it holds nothing that cannot be derived.
 pub(crate) fn hot(source: KvError) -> StoreError {
     StoreError::Hot {
-        advice: "unless disk space or open files ran out, stop the node and remove the directory `hot` in \
-                 the data directory; it is built anew from the chain at the next start"
+        advice: "unless disk space or open files ran out, stop the node and remove the directory \
+             `hot` in the data directory; the node rebuilds it from the chain at the next start"
             .into(),
         source,
     }

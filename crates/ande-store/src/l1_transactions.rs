@@ -100,7 +100,7 @@ impl Store {
     /// written.
     pub async fn put_l1_tx(&self, row: &L1TxRow) -> Result<i64, StoreError> {
         check_sizes(row)?;
-        let failed = || StoreError::sql("store a settlement transaction");
+        let failed = || StoreError::sql("store an L1 transaction");
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
         let nonce = to_sql("nonce", row.nonce)?;
         let rivals =
@@ -132,7 +132,7 @@ impl Store {
     /// [`StoreError::UnknownL1Tx`], [`StoreError::NonceUsed`] when it is final and the new state is
     /// another; the database cannot be written.
     pub async fn set_l1_tx_state(&self, id: i64, state: L1TxState) -> Result<(), StoreError> {
-        let failed = || StoreError::sql("update a settlement transaction");
+        let failed = || StoreError::sql("update an L1 transaction");
         let mut tx = self.inner.writer.begin_with("BEGIN IMMEDIATE").await.map_err(failed())?;
         let row = sqlx::query(sqlx::AssertSqlSafe(format!("{COLUMNS} WHERE id = ?")))
             .bind(id)
@@ -166,7 +166,7 @@ impl Store {
         .bind(sender.to_vec())
         .fetch_all(&self.inner.readers)
         .await
-        .map_err(StoreError::sql("read settlement transactions"))?;
+        .map_err(StoreError::sql("read L1 transactions"))?;
         let rows = rows.iter().map(|row| RowReader { table: TABLE, row });
         rows.map(|row| Ok((row.unsigned("nonce")?, row.int("block")?.try_into().ok()))).collect()
     }
@@ -210,7 +210,7 @@ impl Store {
         .bind(FORGOTTEN_AT_ONCE)
         .execute(&self.inner.writer)
         .await
-        .map_err(StoreError::sql("forget settlement transactions"))?;
+        .map_err(StoreError::sql("prune L1 transactions"))?;
         Ok(())
     }
 
@@ -223,7 +223,7 @@ impl Store {
         let rows = bind(query)
             .fetch_all(&self.inner.readers)
             .await
-            .map_err(StoreError::sql("read settlement transactions"))?;
+            .map_err(StoreError::sql("read L1 transactions"))?;
         rows.iter().map(decode).collect()
     }
 }
@@ -233,7 +233,7 @@ type Query = sqlx::query::Query<'static, sqlx::Sqlite, sqlx::sqlite::SqliteArgum
 fn check_sizes(row: &L1TxRow) -> Result<(), StoreError> {
     let limits = [
         ("a purpose", row.purpose.len(), MAX_PURPOSE_BYTES),
-        ("a settlement transaction", row.raw.len(), MAX_RAW_BYTES),
+        ("an L1 transaction", row.raw.len(), MAX_RAW_BYTES),
     ];
     match limits.into_iter().find(|(_, size, limit)| size > limit) {
         Some((what, size, limit)) => {
@@ -247,7 +247,7 @@ async fn next_id(tx: &mut SqliteConnection) -> Result<i64, StoreError> {
     let row = sqlx::query("SELECT coalesce(max(id), 0) + 1 AS id FROM l1_transactions")
         .fetch_one(tx)
         .await
-        .map_err(StoreError::sql("read settlement transactions"))?;
+        .map_err(StoreError::sql("read L1 transactions"))?;
     RowReader { table: TABLE, row: &row }.int("id")
 }
 
@@ -272,7 +272,7 @@ async fn write(tx: &mut SqliteConnection, row: &L1TxRow) -> Result<(), StoreErro
     .bind(key.at(TABLE).seal(row.raw.to_vec()))
     .execute(tx)
     .await
-    .map_err(StoreError::sql("write a settlement transaction"))?;
+    .map_err(StoreError::sql("write an L1 transaction"))?;
     Ok(())
 }
 

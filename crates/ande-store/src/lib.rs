@@ -1,14 +1,40 @@
-//! Everything durable but the engines' own logs.
+//! The node's durable storage: the chain database, the transaction journal and slashing protection.
+//! The EVM state belongs to `ande-execution`, and the consensus WAL to `ande-consensus-bft`.
 //!
-//! * [`Store`]: one SQLite database (WAL, `synchronous=FULL`, one writer) with the chain, undecided
-//!   blocks, validator sets, the transaction journal, batches, settlement transactions, evidence
-//!   and peers; and beside it a hot store with the transaction index, written one block behind and
-//!   replayed at the start.
-//! * [`GuardedSigner`]: the validator's key behind a guard file that is durable before a signature
-//!   is released.
+//! # The chain database
 //!
-//! Every stored value is checked when it is read: damaged data gives an error that names the table
-//! and says what to do.
+//! [`Store`] owns one SQLite database in WAL mode, with `synchronous=FULL` and a single writer. It
+//! holds blocks with their certificates, undecided proposals, validator sets, forced transactions,
+//! batches, this node's L1 transactions, equivocation evidence and peer addresses. Consensus and
+//! RPC clients read through separate connections ([`Store::for_consensus`],
+//! [`Store::for_clients`]), so clients cannot delay a vote. [`ChainReader`] reads the database from
+//! another process, beside a running node. [`Store::prune`] removes old finalized blocks.
+//!
+//! The transaction journal is in the same database. It holds acknowledged transactions that are in
+//! no block yet, and refills the mempool after a restart. It uses group commit: all requests that
+//! arrive during one disk sync share the next one.
+//!
+//! The transaction index maps a hash to its block. It lives in a separate [`KvStore`], the *hot
+//! store*, which is an LSM tree ([`FjallStore`]). The index is derived data: it is written one
+//! block behind the chain, and is caught up or rebuilt at startup.
+//!
+//! # Slashing protection
+//!
+//! [`GuardedSigner`] wraps the validator key and prevents double signing. It keeps a high-water
+//! mark ([`HighWater`]) and its recent signatures in a file of its own (`keys.guard`), an
+//! append-only log with hash-chained checksums.
+//!
+//! # Invariants
+//!
+//! * [`Store::commit`] stores a block and its certificate in one database transaction, and only if
+//!   the block extends the tip.
+//! * [`Store::heads`] announces a head only after its block can be read.
+//! * One process at a time opens a data directory as a [`Store`], and the directory is bound to one
+//!   [`ChainIdentity`].
+//! * Stored values are verified when they are read. Corruption gives a [`StoreError`] that names
+//!   the table and says what to do.
+//! * A vote or checkpoint signature is released only after its record is durable, and one slot
+//!   never gets two different signatures.
 
 mod batch_row;
 mod batches;
@@ -24,7 +50,6 @@ mod error;
 mod evidence;
 mod fjall_store;
 mod forced;
-mod guard;
 mod identity;
 mod index;
 mod journal;
@@ -38,6 +63,7 @@ mod prune;
 mod reader;
 mod recent;
 mod sets;
+mod slashing_protection;
 mod sql;
 mod store;
 
@@ -48,13 +74,13 @@ pub use eras::EraStart;
 pub use error::StoreError;
 pub use fjall_store::FjallStore;
 pub use forced::ForcedStart;
-#[cfg(feature = "fuzzing")]
-pub use guard::fuzzing;
-pub use guard::{GUARDED_BATCHES, GuardError, GuardedSigner, HighWater, check_guard};
 pub use identity::ChainIdentity;
 pub use journal::{MAX_JOURNAL_BYTES, MAX_JOURNAL_GROUP_BYTES};
 pub use kv::{KvBatch, KvError, KvStore, KvWrite, MemoryStore, Space};
 pub use l1_transactions::{L1TxRow, L1TxState};
 pub use meta::{L1Cursor, STORAGE_VERSION};
 pub use reader::ChainReader;
+#[cfg(feature = "fuzzing")]
+pub use slashing_protection::fuzzing;
+pub use slashing_protection::{GUARDED_BATCHES, GuardError, GuardedSigner, HighWater, check_guard};
 pub use store::{Store, StoreOptions};

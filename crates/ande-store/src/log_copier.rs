@@ -30,7 +30,7 @@ impl LogCopier {
 /// Waits for no reader or writer, and does nothing while another copy runs.
 async fn copy(readers: SqlitePool) {
     if let Err(error) = sqlx::query("PRAGMA wal_checkpoint(PASSIVE)").execute(&readers).await {
-        tracing::debug!(%error, "the write-ahead log is left to the writer");
+        tracing::debug!(%error, "background checkpoint of the SQLite WAL failed; leaving it to the writer");
     }
 }
 

@@ -259,7 +259,10 @@ pub(crate) async fn load_paused(pool: &SqlitePool) -> bool {
         Ok(value) => value.is_some_and(|value| value != [0]),
         Err(error) => {
             let error = with_causes(&error);
-            tracing::error!(error, "not known whether this node is paused, so it is");
+            tracing::error!(
+                error,
+                "cannot read whether this node is paused; treating it as paused"
+            );
             true
         }
     }

@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use ande_consensus::Heads;
+use ande_consensus_api::Heads;
 use ande_primitives::{Block, Epoch, EpochSet, Height};
 use parking_lot::{Mutex, RwLock};
 use sqlx::{
@@ -292,7 +292,7 @@ pub(crate) async fn prepare(
     schema().run(writer).await.map_err(StoreError::Migrate)?;
     // Earlier releases write this table, and none reads it. Its rows would keep their blocks from being removed.
     let emptied = sqlx::query("DELETE FROM outbox").execute(writer).await;
-    emptied.map_err(StoreError::sql("empty a table of earlier releases"))?;
+    emptied.map_err(StoreError::sql("empty the unused table `outbox`"))?;
     match meta::load_identity(writer).await? {
         Some(stored) if stored == *identity => Ok(()),
         Some(stored) => Err(StoreError::WrongChain {
@@ -311,7 +311,7 @@ async fn open_hot(dir: PathBuf) -> Result<Arc<dyn KvStore>, StoreError> {
         Ok(Err(error)) => Err(index::hot(error)),
         Err(_) => Err(index::hot(crate::KvError {
             doing: "open it",
-            source: "its engine panicked on the files it found".into(),
+            source: "fjall panicked on the existing files".into(),
         })),
     }
 }

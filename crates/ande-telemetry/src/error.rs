@@ -1,4 +1,4 @@
-//! Why telemetry could not be set up.
+//! Errors of the logging setup.
 
 /// Failures of [`init_tracing`](crate::init_tracing).
 #[derive(Debug, thiserror::Error)]

@@ -1,4 +1,4 @@
-//! From the registry to what Prometheus scrapes, and to the reference document.
+//! Renders the metrics for Prometheus and for the reference page.
 
 use std::{fmt::Write as _, str::FromStr};
 
@@ -74,9 +74,10 @@ fn flush_help(out: &mut String, help: Option<(&str, &str)>, family: Option<(&str
 #[must_use]
 pub fn metrics_markdown() -> String {
     let mut out = String::from(
-        "# Metrics\n\nGenerated from the table in `crates/ande-telemetry/src/table.rs`. Every node \
-         exports these at `/metrics` on its ops listener.\n\n\
-         | Name | Kind | Unit | Labels | Meaning |\n|---|---|---|---|---|\n",
+        "# Metrics\n\nEvery node exports these metrics at `/metrics` on its ops listener. The \
+         current height is the height that consensus is deciding. This page is generated from \
+         `crates/ande-telemetry/src/table.rs`.\n\n| Name | Kind | Unit | Labels | Meaning \
+         |\n|---|---|---|---|---|\n",
     );
     for metric in METRICS {
         let labels = match metric.labels {

@@ -1,14 +1,32 @@
-//! Tracing set-up and the single table of metric names.
+//! Metrics and logging for a node.
 //!
-//! [`METRICS`] is the only place where a metric is named: the handles in [`Metrics`], the export,
-//! the reference document ([`metrics_markdown`]) and the checks of dashboards and alerts all come
-//! from it. A metric stands in the table only when some service really moves it.
+//! # Metrics
+//!
+//! One table, [`METRICS`], defines the name, kind, unit, labels and help text of every metric. The
+//! handles in [`Metrics`], the Prometheus export ([`Metrics::render`]), the reference page
+//! ([`metrics_markdown`]) and the checks of dashboards and alerts all derive from that table.
+//! Metric names and label values are a stable interface. Add a metric only if a service updates it.
+//!
+//! Label values come from fixed sets, or from the validator set, so that no client can inflate the
+//! number of series. [`openmetrics_to_text`] converts OpenMetrics output, such as that of the
+//! consensus library, to Prometheus's text format 0.0.4.
+//!
+//! # Logging
+//!
+//! [`init_tracing`] installs the process-wide `tracing` subscriber from a [`LogConfig`]. It logs to
+//! standard error, suppresses repeated warnings from the targets in [`LogConfig::repetitive`], and
+//! never enables the HTTP transport's debug output, which contains credentials.
+//!
+//! A log target is a module path, so moving a module changes its target. Filters that name a path
+//! of v0.2.0 keep working. When you move a module that logs, add it to the table in
+//! `renamed_targets.rs`.
 
 mod error;
 mod export;
 mod handles;
 mod labels;
 mod logging;
+mod renamed_targets;
 mod repeats;
 mod table;
 

@@ -1,4 +1,4 @@
-//! Logs go to standard error; standard output belongs to the program.
+//! Logging setup. Logs go to standard error, which leaves standard output to command results.
 
 use std::io::IsTerminal as _;
 
@@ -6,19 +6,20 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::{EnvFilter, fmt, layer::SubscriberExt as _, util::SubscriberInitExt as _};
 
-use crate::{TelemetryError, repeats::Repeats};
+use crate::{TelemetryError, renamed_targets::with_renamed_targets, repeats::Repeats};
 
-/// Below `info` this library writes whole URLs, with their keys and passwords.
+/// Appended to every filter. Below `info`, this crate logs whole URLs, including keys and
+/// passwords.
 const WITH_SECRETS: &str = "alloy_transport_http=info";
 
-/// Form of log lines.
+/// The format of log lines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum LogFormat {
-    /// For people.
+    /// Writes human-readable lines.
     #[default]
     Text,
-    /// One JSON object a line.
+    /// Writes one JSON object per line.
     Json,
 }
 
@@ -27,14 +28,15 @@ pub enum LogFormat {
 pub struct LogConfig {
     /// Filter directives, for example `info,ande_l1=debug`.
     pub filter: String,
-    /// Shape of a line.
+    /// The format of log lines.
     pub format: LogFormat,
-    /// Beginnings of targets whose warnings and errors are shown once in ten minutes, if they say
-    /// the same.
+    /// Target prefixes whose identical warnings and errors are logged at most once in ten minutes.
     pub repetitive: &'static [&'static str],
 }
 
 impl LogConfig {
+    /// Validates the filter.
+    ///
     /// # Errors
     /// A malformed filter.
     pub fn check(&self) -> Result<(), TelemetryError> {
@@ -68,9 +70,9 @@ pub fn init_tracing(config: &LogConfig) -> Result<(), TelemetryError> {
 }
 
 fn parse_filter(filter: &str) -> Result<EnvFilter, TelemetryError> {
-    EnvFilter::try_new(format!("{filter},{WITH_SECRETS}")).map_err(|error| TelemetryError::Filter {
-        filter: filter.to_owned(),
-        reason: error.to_string(),
+    let expanded = with_renamed_targets(filter);
+    EnvFilter::try_new(format!("{expanded},{WITH_SECRETS}")).map_err(|error| {
+        TelemetryError::Filter { filter: filter.to_owned(), reason: error.to_string() }
     })
 }
 

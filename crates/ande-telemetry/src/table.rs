@@ -1,4 +1,4 @@
-//! The table.
+//! The table that defines every metric.
 
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ pub struct MetricSpec {
     pub kind: MetricKind,
     /// What is counted.
     pub unit: &'static str,
-    /// One sentence without a final stop.
+    /// The help text, without a final period.
     pub help: &'static str,
     /// Names of the labels.
     pub labels: &'static [&'static str],
@@ -76,7 +76,7 @@ macro_rules! metrics {
     };
 }
 
-/// The metrics of a node. Clones share the values, and cost next to nothing: every request has one.
+/// The metrics of a node. Clones share the same values and are cheap enough to make per request.
 #[derive(Clone, Debug)]
 pub struct Metrics(Arc<MetricTable>);
 
@@ -109,75 +109,80 @@ impl Default for Metrics {
 metrics! {
     // Consensus.
     consensus_active_validators: Gauge = "ande_consensus_active_validators", "validators",
-        "Members of the committee of the height being decided";
+        "Size of the validator set at the current height";
     consensus_fault_tolerance: Gauge = "ande_consensus_fault_tolerance", "validators",
-        "Members of that committee that may fail, heaviest first, before blocks stop";
+        "Number of validators that can fail without stalling the chain, counting those with the \
+         most voting weight first";
     consensus_current_proposer: Gauge = "ande_consensus_current_proposer", "contract id",
-        "Contract id of the proposer of the height being decided, 0 while unknown";
+        "Contract ID of the proposer at the current height, or 0 if unknown";
     consensus_is_proposer: Gauge = "ande_consensus_is_proposer", "flag",
-        "1 while this node is that proposer";
+        "1 while this node is the proposer at the current height";
     consensus_is_validator: Gauge = "ande_consensus_is_validator", "flag",
-        "1 while this node is in that committee";
+        "1 while this node is in the validator set at the current height";
     consensus_rotation_count: Gauge = "ande_consensus_rotation_count", "windows",
-        "Proposer windows begun since genesis at the latest block";
+        "Proposer windows started between genesis and the latest block";
     consensus_timeout_events: Counter = "ande_consensus_timeout_events_total", "rounds",
-        "Rounds above 0 since the process started: a proposer that was passed over";
+        "Consensus rounds above round 0 since startup. Each means that a proposer was skipped";
     consensus_leader_changes: Counter = "ande_consensus_leader_changes_total", "blocks",
-        "Blocks since the process started that another validator built than the one before";
+        "Blocks since startup that were built by a different validator than their parent";
     consensus_leader_failures: Counter = "ande_consensus_leader_failures_total", "leaders",
-        "Leaders since then that were replaced in their turn and had not handed over";
+        "Leaders since startup that were replaced during their turn without handing over";
     consensus_refusals: Counter = "ande_consensus_refusals_total", "heights",
-        "Heights since the process started at which it found a proposed block invalid or could not judge it";
+        "Heights since startup at which this node found a proposed block invalid or could not \
+         validate it";
     consensus_block_time: FloatGauge = "ande_consensus_block_time_seconds", "seconds",
         "Time between the two latest blocks";
     consensus_epoch: Gauge = "ande_consensus_epoch", "epoch",
-        "Epoch of the height being decided";
+        "Epoch of the current height";
     consensus_round: Gauge = "ande_consensus_round", "round",
-        "Round of the height being decided";
+        "Consensus round at the current height";
     consensus_halted: Gauge = "ande_consensus_halted", "flag",
-        "1 when the engine refuses to go on until an operator restarts the node";
+        "1 if the consensus engine has halted and the node needs a restart";
     consensus_paused: Gauge = "ande_consensus_paused", "flag",
-        "1 while the node makes no blocks because of `ande pause`";
+        "1 while the node is paused by `ande pause`";
     consensus_waiting_for_set: Gauge = "ande_consensus_waiting_for_set", "flag",
-        "1 while the validator set of the next epoch is not final on the settlement chain";
+        "1 while the node waits for the next epoch's validator set to become final on L1";
     consensus_equivocations: Counter = "ande_consensus_equivocations_total", "evidence",
-        "Proofs stored by this process that a validator contradicted itself";
+        "Pieces of equivocation (double signing) evidence stored since startup";
     evidence_reported: Counter = "ande_evidence_reported_total", "evidence",
-        "Proofs of a contradiction for which the contract slashed when this process brought them";
+        "Pieces of equivocation evidence that this node submitted since startup and that led to \
+         slashing";
 
     // Chain.
     chain_block_height: Gauge = "ande_chain_block_height", "blocks",
         "Height of the latest certified block";
     chain_head: GaugeFamily<HeadLabels> = "ande_chain_head_height", "blocks",
-        "Height of each head: latest is certified, applied has its state here, safe is posted, finalized is final there";
+        "Height of each head: latest is certified, applied is in the local state, safe is posted \
+         to L1, finalized is final on L1";
     chain_sync_lag: Gauge = "ande_chain_sync_lag_blocks", "blocks",
-        "Blocks between the highest height heard of and the latest block here";
+        "Blocks by which this node lags behind the highest height that it has heard of";
     evm_transactions: Counter = "ande_evm_transactions_total", "transactions",
-        "Transactions in blocks committed by this process";
+        "Transactions in blocks committed since startup";
     evm_gas_used: Counter = "ande_evm_gas_used_total", "gas",
-        "Gas used by blocks committed by this process";
+        "Gas used by blocks committed since startup";
     block_limit: Gauge = "ande_block_limit_bytes", "bytes",
-        "Most bytes of transactions that the last own proposal could take; 0 before the first. Less than usual after a block was late or lost its round, and while posting lags";
+        "Limit on transaction bytes in this node's last proposal, or 0 before the first. The limit \
+         drops after a block was late or lost its round, and while batch posting lags";
     block_build: Histogram = "ande_block_build_duration_seconds", "seconds",
-        "Time to choose, execute and store the transactions of an own proposal";
+        "Time to select, execute and store the transactions of a block that this node proposes";
     block_build_parallel: Histogram = "ande_block_build_parallel_seconds", "seconds",
-        "Of the time to build a block, what more cores could save";
+        "Part of the block building time that more CPU cores could save";
     block_validate: Histogram = "ande_block_validate_duration_seconds", "seconds",
-        "Time to check, execute and store the proposal of another validator";
+        "Time to validate, execute and store another validator's proposal";
     block_validate_parallel: Histogram = "ande_block_validate_parallel_seconds", "seconds",
-        "Of the time to validate a block, what more cores could save";
+        "Part of the block validation time that more CPU cores could save";
     block_commit: Histogram = "ande_block_commit_duration_seconds", "seconds",
-        "Time to store a certified block, apply it, and take it out of the pool";
+        "Time to store and apply a certified block and remove its transactions from the mempool";
     evm_txpool_pending: Gauge = "ande_evm_txpool_pending", "transactions",
-        "Pooled transactions that could be in the next block";
+        "Mempool transactions that are executable in the next block";
     evm_txpool_queued: Gauge = "ande_evm_txpool_queued", "transactions",
-        "Pooled transactions that wait for an earlier nonce";
+        "Mempool transactions that wait behind a nonce gap";
     pool_bytes: Gauge = "ande_pool_bytes", "bytes",
-        "Size of the pooled transactions";
+        "Total size of the transactions in the mempool";
     pool_refused: CounterFamily<PoolRefusalLabels> = "ande_pool_refused_total", "transactions",
-        "Transactions of clients and peers that the pool refused";
+        "Transactions from clients and peers that the mempool rejected";
     pool_dropped: CounterFamily<PoolDropLabels> = "ande_pool_dropped_total", "transactions",
-        "Transactions that left the pool other than by a block";
+        "Transactions removed from the mempool without being included in a block";
 
     // Network.
     p2p_peers: Gauge = "ande_p2p_peers_count", "peers",
@@ -187,147 +192,158 @@ metrics! {
     p2p_bans: Counter = "ande_p2p_bans_total", "peers",
         "Peers that were disconnected from the consensus network for invalid messages or flooding";
     gossip_dropped: Counter = "ande_gossip_dropped_total", "transactions",
-        "Copies of transactions that did not get to a peer: its queue was full, or it did not take them. Those that stay in the pool are sent again";
+        "Transaction copies that gossip did not deliver because a peer's queue was full or the \
+         peer did not accept them. Transactions that stay in the mempool are sent again";
     gossip_confirmed: Counter = "ande_gossip_confirmed_total", "transactions",
-        "Transactions of peers whose signers were confirmed by hints, which takes less time than recovering them. Hints come only under load";
+        "Gossiped transactions whose sender was verified with a sender hint, which is faster than \
+         signature recovery. Peers send hints only under load";
 
-    // Leadership in the operators' words.
+    // Leadership, under the names that operators know from earlier systems.
     leader_is_leader: Gauge = "l2_leader_is_leader", "flag",
         "1 while this node is the proposer";
     epoch_idx: Gauge = "l2_epoch_idx", "window",
-        "Proposer window of the height being decided; epoch_idx in /status";
+        "Proposer window of the current height, shown as epoch_idx in /status";
     uptime_ms: Gauge = "l2_uptime_ms", "milliseconds",
         "Time since the process started";
 
-    // Transactions taken here.
+    // Transaction admission.
     queue_depth: Gauge = "l2_batcher_queue_depth", "transactions",
-        "Pooled transactions, whether they could be in the next block or not";
+        "Transactions in the mempool, pending and queued";
     queue_capacity: Gauge = "l2_admission_queue_capacity", "transactions",
-        "Most transactions that the pool holds";
+        "Maximum number of transactions in the mempool";
     tx_submitted: Counter = "l2_tx_submitted_total", "transactions",
-        "Transactions of clients taken by this node";
+        "Client transactions that this node accepted";
     tx_rejected: Counter = "l2_tx_rejected_total", "transactions",
-        "Transactions of clients refused by this node";
+        "Client transactions that this node rejected";
     tx_forwarded: Counter = "l2_tx_forwarded_total", "transactions",
-        "Transactions that other validators took from this node, once per validator";
+        "Transactions that this node forwarded to other validators, counted once per validator \
+         that accepted them";
     tx_forwarded_gauge: Gauge = "l2_tx_forwarded", "transactions",
         "Same as l2_tx_forwarded_total under its older name";
 
     // Batches.
     batches_pending: Gauge = "l2_batches_pending", "batches",
-        "Batches cut here that are not on the settlement chain";
+        "Batches created by this node that are not on L1 yet";
     batches_posted: Gauge = "l2_batches_posted", "batches",
         "Index of the last batch that the contract accepted";
     batches_confirmed: Gauge = "l2_batches_confirmed", "batches",
-        "Index of the last batch in a final settlement block";
+        "Index of the last batch in a final L1 block";
     post_failures: Counter = "l2_post_failures_total", "attempts",
-        "Attempts of this process to post a batch that failed";
+        "Failed attempts to post a batch since startup";
     contract_submits: Counter = "l2_contract_submit_total", "attempts",
-        "Attempts of this process to hand a batch to the contract";
+        "Attempts to submit a batch to the contract since startup";
     contract_submit_retries: Counter = "l2_contract_submit_retries_total", "attempts",
-        "Those attempts that followed a failed one";
+        "Batch submissions that retried a failed attempt";
     contract_already_known: Counter = "l2_contract_already_known_total", "attempts",
-        "Attempts of this process that found the batch posted by another validator";
+        "Batch submissions that found the batch already posted by another validator";
     contract_submit_failed: Counter = "l2_contract_submit_failed_total", "attempts",
-        "Attempts of this process that the contract refused or that got into no block";
+        "Batch submissions that the contract rejected or that were not included in an L1 block";
     settlement_created: Counter = "l2_settlement_created_total", "batches",
-        "Batches cut by this process";
+        "Batches created since startup";
     settlement_submitted: Counter = "l2_settlement_submitted_total", "batches",
-        "Batches that this process began to post";
+        "Batches that this node started to post since startup";
     settlement_included: Counter = "l2_settlement_included_total", "batches",
-        "Batches that the contract took while this process posted them";
+        "Batches that the contract accepted while this node was posting them";
     settlement_finalised: Counter = "l2_settlement_finalised_total", "batches",
-        "Batches that became final while this process ran";
+        "Batches that became final on L1 since startup";
     settlement_failed: Counter = "l2_settlement_failed_total", "batches",
-        "Refusals of a batch of this process by the contract";
+        "Times that the contract rejected a batch from this node";
     settlement_recovered: Counter = "l2_settlement_recovered_total", "batches",
-        "Batches posted so in the turn of another validator, which did not post in time";
+        "Batches that this node posted in place of a validator that did not post in time";
     last_reconcile: Gauge = "l2_last_reconcile_ms", "milliseconds since 1970",
-        "When open settlement transactions were last compared with the chain";
+        "Time at which the node last reconciled its pending L1 transactions with L1";
     da_submissions: CounterFamily<DaLabels> = "ande_da_submissions_total", "batches",
-        "Batches whose data this process began to send to the settlement chain";
+        "Batches whose data this node started to publish, by data availability (DA) type";
     da_bytes: Counter = "ande_da_bytes_total", "bytes",
-        "Size of the data of these batches";
+        "Size of the batch data that this node started to publish";
     batcher_batches: GaugeFamily<BatchStateLabels> = "ande_batcher_batches", "batches",
-        "Recent batches stored here by state";
+        "Recent batches in this node's database, by state";
     batcher_last_posted: Gauge = "ande_da_last_posted_timestamp_seconds", "seconds since 1970",
-        "When the contract accepted the last batch";
+        "Time at which the contract accepted the last batch";
     batcher_waiting: FloatGauge = "ande_da_waiting_seconds", "seconds",
-        "Age of the oldest batch that the contract has not accepted, 0 without one";
+        "Age of the oldest batch that the contract has not accepted, or 0 if there is none";
     batcher_cutting_failed: Gauge = "ande_da_cutting_failed", "flag",
-        "1 while the node cannot cut the next batch out of its blocks";
+        "1 while the node fails to create the next batch from its blocks";
     batcher_interval: FloatGauge = "ande_da_interval_seconds", "seconds",
-        "Longest time between two batches that is in order: `batcher.interval_ms`, and the wait before a takeover for each transaction of the largest batch";
+        "Maximum expected time between two batches: `batcher.interval_ms` plus one takeover delay \
+         for each L1 transaction of the largest batch";
 
     // External execution client.
     client_up: Gauge = "ande_execution_client_up", "flag",
-        "1 while the external execution client gives verdicts; 0 without one";
+        "1 while the external execution client validates blocks, and 0 if it fails or none is \
+         configured";
     client_head: Gauge = "ande_execution_client_head", "blocks",
-        "Latest block of the external execution client as far as it is known";
-    client_failures: Counter = "ande_execution_client_failures_total", "conversations",
-        "Conversations with the external execution client that ended without what was asked for";
+        "Latest known block of the external execution client";
+    client_failures: Counter = "ande_execution_client_failures_total", "exchanges",
+        "Exchanges with the external execution client that did not produce the requested result";
     client_blocks_fed: Counter = "ande_execution_client_blocks_fed_total", "blocks",
-        "Stored blocks that the external execution client was given because it lacked them";
+        "Stored blocks sent to the external execution client because it was missing them";
     client_blocks_taken: Counter = "ande_execution_client_blocks_taken_total", "blocks",
-        "Blocks that the external execution client built and this node proposed as they were";
+        "Blocks that the external execution client built and this node proposed unchanged";
     client_blocks_rebuilt: Counter = "ande_execution_client_blocks_rebuilt_total", "blocks",
-        "Blocks built here again out of the transactions that the external execution client chose";
+        "Blocks that the embedded EVM rebuilt from the transactions that the external execution \
+         client selected";
     client_builds_failed: Counter = "ande_execution_client_builds_failed_total", "blocks",
-        "Blocks built here because the external execution client gave none of use";
+        "Blocks that the embedded EVM built because the external execution client delivered no \
+         usable block";
 
     // Settlement chain.
     l1_up: Gauge = "ande_l1_up", "flag",
-        "1 while the last read of the settlement chain succeeded";
+        "1 if the last read of the settlement chain (L1) succeeded";
     l1_endpoints: Gauge = "ande_l1_endpoints", "endpoints",
-        "Configured endpoints of the settlement chain; more than half must say the same";
+        "Configured L1 endpoints, of which more than half must agree";
     l1_endpoints_agreeing: Gauge = "ande_l1_endpoints_agreeing", "endpoints",
-        "Endpoints of the settlement chain that answered the last look with the majority's chain";
+        "L1 endpoints that agreed with the majority in the last poll";
     l1_latest_block: Gauge = "ande_l1_latest_block", "blocks",
-        "Latest settlement block seen";
+        "Number of the latest L1 block seen";
     l1_final_block: Gauge = "ande_l1_final_block", "blocks",
-        "Latest final settlement block seen";
+        "Number of the latest final L1 block seen";
     l1_view_age: FloatGauge = "ande_l1_view_age_seconds", "seconds",
-        "Age of the last successful read of the settlement chain";
+        "Time since the last successful L1 read";
     l1_signer_balance: FloatGauge = "ande_l1_signer_balance_wei", "wei",
-        "Balance of the key that posts batches from this node";
+        "L1 balance of the account that pays for this node's batches";
     l1_validators: GaugeFamily<ValidatorStatusLabels> = "ande_l1_validators", "validators",
         "Validators registered in the contract by status";
     l1_active_stake: FloatGauge = "ande_l1_active_stake_wei", "wei",
         "Stake of the registered validators whose status is active";
     l1_frozen_epoch: Gauge = "ande_l1_frozen_epoch", "epoch",
-        "Highest epoch whose validator set is final on the settlement chain";
+        "Highest epoch whose validator set is final on L1";
     fork_unready_time: GaugeFamily<ValidatorLabels> = "ande_fork_unready_timestamp_seconds", "seconds",
-        "Time of the first fork that a validator would not follow, 0 without one";
+        "Activation time of the first hard fork that a validator is not ready for, or 0 if there \
+         is none";
     fork_stop_time: Gauge = "ande_fork_stop_timestamp_seconds", "seconds",
-        "Time from which this node does not vote because of a fork, 0 without one";
+        "Time at which this node stops voting because of a hard fork, or 0 if there is none";
     bridge_deposits: Counter = "ande_bridge_deposits_total", "messages",
-        "Messages of the settlement chain that arrived on the rollup";
+        "Deposits and other bridge messages from L1 that arrived on the rollup";
     bridge_undelivered: Gauge = "ande_bridge_undelivered", "messages",
-        "Messages that arrived and that their recipients have not taken";
+        "Bridge messages that arrived on the rollup but that their recipients have not accepted";
     bridge_unrecorded_age: FloatGauge = "ande_bridge_unrecorded_age_seconds", "seconds",
-        "How long withdrawals have waited for the next recorded root, 0 when none does";
+        "Time that withdrawals have waited for the next root to be recorded on L1, or 0 if none is \
+         waiting";
     bridge_unverified: Gauge = "ande_bridge_unverified_roots", "roots",
-        "Roots recorded at the bridge whose blocks or deposits this node has not seen";
+        "Withdrawal roots recorded on L1 whose blocks or deposits this node has not seen";
     bridge_mismatches: Counter = "ande_bridge_mismatches_total", "findings",
-        "Accepted batches, recorded roots and arrived deposits that contradict what this node knows";
+        "Accepted batches, recorded withdrawal roots and arrived deposits that conflict with this \
+         node's data";
     forced_waiting: Gauge = "ande_forced_waiting", "transactions",
-        "Forced transactions that are final on the settlement chain and in no block";
+        "Forced transactions that are final on L1 and not yet in a block";
     forced_oldest_age: FloatGauge = "ande_forced_oldest_age_seconds", "seconds",
-        "Age of the oldest of them, 0 without one";
+        "Age of the oldest forced transaction that waits for a block, or 0 if there is none";
     forced_due_in: FloatGauge = "ande_forced_due_in_seconds", "seconds",
-        "Time until the contract wants the first forced transaction that is in no accepted batch, NaN without one";
+        "Time until the contract's deadline for the first forced transaction that is not in an \
+         accepted batch, or NaN if there is none";
     forced_included: Counter = "ande_forced_included_total", "transactions",
-        "Forced transactions in blocks committed by this process";
+        "Forced transactions in blocks committed since startup";
     forced_skipped: Counter = "ande_forced_skipped_total", "transactions",
-        "Forced transactions that those blocks skipped because they cannot be executed";
+        "Forced transactions that committed blocks skipped because they cannot be executed";
 
-    // Edge.
+    // JSON-RPC and peer requests.
     rpc_requests: CounterFamily<MethodLabels> = "ande_rpc_requests_total", "calls",
-        "JSON-RPC calls answered";
+        "JSON-RPC calls served";
     rpc_errors: CounterFamily<MethodLabels> = "ande_rpc_errors_total", "calls",
-        "JSON-RPC calls answered with an error";
+        "JSON-RPC calls that returned an error";
     rpc_duration: Histogram = "ande_rpc_request_duration_seconds", "seconds",
-        "Time from a JSON-RPC call to its answer";
+        "Response time of JSON-RPC calls";
     rpc_connections: Gauge = "ande_rpc_connections", "connections",
         "Open connections of the public listeners";
     rpc_shed: CounterFamily<RejectionLabels> = "ande_rpc_shed_total", "requests",
@@ -335,30 +351,31 @@ metrics! {
     rpc_subscriptions: GaugeFamily<TopicLabels> = "ande_rpc_subscriptions", "subscriptions",
         "Open subscriptions of WebSocket clients";
     rpc_notifications: CounterFamily<TopicLabels> = "ande_rpc_notifications_total", "messages",
-        "Messages pushed to subscribed clients";
+        "Notifications sent to subscribers";
     rpc_subscriptions_ended: CounterFamily<SubscriptionEndLabels> =
         "ande_rpc_subscriptions_ended_total", "subscriptions",
-        "Subscriptions that the node ended without the client's wish";
+        "Subscriptions that the node ended without a request from the client";
     peer_requests: CounterFamily<PeerLabels> = "ande_peer_requests_total", "requests",
-        "Requests of other nodes answered";
+        "Requests from other nodes, by route and outcome";
 
     // Node.
     build_info: GaugeFamily<BuildLabels> = "ande_build_info", "flag",
-        "Always 1; the labels say what runs";
+        "Always 1. The labels give the version and commit of the binary";
     crypto_backend: GaugeFamily<CryptoBackendLabels> = "ande_crypto_backend_info", "flag",
         "1 for the implementation that each cryptographic primitive uses";
     crypto_mismatches: Counter = "ande_crypto_mismatches_total", "results",
         "Results of optimized cryptography that differed from a known answer or from the reference library";
     node_draining: Gauge = "ande_node_draining", "flag",
-        "1 while the node is out of the load balancer: before it stops, or by `ande drain`";
+        "1 while the node is draining from the load balancer, during shutdown or after \
+         `ande drain`";
     node_time: FloatGauge = "ande_node_time_seconds", "seconds since 1970",
-        "Clock of the node when it is asked for its metrics";
+        "The node's clock at the time of the scrape";
     node_disk_free: Gauge = "ande_node_disk_free_bytes", "bytes",
         "Free space of the file system with the data directory";
     node_disk_size: Gauge = "ande_node_disk_size_bytes", "bytes",
         "Size of the file system with the data directory";
     node_resident_memory: Gauge = "ande_node_resident_memory_bytes", "bytes",
-        "Memory of the process that is in use and not swapped out";
+        "Resident set size (RSS) of the process";
 }
 
 #[cfg(test)]

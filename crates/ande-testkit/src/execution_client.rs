@@ -42,7 +42,7 @@ impl ExecutionClient {
     pub fn new(cluster: &TestCluster) -> Result<Self> {
         let dir = cluster.dir().join("client");
         std::fs::create_dir(&dir)?;
-        ande_node::write_secret(&dir.join("jwt.hex"), SECRET)?;
+        ande_keys::write_secret(&dir.join("jwt.hex"), SECRET)?;
         let ports = *Ports::free(1)?.nodes.first().wrap_err("no free ports")?;
         let genesis = ande_devnet::genesis_file(cluster.dir());
         Ok(Self { dir, genesis, ports, process: None })

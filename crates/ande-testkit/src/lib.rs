@@ -1,15 +1,17 @@
-//! Clusters of real processes for tests: faults, checks of what must always hold, measurements.
+//! Test harness for clusters of real processes: fault injection, invariant checks and measurements.
 //!
-//! A [`TestCluster`] is the local cluster of `ande-devnet` in a temporary directory on free ports.
-//! Whatever a test does to it, [`TestCluster::check_invariants`] must pass afterwards.
+//! A [`TestCluster`] is the local network of `ande-devnet` (anvil as L1, the contracts and the
+//! nodes) in a temporary directory and on free ports. A test describes it with a [`Plan`]. Whatever
+//! faults the test injects, [`TestCluster::check_invariants`] must pass afterwards. Tests wait for
+//! a state with a deadline, never for a fixed time.
 //!
-//! | Where | What |
+//! | Modules | Purpose |
 //! |---|---|
-//! | `plan`, `cluster` | what cluster a test wants, and its processes: start, kill, freeze, logs |
-//! | `settlement`, `progress`, `traffic` | its contracts, its heights, transactions for it |
-//! | `invariants`, `certificate_check`, `consensus_block` | what must hold after every fault |
-//! | `height_watch` | gaps without blocks |
-//! | `execution_client`, `monitoring`, `browser`, `programs`, `wrong_clock` | what stands beside a cluster |
+//! | `plan`, `cluster` | Configure the cluster; start, kill and freeze its processes; read their logs |
+//! | `settlement`, `progress`, `traffic` | Call the L1 contracts, wait for heights, send transactions |
+//! | `invariants`, `certificate_check`, `consensus_block` | Check agreement and certificates after a fault |
+//! | `height_watch` | Measure the longest time without a block |
+//! | `execution_client`, `monitoring`, `browser`, `programs`, `wrong_clock` | Run other software beside the cluster |
 
 mod browser;
 mod certificate_check;

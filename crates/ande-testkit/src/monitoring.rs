@@ -45,7 +45,7 @@ impl Monitoring {
             return Ok(None);
         };
         let dir = cluster.dir().join("monitoring");
-        let (port, alerts) = (ande_ports::reserve()?, ande_ports::reserve()?);
+        let (port, alerts) = (ande_test_ports::reserve()?, ande_test_ports::reserve()?);
         write(cluster, &dir, port, alerts)?;
         let spawn = |name: &str, program: PathBuf, args: Vec<String>| {
             Process::spawn(&Launch {

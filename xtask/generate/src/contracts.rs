@@ -1,4 +1,4 @@
-//! `cargo xtask gen`: compiles the settlement contracts and writes their ABI and bytecode to
+//! `cargo xtask gen`: compiles the L1 contracts and writes their ABI and bytecode to
 //! `crates/ande-contracts/abi/*.json`, from which the bindings are made, and what else must not change
 //! unnoticed to `contracts/snapshots`: where they store what, and the ABI of the production profile. The
 //! measured gas becomes `contracts/GAS.md`.

@@ -36,12 +36,11 @@ const BY_SIZE: [(&str, &str); 17] = [
 const HEAD: &str = "\
 # Gas
 
-Made by `cargo xtask gen` from `contracts/snapshots/transactions.json`; do not edit. The tests in `contracts/test/gas` run
-each call as a transaction of its own, so intrinsic gas, calldata, cold accounts and refunds are part of the figure; they
-fail when a figure differs by one or exceeds its budget. Equal stakes; certificates of just more than two thirds.
-Blob gas is not included: the settlement chain prices it apart.
+`cargo xtask gen` writes this page from `contracts/snapshots/transactions.json`; do not edit it. The tests in `contracts/test/gas`
+run each call as its own transaction, so a figure includes intrinsic gas, calldata, cold accounts and refunds, but no blob gas. The
+tests fail when a figure changes or exceeds its budget. Stakes are equal, and certificates have just over two thirds of them.
 
-The figures are those of the rules up to Osaka. Since Amsterdam a new slot costs 97,920 gas, a new account 183,600, a byte of
+The figures hold for the rules up to Osaka. From Amsterdam on, a new slot costs 97,920 gas, a new account 183,600, a byte of
 code 1,530, and a byte of calldata at least 64 (EIP-8037, EIP-7976).
 
 ## By number of validators
@@ -49,9 +48,9 @@ code 1,530, and a byte of calldata at least 64 (EIP-8037, EIP-7976).
 ";
 
 const BATCHES: &str = "
-Batches are the second of an epoch, with an empty forced queue that was never used. A batch grows with the signatures that are
-checked; a changed set, an eviction and a settlement of downtime grow with the members. A set of up to 16 is frozen by the
-batch that opens an epoch; its `freezeEpoch` was measured where a larger set shrank.
+Each batch is the second of an epoch, and the forced queue was never used. The cost of a batch grows with its signatures. The cost
+of a changed validator set, an eviction or a downtime settlement grows with the set. The first batch of an epoch freezes a set of
+up to 16 validators, so `freezeEpoch` for those sizes was measured on a larger set that shrank.
 
 ## Beside another design
 

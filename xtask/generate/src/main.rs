@@ -7,6 +7,7 @@ mod gas;
 mod layout;
 mod load_balancer;
 mod monitoring;
+mod site;
 
 use std::{
     path::{Path, PathBuf},
@@ -38,6 +39,14 @@ enum What {
     },
     /// Let promtool check rules, alerts and the queries of dashboards.
     Promtool,
+    /// The documentation site.
+    Site {
+        /// Directory for the site and its staged sources.
+        dir: PathBuf,
+        /// Check the results of common searches with this headless Chromium.
+        #[arg(long)]
+        browser: Option<PathBuf>,
+    },
     /// Ask a Prometheus that watches a live network for every panel and every recording rule.
     Live {
         /// Address of Prometheus.
@@ -59,6 +68,7 @@ fn main() -> ExitCode {
             monitoring::generate(check).and_then(|()| load_balancer::generate(check))
         }
         What::Promtool => monitoring::promtool(),
+        What::Site { dir, browser } => site::build(&dir, browser.as_deref()),
         What::Live { prometheus } => monitoring::live(&prometheus),
     };
     match done {

@@ -117,7 +117,7 @@ pub(crate) fn live(prometheus: &str) -> Result<()> {
         }
     }
     println!("{} queries, {} empty or failed", queries.len(), faults.len());
-    ensure!(faults.is_empty(), "without an answer:\n  {}", faults.join("\n  "));
+    ensure!(faults.is_empty(), "queries without a result:\n  {}", faults.join("\n  "));
     Ok(())
 }
 

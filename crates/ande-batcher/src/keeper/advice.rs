@@ -1,5 +1,6 @@
-//! What can be done when the contract stands still, or should. An escape, a halt and a relaunch give up blocks or take new sets, so
-//! people decide on them and no node does.
+//! Tells the operator what to do when the contract has stalled or should be halted. An escape, a
+//! halt and a relaunch reorg out blocks or change the validator set, so nodes leave these calls to
+//! people.
 
 use std::time::{Duration, Instant};
 
@@ -9,14 +10,15 @@ use ande_l1::{L1Error, L1View};
 use ande_primitives::Era;
 use tracing::warn;
 
-use super::{Keeper, LOOK_EVERY};
+use super::{CHECK_INTERVAL, Keeper};
 
-/// Nothing is said of a standstill before it is this long, in settlement seconds.
+/// Seconds of L1 time without a batch before the keeper reports a stall.
 const STANDSTILL: u64 = 3_600;
-/// A relaunch may take so long to be final and have a batch.
+/// Seconds that a relaunch may take to become final and get its first batch.
 const UNTIL_FIRST_BATCH: u64 = 3_600;
-/// While batches come: how often it is asked whether a halt is possible all the same. Stake unbonds for days.
-const LOOK_WHILE_POSTING: Duration = Duration::from_secs(3_600);
+/// Interval between checks of whether a halt is possible although batches are being accepted.
+/// Unbonding takes days.
+const HALT_CHECK_INTERVAL: Duration = Duration::from_secs(3_600);
 const HALT: &str = "declareHalt()";
 
 /// A call that somebody should make.
@@ -24,7 +26,7 @@ const HALT: &str = "declareHalt()";
 pub(super) struct Advice {
     contract: Address,
     function: &'static str,
-    /// Settlement time before which the contract refuses it, where that may be to come.
+    /// The L1 time before which the contract rejects the call, if that time may be in the future.
     not_before: Option<u64>,
 }
 
@@ -34,7 +36,7 @@ impl Keeper {
         let Some(tip) = view.tip else { return };
         let silence = view.latest_time.saturating_sub(tip.accepted_at);
         let still = silence >= STANDSTILL || !view.launched;
-        let every = if still { LOOK_EVERY } else { LOOK_WHILE_POSTING };
+        let every = if still { CHECK_INTERVAL } else { HALT_CHECK_INTERVAL };
         let looked = self.turns.standstill.is_some_and(|at| at.elapsed() < every);
         let never_launched = !view.launched && view.era == Era(0);
         if looked || never_launched {
@@ -45,9 +47,9 @@ impl Keeper {
         let Ok(advice) = advice else { return };
         let is_early = view.config.is_some_and(|config| silence < config.halt_timeout.as_secs());
         let why = if advice.function == HALT && is_early {
-            "validators whose stake unbonds still certify"
+            "validators whose stake is unbonding still certify blocks"
         } else {
-            "no batch is accepted any more"
+            "the contract has stopped receiving batches"
         };
         let said = Some((view.era, tip.index, advice));
         if std::mem::replace(&mut self.turns.advised, said) != said {
@@ -56,16 +58,16 @@ impl Keeper {
                 batch = tip.index,
                 era = view.era.0,
                 not_before,
-                command = format!(
-                    "cast send {contract} '{function}' --rpc-url <settlement> --private-key <key>"
-                ),
-                "{why}; anyone may end that, and no node does"
+                command =
+                    format!("cast send {contract} '{function}' --rpc-url <l1> --private-key <key>"),
+                "{why}; anyone can resolve this with the command shown, but nodes never send it themselves"
             );
         }
     }
 
-    /// The escape comes first. The first batch after a relaunch has one block, and is refused for good unless that has room
-    /// for all entries that are a day overdue.
+    /// Chooses the call that ends a stall. An escape comes first: the first batch after a relaunch
+    /// has one block, and is rejected permanently unless that block holds all forced transactions
+    /// that are a day overdue.
     async fn way_out(&self, view: &L1View) -> Result<Advice, L1Error> {
         let (client, at) = (self.transactions.client(), BlockId::latest());
         let coordinator = view.coordinators.present();
@@ -84,7 +86,7 @@ impl Keeper {
         Ok(Advice { contract: self.consensus, function: "relaunch()", not_before: None })
     }
 
-    /// An error unless the contract would take it.
+    /// Returns the advice to halt, or an error if the contract would reject a halt.
     async fn halt(&self) -> Result<Advice, L1Error> {
         let call = AndeConsensus::declareHaltCall {};
         self.transactions.client().call(self.consensus, &call, BlockId::latest()).await?;

@@ -1,4 +1,5 @@
-//! Brings the bridge the root of the rollup's messages, once for all who withdraw.
+//! Records the latest withdrawal root in the bridge, so that users need not do so before they
+//! claim.
 
 use ande_l1::L1View;
 use tracing::{debug, info};
@@ -9,7 +10,7 @@ use crate::{
     turn::{keeper_rank, step},
 };
 
-/// Most records that validators pay for in one delay: one an hour in production.
+/// Maximum number of roots that validators pay for per withdrawal delay: one an hour in production.
 const RECORDS_PER_DELAY: u64 = 24;
 
 impl Keeper {
@@ -31,9 +32,11 @@ impl Keeper {
             return Ok(false);
         }
         match self.send_to(bridge.address, &format!("record:{}", tip.hash), input).await? {
-            Sent::Done => info!(batch = tip.index, "root of the withdrawals recorded"),
-            // Somebody was faster, or the bridge has handed over.
-            Sent::Refused(reverted) => debug!(batch = tip.index, %reverted, "root not recorded"),
+            Sent::Done => info!(batch = tip.index, "withdrawal root recorded"),
+            // Another validator was faster, or the bridge has moved to a successor.
+            Sent::Refused(reverted) => {
+                debug!(batch = tip.index, %reverted, "withdrawal root not recorded")
+            }
         }
         self.turns.recorded = Some(tip.index);
         Ok(true)

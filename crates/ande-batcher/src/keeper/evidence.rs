@@ -1,10 +1,10 @@
-//! Proofs of misbehaviour, brought to the contract.
+//! Reports evidence of equivocation to the contract.
 
 use alloy::{
     primitives::{Address, Bytes, U256},
     sol_types::SolCall as _,
 };
-use ande_consensus::{CheckpointEvidence, Evidence};
+use ande_consensus_api::{CheckpointEvidence, Evidence};
 use ande_contracts::{AndeConsensus, ContractError, checkpoint_to_sol, vote_to_sol};
 use ande_l1::{L1View, TxError};
 use ande_primitives::{Epoch, Era, Signature};
@@ -17,7 +17,7 @@ use crate::{
 };
 
 impl Keeper {
-    /// Brings the oldest pair of contradicting votes that the contract has not judged.
+    /// Reports the oldest pair of conflicting votes that the contract has not processed.
     pub(super) async fn report_votes(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         let Some(config) = view.config else { return Ok(false) };
         let Some(evidence) = self.store.unreported_evidence(1).await?.pop() else {
@@ -40,7 +40,7 @@ impl Keeper {
         Ok(true)
     }
 
-    /// Brings the oldest pair of contradicting checkpoints that the contract has not judged.
+    /// Reports the oldest pair of conflicting checkpoints that the contract has not processed.
     pub(super) async fn report_checkpoints(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         let Some(config) = view.config else { return Ok(false) };
         let Some(evidence) = self.store.unreported_checkpoints(1).await?.pop() else {
@@ -63,7 +63,8 @@ impl Keeper {
         Ok(true)
     }
 
-    /// Brings a proof when it is this node's turn; whether it is judged now, here or before.
+    /// Reports evidence when it is this node's turn. Returns whether the evidence needs no further
+    /// report.
     async fn accuse(
         &mut self,
         view: &L1View,
@@ -75,7 +76,7 @@ impl Keeper {
         let set = self.store.set_in(*era, *epoch).await?;
         let set = set.ok_or(BatcherError::MissingSet(*epoch))?;
         let Some(offender) = set.committee.index_of(*signer) else {
-            error!(%signer, epoch = epoch.0, "evidence against somebody outside the set is put away");
+            error!(%signer, epoch = epoch.0, "discarding evidence against a signer outside the validator set");
             return Ok(true);
         };
         let rank = accuser_rank(&set.committee, *task, self.own, *signer);
@@ -84,24 +85,24 @@ impl Keeper {
         }
         match self.send(purpose, input(offender).into()).await? {
             Sent::Done => {
-                warn!(%signer, purpose, "contradiction brought to the contract, its author is slashed");
+                warn!(%signer, purpose, "equivocation reported to the contract, the validator is slashed");
                 self.metrics.evidence_reported.inc();
             }
             Sent::Refused(reverted) => match reverted.error.as_deref() {
                 Some(ContractError::AlreadyTombstoned(_)) => {
-                    info!(%signer, "the author of a contradiction is slashed already");
+                    info!(%signer, "the equivocating validator is already slashed");
                 }
                 Some(
                     ContractError::EvidenceExpired(_)
-                    // Of the time before the contracts.
+                    // The evidence predates the contracts.
                     | ContractError::EpochNotFrozen(_)
                     | ContractError::InvalidEvidence(_)
                     | ContractError::NotInSet(_)
                     | ContractError::WrongStatus(_),
                 ) => {
-                    error!(%signer, purpose, %reverted, "the contract does not take the evidence");
+                    error!(%signer, purpose, %reverted, "the contract rejected the evidence");
                 }
-                // No judgement of the proof: it is kept and brought again.
+                // The revert does not concern the evidence, so it is kept and reported again.
                 _ => return Err(TxError::WouldRevert(reverted).into()),
             },
         }
@@ -109,14 +110,14 @@ impl Keeper {
     }
 }
 
-/// What a proof is about, whatever messages it is made of.
+/// The subject of evidence, independent of its message type.
 struct Accusation {
     signer: Address,
     era: Era,
     epoch: Epoch,
     /// Number that the order of the reporters depends on.
     task: u64,
-    /// In the journal of transactions: nothing is brought twice.
+    /// The purpose in the transaction journal, which prevents a duplicate report.
     purpose: String,
 }
 

@@ -1,4 +1,5 @@
-//! Who has a place in the next sets: this validator says that it is there, and who is gone is taken out.
+//! Maintains seats in the next validator sets: confirms this validator's presence, and removes
+//! absent validators.
 
 use std::time::Instant;
 
@@ -8,14 +9,14 @@ use ande_l1::{ContractRelease, L1Error, L1View, ValidatorInfo, ValidatorStatus};
 use ande_primitives::Era;
 use tracing::{info, warn};
 
-use super::{Keeper, LOOK_EVERY, Sent};
+use super::{CHECK_INTERVAL, Keeper, Sent};
 use crate::{
     BatcherError,
     turn::{keeper_rank, step},
 };
 
 impl Keeper {
-    /// After a halt: says that this validator is there, without which the relaunch does not seat it.
+    /// After a halt, confirms this validator's presence, which a relaunch requires to seat it.
     pub(super) async fn confirm_presence(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         let halted = !view.launched && view.era > Era(0) && keeps_votes(view);
         if !halted || self.turns.rotated == Some(view.era) {
@@ -32,7 +33,7 @@ impl Keeper {
                     validator = own.id,
                     key = %own.signer,
                     "the chain is halted, and a relaunch seats this validator with its new key: restart \
-                     the node with that key now, or the validator loses its place"
+                     the node with that key now, or the validator loses its seat"
                 );
                 self.turns.rotated = Some(view.era);
             }
@@ -43,7 +44,7 @@ impl Keeper {
         }
         let input = AndeConsensus::confirmPresenceCall { id: own.id }.abi_encode();
         let mut sent = self.send(&format!("present:{}", view.era.0), input.into()).await?;
-        // In jail it has lost its place, or anybody may soon take it.
+        // A jailed validator has lost its seat, or anybody may soon remove it.
         if own.status == ValidatorStatus::Jailed {
             let input = AndeConsensus::unjailCall { id: own.id }.abi_encode();
             let left = self.send(&format!("returned:{}", view.era.0), input.into()).await?;
@@ -53,23 +54,27 @@ impl Keeper {
         }
         match sent {
             Sent::Done => {
-                info!(validator = own.id, "told the halted contract that this node is there")
+                info!(
+                    validator = own.id,
+                    "confirmed this validator's presence to the halted contract"
+                )
             }
             Sent::Refused(reverted) => warn!(
                 validator = own.id,
                 %reverted,
-                "the contract does not take it from the key that pays here that this validator is \
-                 there; its owner has to say so: `ande validator confirm-presence`, or `unjail` \
-                 if it has lost its place"
+                "the contract rejected the presence confirmation from this node's posting key; the \
+                 validator's owner must run `ande validator confirm-presence`, or `unjail` if the \
+                 validator has lost its seat"
             ),
         }
         self.turns.present = Some(view.era);
         Ok(true)
     }
 
-    /// Leaves jail as soon as that is possible, and takes out who could have left for too long.
+    /// Unjails this validator as soon as possible, and removes validators that stayed in jail too
+    /// long.
     pub(super) async fn look_into_jail(&mut self, view: &L1View) -> Result<bool, BatcherError> {
-        let looked = self.turns.jail.is_some_and(|at| at.elapsed() < LOOK_EVERY);
+        let looked = self.turns.jail.is_some_and(|at| at.elapsed() < CHECK_INTERVAL);
         // Who has turns without the blocks before them has them skipped, and is in jail again.
         let is_behind = view.tip.is_none_or(|tip| self.store.latest() < tip.end_height);
         let jailed: Vec<_> = view
@@ -91,10 +96,7 @@ impl Keeper {
                 if let Sent::Done =
                     self.send(&format!("unjail:{}", view.latest), input.into()).await?
                 {
-                    info!(
-                        validator = id,
-                        "this validator left jail and has turns to propose again"
-                    );
+                    info!(validator = id, "this validator left jail and can propose again");
                     return Ok(true);
                 }
                 continue;
@@ -117,7 +119,10 @@ impl Keeper {
             }
             let purpose = format!("absent:{id}:{}", view.latest);
             if let Sent::Done = self.send(&purpose, call.abi_encode().into()).await? {
-                info!(validator = id, "a validator that stayed in jail lost its place in the sets");
+                info!(
+                    validator = id,
+                    "a validator that stayed in jail lost its seat in the validator set"
+                );
                 return Ok(true);
             }
         }
@@ -125,7 +130,8 @@ impl Keeper {
     }
 }
 
-/// Whether the contract refuses because a validator is in jail and no candidate. An endpoint that is behind names another status.
+/// Whether the contract refuses because a validator is in jail and no candidate. An endpoint that
+/// is behind names another status.
 fn is_unseated(error: &L1Error) -> bool {
     let L1Error::Reverted(reverted) = error else { return false };
     matches!(reverted.error.as_deref(), Some(ContractError::WrongStatus(wrong)) if ValidatorStatus::from(wrong.status) == ValidatorStatus::Jailed)

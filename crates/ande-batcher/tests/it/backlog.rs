@@ -11,7 +11,7 @@ use crate::common::{Cluster, config};
 async fn the_poster_waits_for_the_cutting_of_one_batch_and_not_of_all() {
     let config = BatcherConfig { enabled: false, ..config() };
     let mut cluster = Cluster::start_some(4, 1, config).await;
-    cluster.nodes[0].that_knows_all().await.batcher.abort();
+    cluster.nodes[0].wait_for_validators().await.batcher.abort();
     cluster.blocks(13).await;
     let (store, room) = (cluster.nodes[0].store().clone(), watch::channel(None).0);
     let ledger = Ledger::new(store, L2_CHAIN_ID, GENESIS, config.cut_rules(), Address::ZERO, room);

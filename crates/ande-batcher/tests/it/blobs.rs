@@ -6,7 +6,7 @@ use alloy::{
     consensus::Transaction as _,
     primitives::{B256, Bytes, U256},
 };
-use ande_batch::{BLOB_DATA_BYTES, TRANSACTION_DATA_BYTES, decode, to_blobs};
+use ande_batch_codec::{BLOB_DATA_BYTES, TRANSACTION_DATA_BYTES, decode, to_blobs};
 use ande_batcher::{BatcherConfig, DataChoice};
 use ande_l1::{BlobBundle, BlobForm, CommitmentAndProof, test_support::eventually};
 use ande_peer::PeerRefusal;
@@ -108,7 +108,7 @@ async fn posted_to(cluster: &Cluster, index: u64) -> DaKind {
 }
 
 #[tokio::test]
-async fn the_cheaper_place_is_taken() {
+async fn the_cheaper_of_calldata_and_blobs_is_chosen() {
     log();
     let mut cluster = Cluster::start(4, BatcherConfig { data: DataChoice::Auto, ..config() }).await;
     // Blob gas costs a wei. Gas as cheap makes blobs dear: a whole one is paid for.
@@ -129,7 +129,7 @@ async fn the_cheaper_place_is_taken() {
 }
 
 #[tokio::test]
-async fn prices_do_not_move_what_the_poster_has_signed() {
+async fn a_price_change_does_not_move_signed_data_between_calldata_and_blobs() {
     log();
     let auto = BatcherConfig { data: DataChoice::Auto, ..config() };
     let mut cluster = Cluster::start(1, BatcherConfig { enabled: false, ..auto }).await;
@@ -161,7 +161,7 @@ async fn only_blobs_that_hold_the_data_are_signed() {
     cluster.blocks(5).await;
     let peer = cluster.nodes[0].validator.node.id();
     let row = eventually("the batch is cut", async || cluster.nodes[0].row(1).await).await;
-    let running = cluster.nodes[1].that_knows_all().await;
+    let running = cluster.nodes[1].wait_for_validators().await;
     let bundle =
         BlobBundle::compute(to_blobs(&row.data).unwrap(), BlobForm::Eip4844, &|| true).unwrap();
     let proofs: Vec<u8> = bundle.proofs().iter().flat_map(CommitmentAndProof::to_bytes).collect();

@@ -10,17 +10,19 @@ use std::{
 };
 
 use alloy_primitives::{B256, Bytes};
-use ande_batch::decode;
+use ande_batch_codec::decode;
 use ande_batcher::{BatcherConfig, DataChoice};
 use ande_celestia::test_support::{Fault, LocalNode};
-use ande_consensus::{DataLayer, DataLayerError};
+use ande_consensus_api::{DataLayer, DataLayerError};
 use ande_l1::test_support::eventually;
 use ande_peer::PeerRefusal;
 use ande_primitives::{Block, DaKind, DaPointer, Height};
 use ande_store::BatchState;
 use async_trait::async_trait;
 
-use crate::common::{Cluster, celestia_layer, config, history::history, log, on_celestia, request};
+use crate::common::{
+    Cluster, celestia_layer, config, derivation::derive_blocks, log, on_celestia, request,
+};
 
 /// The blocks of a node up to a height.
 async fn blocks_of(cluster: &Cluster, node: usize, to: u64) -> Vec<Block> {
@@ -56,15 +58,20 @@ async fn batches_on_celestia_become_final_and_are_read_back() {
     assert_eq!(decode(&adopted.data).unwrap().blocks.len(), 4);
 
     assert_eq!(
-        history(&cluster, cluster.l1.client(), Some(&celestia)).await.unwrap(),
+        derive_blocks(&cluster, cluster.l1.client(), Some(&celestia)).await.unwrap(),
         blocks_of(&cluster, poster, 7).await
     );
-    let refused = history(&cluster, cluster.l1.client(), None).await.unwrap_err().to_string();
+    let refused = derive_blocks(&cluster, cluster.l1.client(), None).await.unwrap_err().to_string();
     assert!(refused.contains("add [celestia]"), "{refused}");
     celestia.set(Fault::OtherData);
-    let refused =
-        history(&cluster, cluster.l1.client(), Some(&celestia)).await.unwrap_err().to_string();
-    assert!(refused.contains("batch 1") && refused.contains("other data"), "{refused}");
+    let refused = derive_blocks(&cluster, cluster.l1.client(), Some(&celestia))
+        .await
+        .unwrap_err()
+        .to_string();
+    assert!(
+        refused.contains("batch 1") && refused.contains("does not match the pointer"),
+        "{refused}"
+    );
     assert_eq!(cluster.postings().await, 2, "every batch was posted once");
     assert_eq!(celestia.blobs().len(), 2, "and put once");
 }
@@ -108,13 +115,13 @@ async fn an_outage_of_celestia_delays_batches_and_repeats_none() {
     assert_eq!(cluster.postings().await, 6, "every batch was posted once");
     assert_eq!(celestia.blobs().len(), 6, "and put once");
     assert_eq!(
-        history(&cluster, cluster.l1.client(), Some(&celestia)).await.unwrap(),
+        derive_blocks(&cluster, cluster.l1.client(), Some(&celestia)).await.unwrap(),
         blocks_of(&cluster, 0, 19).await
     );
 }
 
 #[tokio::test]
-async fn only_data_that_was_read_there_is_signed_for() {
+async fn a_validator_signs_only_data_that_it_read_from_celestia() {
     log();
     let mut celestia = LocalNode::start().await;
     let config = BatcherConfig { enabled: false, data: DataChoice::Celestia, ..config() };
@@ -129,7 +136,7 @@ async fn only_data_that_was_read_there_is_signed_for() {
     let row = eventually("the batch is cut", async || cluster.nodes[0].row(1).await).await;
     let peer = cluster.nodes[0].validator.node.id();
     for node in &cluster.nodes {
-        node.that_knows_all().await;
+        node.wait_for_validators().await;
     }
     let ask = async |node: usize, request| {
         let service = &cluster.nodes[node].running.as_ref().unwrap().service;

@@ -52,7 +52,7 @@ async fn a_validator_is_sent_only_the_data_that_it_lacks() {
     cluster.nodes[2].store().update_batch(&rows[2]).await.unwrap();
     cluster.nodes[3].crash().await;
     for index in [1, 2] {
-        cluster.nodes[index].that_knows_all().await;
+        cluster.nodes[index].wait_for_validators().await;
     }
     cluster.nodes[0].crash().await;
     cluster.nodes[0].config = BatcherConfig { takeover: Duration::from_millis(300), ..config() };
@@ -79,7 +79,7 @@ async fn only_own_batches_are_signed_in(format: u8) {
     let peer = cluster.nodes[0].validator.node.id();
     let row = eventually("the batch is cut", async || cluster.nodes[0].row(1).await).await;
     assert_eq!(row.data[0], format);
-    let running = cluster.nodes[1].that_knows_all().await;
+    let running = cluster.nodes[1].wait_for_validators().await;
     let service = &running.service;
     let ask = async |request: CheckpointRequest| service.checkpoint(peer, request).await;
 
@@ -203,7 +203,7 @@ async fn nobody_gets_signatures_far_ahead_of_the_accepted_batch() {
 }
 
 #[tokio::test]
-async fn other_settings_are_named() {
+async fn a_rejection_names_the_batcher_settings_that_differ() {
     log();
     let mut cluster = Cluster::start(4, BatcherConfig { enabled: false, ..config() }).await;
     cluster.nodes[1].stop().await;
@@ -211,7 +211,7 @@ async fn other_settings_are_named() {
     cluster.restart(1).await;
     cluster.blocks(5).await;
     let row = eventually("the batch is cut", async || cluster.nodes[0].row(1).await).await;
-    let running = cluster.nodes[1].that_knows_all().await;
+    let running = cluster.nodes[1].wait_for_validators().await;
     let peer = cluster.nodes[0].validator.node.id();
     match running.service.checkpoint(peer, request(&row, row.da, Bytes::new(), 0)).await {
         Err(PeerRefusal::Invalid(reason)) => {

@@ -8,7 +8,7 @@ use ande_l1::test_support::eventually;
 use ande_primitives::Height;
 use ande_store::{BatchState, L1TxRow, L1TxState};
 
-use crate::common::{Cluster, config, history::keep_only, log};
+use crate::common::{Cluster, config, derivation::keep_only, log};
 
 /// One validator with five batches, of which three wait for a settlement block.
 async fn waiting(data: DataChoice) -> (Cluster, Vec<L1TxRow>) {
@@ -44,7 +44,8 @@ async fn one_settlement_block_takes_as_many_batches_as_may_be_under_way() {
     cluster.until(5, BatchState::Submitted).await;
     finish(&cluster).await;
 
-    // Who begins after the first of them finds the others, also when it would have cut them otherwise.
+    // Who begins after the first of them finds the others, also when it would have cut them
+    // otherwise.
     cluster.l1.mine(3).await;
     keep_only(&mut cluster, 0, 1).await;
     cluster.nodes[0].config = BatcherConfig { interval: Duration::from_secs(600), ..config() };
@@ -53,7 +54,7 @@ async fn one_settlement_block_takes_as_many_batches_as_may_be_under_way() {
 }
 
 #[tokio::test]
-async fn a_crash_and_a_pool_that_forgets_them_lose_and_repeat_none() {
+async fn in_flight_batches_are_posted_once_despite_a_crash_and_a_cleared_l1_mempool() {
     let (mut cluster, sent) = waiting(DataChoice::Calldata).await;
     cluster.nodes[0].crash().await;
     cluster.l1.rpc("anvil_dropAllTransactions", ()).await;

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, B256, U256};
 use ande_batcher::BatcherConfig;
-use ande_consensus::{CheckpointEvidence, Evidence, SignedCheckpoint, SignedVote};
+use ande_consensus_api::{CheckpointEvidence, Evidence, SignedCheckpoint, SignedVote};
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator, AndeToken, checkpoint_to_sol};
 use ande_l1::{
     Finality, L1Config, L1Reader, ValidatorStatus,
@@ -114,7 +114,7 @@ impl Cluster {
 }
 
 #[tokio::test]
-async fn a_contradiction_is_brought_once_and_pays_its_reporter() {
+async fn vote_equivocation_is_reported_once_and_pays_the_reporter() {
     log();
     let config = BatcherConfig { takeover: Duration::from_millis(700), ..config() };
     let mut cluster = Cluster::start(4, config).await;
@@ -172,7 +172,7 @@ async fn a_contradiction_is_brought_once_and_pays_its_reporter() {
 }
 
 #[tokio::test]
-async fn contradicting_checkpoints_are_brought_once_and_pay_their_reporter() {
+async fn checkpoint_equivocation_is_reported_once_and_pays_the_reporter() {
     log();
     let config = BatcherConfig { takeover: Duration::from_millis(700), ..config() };
     let mut cluster = Cluster::start(4, config).await;
@@ -252,7 +252,8 @@ async fn a_proposer_that_misses_its_windows_is_jailed() {
     let skipped = cluster.l1.client().call(cluster.l1.consensus, &call, at).await.unwrap();
     assert_eq!(skipped, 2);
 
-    // After a halt it says that it is there, as the others do. So does one that has no set to judge downtime with.
+    // After a halt it says that it is there, as the others do. So does one that has no set to judge
+    // downtime with.
     cluster.nodes[2].lose_data().await;
     cluster.declare_halt().await;
     cluster.l1.mine(5).await;
@@ -333,7 +334,7 @@ async fn nodes_learn_a_new_halt_timeout_and_after_a_halt_ask_for_the_key_that_wi
 }
 
 #[tokio::test]
-async fn while_those_who_left_a_month_ago_certify_the_advice_is_to_halt() {
+async fn a_halt_is_advised_while_validators_that_exited_a_month_ago_still_certify() {
     let (said, _log) = log_to_file();
     let mut cluster = Cluster::start(4, config()).await;
     for index in [2, 3] {
@@ -354,14 +355,15 @@ async fn while_those_who_left_a_month_ago_certify_the_advice_is_to_halt() {
     eventually("the node advises", async || {
         cluster.l1.mine(1).await;
         let said = std::fs::read_to_string(&said).unwrap();
-        let advises = |line: &str| line.contains("stake unbonds") && line.contains("declareHalt()");
+        let advises =
+            |line: &str| line.contains("stake is unbonding") && line.contains("declareHalt()");
         said.lines().any(advises).then_some(())
     })
     .await;
 }
 
 #[tokio::test]
-async fn while_entries_are_a_day_overdue_the_advice_is_to_escape() {
+async fn an_escape_is_advised_when_forced_transactions_are_a_day_overdue() {
     let (said, _log) = log_to_file();
     let mut cluster = Cluster::start(4, config()).await;
     cluster.l1.force(&[1, 2, 3]).await;
@@ -397,8 +399,8 @@ async fn while_entries_are_a_day_overdue_the_advice_is_to_escape() {
     assert_eq!(store.escaped_up_to(Height(1)), 1);
 }
 
-/// The contract leaves freezing to its users from the 17th candidate on, while the running set still
-/// has four.
+/// The contract leaves freezing to its users from the 17th candidate on, while the running set
+/// still has four.
 #[tokio::test]
 async fn the_set_of_many_newcomers_is_frozen_once_though_the_first_keeper_is_down() {
     let (said, _log) = log_to_file();

@@ -10,10 +10,10 @@ use ande_l1::{
 use ande_primitives::Height;
 use ande_store::BatchState;
 
-use crate::common::{Cluster, ROTATION, config, history::history_while, log};
+use crate::common::{Cluster, ROTATION, config, derivation::derive_blocks_after, log};
 
 #[tokio::test]
-async fn a_node_without_their_blocks_follows_more_batches_than_it_takes_at_once() {
+async fn a_node_without_blocks_tracks_more_batches_than_one_update_handles() {
     const BATCHES: u64 = 70;
     const DEPTH: u64 = 100;
     log();
@@ -38,7 +38,7 @@ async fn a_node_without_their_blocks_follows_more_batches_than_it_takes_at_once(
 }
 
 #[tokio::test]
-async fn a_new_node_of_an_old_chain_reads_its_history_in_parts_and_once() {
+async fn a_new_node_of_an_old_chain_reads_accepted_batches_in_pages_and_only_once() {
     const BATCHES: u64 = 80;
     log();
     let config = BatcherConfig { interval: Duration::from_secs(1), ..config() };
@@ -92,7 +92,7 @@ async fn a_new_node_needs_no_logs_from_before_the_first_batch() {
 }
 
 #[tokio::test]
-async fn the_history_is_read_from_a_node_that_is_no_archive() {
+async fn derivation_works_without_an_l1_archive_node() {
     log();
     let mut cluster = Cluster::start(1, config()).await;
     cluster.blocks(4).await;
@@ -100,6 +100,6 @@ async fn the_history_is_read_from_a_node_that_is_no_archive() {
     let endpoint = Liar::start(cluster.l1.anvil.url()).await;
     endpoint.tell(Lie::Forgetful(10));
     let client = L1Client::new(&[endpoint.url()], L1_CHAIN_ID, Duration::from_secs(20)).unwrap();
-    let blocks = history_while(&cluster, client, None, cluster.l1.mine(20)).await.unwrap();
+    let blocks = derive_blocks_after(&cluster, client, None, cluster.l1.mine(20)).await.unwrap();
     assert_eq!(blocks[0].height(), Height(1));
 }

@@ -18,14 +18,14 @@ async fn shorten_batches(cluster: &mut Cluster, node: usize) {
 }
 
 #[tokio::test]
-async fn half_of_them_bind_themselves_to_nothing_and_with_the_next_one_posting_goes_on() {
+async fn posting_resumes_once_a_quorum_has_the_new_batch_interval() {
     log();
     let takeover = Duration::from_millis(300);
     let mut cluster = Cluster::start(4, BatcherConfig { takeover, ..config() }).await;
     shorten_batches(&mut cluster, 0).await;
     shorten_batches(&mut cluster, 1).await;
     for node in &cluster.nodes {
-        node.that_knows_all().await;
+        node.wait_for_validators().await;
     }
     cluster.blocks(4).await;
     for node in &cluster.nodes {
@@ -39,7 +39,7 @@ async fn half_of_them_bind_themselves_to_nothing_and_with_the_next_one_posting_g
 }
 
 #[tokio::test]
-async fn a_batch_that_is_certified_in_blobs_goes_to_calldata_when_there_are_none() {
+async fn a_batch_that_is_certified_in_blobs_goes_to_calldata_when_blobs_are_disabled() {
     log();
     let mut cluster =
         Cluster::start(1, BatcherConfig { data: DataChoice::Blobs, ..config() }).await;

@@ -168,7 +168,10 @@ async fn the_next_in_schedule_order_takes_over_and_a_late_node_adopts() {
     let data = &cluster.nodes[other].row(1).await.unwrap().data;
     assert!(!data.is_empty());
     assert_eq!(rows.len(), 4);
-    assert_eq!(*cluster.nodes[poster].store().heads().borrow(), ande_consensus::Heads::default());
+    assert_eq!(
+        *cluster.nodes[poster].store().heads().borrow(),
+        ande_consensus_api::Heads::default()
+    );
     cluster.catch_up(poster, other).await;
     eventually("its heads follow its blocks", async || {
         let heads = *cluster.nodes[poster].store().heads().borrow();

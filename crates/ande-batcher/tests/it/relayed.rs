@@ -7,7 +7,7 @@ use alloy::{
     primitives::{Address, Bytes, U256},
     sol_types::SolEvent as _,
 };
-use ande_batch::to_blobs;
+use ande_batch_codec::to_blobs;
 use ande_batcher::{BatcherConfig, DataChoice};
 use ande_contracts::AndeSequencerCoordinator::BatchRelayed;
 use ande_l1::{
@@ -16,16 +16,18 @@ use ande_l1::{
 };
 use ande_store::L1TxState;
 
-use crate::common::{Cluster, config, history::history, log, open_store};
+use crate::common::{Cluster, config, derivation::derive_blocks, log, open_store};
 
 const FORWARDER: Address = Address::repeat_byte(0xf0);
-/// Where the offset of the certificate is in a call of `submitBatchWithBlobs`, and the certificate with one blob.
+/// Where the offset of the certificate is in a call of `submitBatchWithBlobs`, and the certificate
+/// with one blob.
 const OFFSET: usize = 4 + 21 * 32;
 const CERTIFICATE: usize = 4 + 25 * 32;
 
 /// Code that calls the coordinator with its own input, but with attempt 0.
 fn forwarder(coordinator: Address) -> Bytes {
-    // CALLDATACOPY(0, 0, CALLDATASIZE); MSTORE(CERTIFICATE, 0); CALL(GAS, coordinator, 0, 0, CALLDATASIZE, 0, 0)
+    // CALLDATACOPY(0, 0, CALLDATASIZE); MSTORE(CERTIFICATE, 0); CALL(GAS, coordinator, 0, 0,
+    // CALLDATASIZE, 0, 0)
     format!("365f5f37 5f61{CERTIFICATE:04x}52 5f5f365f5f73{coordinator:x}5af1")
         .replace(' ', "")
         .parse()
@@ -106,11 +108,11 @@ async fn the_chain_is_read_however_its_batches_were_submitted() {
 
     relay(&mut cluster, 4, &stranger, through_a_contract).await;
     relay(&mut cluster, 3, &stranger, with_a_negative_offset).await;
-    assert_eq!(history(&cluster, ordinary_client.clone(), None).await.unwrap().len(), 7);
+    assert_eq!(derive_blocks(&cluster, ordinary_client.clone(), None).await.unwrap().len(), 7);
 
     cluster.l1.take_from_coordinator(BatchRelayed::SIGNATURE_HASH.as_slice()).await;
     relay(&mut cluster, 3, &stranger, through_a_contract).await;
-    let refused = history(&cluster, ordinary_client, None).await.unwrap_err().to_string();
+    let refused = derive_blocks(&cluster, ordinary_client, None).await.unwrap_err().to_string();
     assert!(refused.contains("batch 3") && refused.contains("add an endpoint"), "{refused}");
-    assert_eq!(history(&cluster, cluster.l1.client(), None).await.unwrap().len(), 10);
+    assert_eq!(derive_blocks(&cluster, cluster.l1.client(), None).await.unwrap().len(), 10);
 }

@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use ande_batch::{BLOB_DATA_BYTES, MAX_BLOB_DATA_BYTES, MAX_BLOBS, blobs_for};
+use ande_batch_codec::{BLOB_DATA_BYTES, MAX_BLOB_DATA_BYTES, MAX_BLOBS, blobs_for};
 use ande_batcher::{BatcherConfig, DataChoice};
 use ande_l1::test_support::eventually;
 use ande_primitives::Height;
 use ande_store::{BatchState, L1TxRow, L1TxState};
 
-use crate::common::{Cluster, config, history::history, log};
+use crate::common::{Cluster, config, derivation::derive_blocks, log};
 
-/// One validator whose second batch has a block of so many blobs; the settlement chain makes no blocks by itself.
+/// One validator whose second batch has a block of so many blobs; the settlement chain makes no
+/// blocks by itself.
 async fn large_block(blobs: usize, max_in_flight: usize) -> Cluster {
     log();
     let config = BatcherConfig {
@@ -43,7 +44,8 @@ async fn waiting(cluster: &Cluster, count: usize) -> Vec<L1TxRow> {
     .await
 }
 
-/// Starts the node again and makes settlement blocks, until a stranger reads the large block from them.
+/// Starts the node again and makes settlement blocks, until a stranger reads the large block from
+/// them.
 async fn finish(cluster: &mut Cluster, blobs: usize) {
     cluster.restart(0).await;
     eventually("the batch is accepted", async || {
@@ -53,13 +55,13 @@ async fn finish(cluster: &mut Cluster, blobs: usize) {
     .await;
     let row = cluster.until(2, BatchState::Included).await.remove(0);
     assert_eq!(blobs_for(row.da.size as usize), blobs);
-    let read = history(cluster, cluster.l1.client(), None).await.unwrap();
+    let read = derive_blocks(cluster, cluster.l1.client(), None).await.unwrap();
     let own = cluster.nodes[0].store().commit_at(Height(5)).await.unwrap().unwrap();
     assert!(read[4] == own.block);
 }
 
 #[tokio::test]
-async fn its_transactions_are_under_way_together_and_a_crash_repeats_none() {
+async fn staging_transactions_are_in_flight_together_and_a_crash_repeats_none() {
     let mut cluster = large_block(13, 4).await;
     let sent = waiting(&cluster, 3).await;
     cluster.nodes[0].crash().await;

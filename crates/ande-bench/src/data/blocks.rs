@@ -5,7 +5,7 @@ use std::{fs, path::Path, sync::Arc};
 use alloy::sol_types::SolValue as _;
 use alloy_consensus::TxEip1559;
 use alloy_primitives::{Address, B256, TxKind, U256, hex};
-use ande_batch::{BatchTip, Built, TRANSACTION_DATA_BYTES};
+use ande_batch_codec::{BatchTip, Built, TRANSACTION_DATA_BYTES};
 use ande_batcher::{CutRules, OpenBatch};
 use ande_contracts::{AndeForks, AndeRewards, AndeToken};
 use ande_devnet::{FUNDED_ACCOUNTS, L2_CHAIN_ID, account_key, genesis_file, sign, write_genesis};

@@ -6,7 +6,7 @@ mod span_batch;
 use std::{fmt, path::Path, time::Instant};
 
 use alloy_primitives::Address;
-use ande_batch::{
+use ande_batch_codec::{
     BLOB_BYTES, BLOB_DATA_BYTES, BatchContent, BatchLimits, Built, Claim, TRANSACTION_DATA_BYTES,
     blobs_for, compact::OutlinedBatch,
 };
@@ -107,14 +107,14 @@ async fn measure(mut chain: Chain, case: Case) -> Result<[Row; 3]> {
         decode_ms,
     };
 
-    let (data, encode_ms) = timed(|| Ok(ande_batch::encode(&content)?))?;
-    let (decoded, decode_ms) = timed(|| Ok(ande_batch::decode(&data)?))?;
+    let (data, encode_ms) = timed(|| Ok(ande_batch_codec::encode(&content)?))?;
+    let (decoded, decode_ms) = timed(|| Ok(ande_batch_codec::decode(&data)?))?;
     ensure!(decoded == content, "the batch does not give its blocks back");
     let first = row("1", &data, encode_ms, decode_ms);
 
     let limits = BatchLimits { max_data_bytes: TRANSACTION_DATA_BYTES, ..BatchLimits::default() };
     let (Built { header, da, skips, data }, encode_ms) =
-        timed(|| Ok(ande_batch::build(genesis, &commits, set, Address::ZERO, &limits)?))?;
+        timed(|| Ok(ande_batch_codec::build(genesis, &commits, set, Address::ZERO, &limits)?))?;
     let claim = Claim { header: &header, da: &da, skips: &skips, data: &data };
     let (read, decode_ms) = timed(|| Ok(OutlinedBatch::read(&claim, genesis, set, domain)?))?;
     read.wrap_err("it is not of format 2")?.check(&claim, content.blocks.clone())?;

@@ -117,7 +117,7 @@ pub(crate) async fn drive(
                     let reason = lock(&sent.first_refusal).take().unwrap_or_default();
                     bail!(
                         "{acknowledged} transactions were acknowledged, {} of them are lost and \
-                         {behind} wait behind a refused one; {refused} were refused: {reason}\n\
+                         {behind} wait behind a rejected one; {refused} were rejected: {reason}\n\
                          {whereabouts}",
                         lost.len()
                     );

@@ -43,7 +43,7 @@ impl Outcome {
     /// An error if a transaction was refused.
     pub(crate) fn without_refusals(self) -> Result<Self> {
         let reason = self.first_refusal.as_deref().unwrap_or_default();
-        ensure!(self.refused == 0, "{} transactions were refused: {reason}", self.refused);
+        ensure!(self.refused == 0, "{} transactions were rejected: {reason}", self.refused);
         Ok(self)
     }
 

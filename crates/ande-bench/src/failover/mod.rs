@@ -96,7 +96,7 @@ pub(crate) async fn run(
 ) -> Result<()> {
     let block_time = options.block_time();
     if !network::is_made() {
-        say("no faults of the network: they take iproute2, and root or namespaces for everybody");
+        say("skipping network faults: they need iproute2, and root or unprivileged namespaces");
     }
     let mut nodes = Members::start(Nodes { block_time }, dir)?;
     let mut leader = faults::measure(&mut nodes, times, block_time, say).await?;

@@ -98,7 +98,7 @@ fn refusal(answer: &[u8]) -> Result<Option<String>> {
         return Ok(None);
     }
     let Some(text) = answer["error"]["message"].as_str() else {
-        bail!("neither taken nor refused: {answer}");
+        bail!("neither accepted nor rejected: {answer}");
     };
     Ok(Some(text.split(':').next().unwrap_or(text).to_owned()))
 }

@@ -71,7 +71,10 @@ impl Honest {
                     break;
                 }
                 waited.refused += 1;
-                ensure!(start.elapsed() < PATIENCE, "the honest client is refused: {answer}");
+                ensure!(
+                    start.elapsed() < PATIENCE,
+                    "the node rejected the honest client: {answer}"
+                );
                 tokio::time::sleep(RETRY).await;
             }
             loop {

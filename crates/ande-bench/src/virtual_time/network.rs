@@ -10,7 +10,7 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256};
-use ande_consensus::{Parent, StartHeight};
+use ande_consensus_api::{Parent, StartHeight};
 use ande_consensus_bft::Voter;
 use ande_devnet::L2_CHAIN_ID;
 use ande_peer::body_hash;

@@ -1,4 +1,4 @@
-//! `ande batches`: batches that the settlement chain accepted.
+//! `ande batches`: lists the batches accepted on L1.
 
 use alloy::{
     primitives::{Address, B256},
@@ -42,14 +42,17 @@ impl BatchesArgs {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let deployment = chain.open().await?;
         let coordinator = deployment.consensus.coordinator().call().await.map_err(refused)?;
-        ensure!(coordinator != Address::ZERO, "no coordinator is set: there are no batches");
+        ensure!(
+            coordinator != Address::ZERO,
+            "the consensus contract has no coordinator, so there are no batches"
+        );
         let accepted_by = |coordinators: Vec<Address>| {
             let filter =
                 Filter::new().address(coordinators).event_signature(BatchAccepted::SIGNATURE_HASH);
             self.newest.find(&deployment, filter, |log| Batch::of(log).map(Some))
         };
         let mut batches = accepted_by(vec![coordinator]).await?;
-        // The first ones may be of a coordinator that was replaced.
+        // Earlier batches may belong to a coordinator that was replaced.
         if self.newest.wants_more(batches.len()) && batches.last().is_none_or(|it| it.index > 1) {
             let filter = Filter::new()
                 .address(*deployment.consensus.address())

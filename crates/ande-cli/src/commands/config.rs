@@ -1,6 +1,6 @@
-//! `ande config`: the configuration of a node, as it would use it.
+//! `ande config`: shows or validates a node's effective configuration.
 
-use ande_node::config::{self, Overrides, Setting};
+use ande_config::{Overrides, Setting};
 use clap::Subcommand;
 use eyre::Result;
 use serde_json::{Value, json};
@@ -12,12 +12,12 @@ use crate::{
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ConfigCommand {
-    /// Every value with the layer that set it: default, file or environment
+    /// Show every value and its source: default, file or environment
     ///
-    /// Of endpoints only scheme, host and port are shown: the rest may be a secret.
+    /// URLs are cut to scheme, host and port, because the rest may contain a secret.
     #[command(after_help = "Example:\n  ande config show --config node.toml")]
     Show(ConfigFile),
-    /// Say everything that is wrong with the values; `ande doctor` reads the keys and looks at the world too
+    /// Report all invalid values; `ande doctor` also checks keys, ports, contracts, clock and disk
     #[command(after_help = "Example:\n  ande config check --config node.toml")]
     Check(ConfigFile),
 }
@@ -26,19 +26,19 @@ impl ConfigCommand {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
         match self {
             Self::Show(file) => {
-                let settings = config::explain(&file.path)?;
+                let settings = ande_config::explain(&file.path)?;
                 let older = settings.iter().filter_map(Setting::by_older_name);
                 let all: Vec<_> = settings.iter().cloned().chain(older).collect();
                 output.show(&all, |_| lines(&settings))
             }
             Self::Check(file) => {
-                let config = config::load(&file.path, &Overrides::default())?;
-                ande_node::genesis_hash(&config)?;
-                ande_node::check_fallback(&config).await?;
+                let config = ande_config::load(&file.path, &Overrides::default())?;
+                ande_config::genesis_hash(&config)?;
+                ande_membership::check_fallback(&config).await?;
                 let remarks = ande_node::remarks(&config);
                 remarks.iter().for_each(|remark| note(remark));
                 let answer = json!({ "usable": true, "remarks": remarks });
-                output.show(&answer, |_| "the configuration is usable\n".to_owned())
+                output.show(&answer, |_| "the configuration is valid\n".to_owned())
             }
         }
     }

@@ -8,16 +8,17 @@ use crate::output::Output;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Once the network works it says where to send transactions, with a `cast` line that \
-                  sends one; then it shows height, proposer and batches. Ctrl-C stops everything, \
-                  and the next start with the same --dir goes on with the chain. With --json \
-                  standard output is devnet.json, once the network is healthy.\n\n\
-                  Needs ande-node beside this program, anvil of Foundry in mode contract, and \
-                  HAProxy for the load balancer, without which each node is used directly.\n\n\
-                  Examples:\n  \
-                  ande devnet\n  \
-                  ande devnet --mode raft --dir /tmp/net\n  \
-                  ande devnet --dir /tmp/net --validators 7 --block-time 500ms --load 50 --exit-after 60s"
+    after_help = "Once the network is healthy, the command prints its endpoints and an example \
+    `cast` command, then shows height, proposer and batches live. Ctrl-C stops all processes; the \
+    next run with the same --dir continues the chain. With --json, standard output contains only \
+    devnet.json, printed once the network is healthy.\n\n\
+    Requires ande-node in the same directory as this binary, and Foundry's anvil for the L1. \
+    HAProxy is optional: without it there is no load balancer and clients use the nodes \
+    directly.\n\n\
+    Examples:\n  \
+    ande devnet\n  \
+    ande devnet --mode raft --dir /tmp/net\n  \
+    ande devnet --dir /tmp/net --validators 7 --block-time 500ms --load 50 --exit-after 60s"
 )]
 pub(crate) struct DevnetArgs {
     #[command(flatten)]

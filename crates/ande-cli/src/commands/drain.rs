@@ -1,4 +1,4 @@
-//! `ande drain`: takes a node out of the load balancer, and gives it back.
+//! `ande drain`: takes a node out of the load balancer, or puts it back.
 
 use std::time::{Duration, Instant};
 
@@ -13,38 +13,38 @@ use crate::{
     output::{BadNews, Output},
 };
 
-/// Pause between two looks at the node.
-const POLL: Duration = Duration::from_millis(200);
-/// Labels of the methods that no client calls, but `ande status --watch` on every node.
-const OPERATORS: [&str; 2] = ["method=\"ande_status\"", "method=\"admin_"];
+/// Interval at which the node's metrics are read.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// Labels of methods that are not client traffic: `ande status --watch` calls them on every node.
+const OPERATOR_METHODS: [&str; 2] = ["method=\"ande_status\"", "method=\"admin_"];
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "The node goes on as a validator and answers who still asks; /lbz says 404, so \
-                  that load balancers send nothing new, and every answer asks its client to \
-                  connect anew. It stays so until `--undo` or the next start. Done when nobody has \
-                  called for a while and no subscription is open. Exit code 0 when done, 3 when \
-                  clients are still there at the end of the time.\n\n\
-                  Examples:\n  \
-                  ande drain --config node.toml && systemctl restart ande-node\n  \
-                  ande drain --node http://127.0.0.1:9090 --quiet 5s --timeout 2m --json\n  \
-                  ande drain --config node.toml --undo"
+    after_help = "A draining node keeps validating and serving requests. Its /lbz returns 404, so \
+    load balancers send it no new clients, and each response tells the client to reconnect. The \
+    node drains until `--undo` or a restart. The command exits with code 0 once no subscription \
+    is open and no request has arrived for --quiet, and with 3 if clients remain at --timeout.\n\n\
+    Examples:\n  \
+    ande drain --config node.toml && systemctl restart ande-node\n  \
+    ande drain --node http://127.0.0.1:9090 --quiet 5s --timeout 2m --json\n  \
+    ande drain --config node.toml --undo"
 )]
 pub(crate) struct DrainArgs {
     #[command(flatten)]
     node: OpsArgs,
-    /// Time without any call after which nobody is left; longer than a load balancer needs to notice
+    /// Time without requests after which the node counts as drained; must be longer than the load
+    /// balancer needs to notice
     #[arg(long, value_name = "TIME", default_value = "3s", value_parser = parse_duration)]
     quiet: Duration,
-    /// Longest wait
+    /// Maximum time to wait for clients to leave
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = parse_duration)]
     timeout: Duration,
-    /// Let the node take clients again, without a restart
+    /// Put the node back into the load balancer without a restart
     #[arg(long, conflicts_with_all = ["quiet", "timeout"])]
     undo: bool,
 }
 
-/// The answer.
+/// Result of draining a node.
 #[derive(Debug, Serialize)]
 struct Drained {
     drained: bool,
@@ -53,7 +53,7 @@ struct Drained {
     waited_ms: u64,
 }
 
-/// What clients did so far.
+/// Client activity, read from the node's metrics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Traffic {
     calls: u64,
@@ -65,9 +65,9 @@ impl DrainArgs {
         let node = self.node.endpoint()?;
         if self.undo {
             let is_out: bool = node.call("admin_undrain", json!([])).await?;
-            ensure!(!is_out, "the node stops: start it again");
+            ensure!(!is_out, "the node is shutting down: restart it");
             let answer = json!({ "draining": false });
-            return output.show(&answer, |_| "the node takes clients again\n".to_owned());
+            return output.show(&answer, |_| "the node accepts clients again\n".to_owned());
         }
         node.call::<bool>("admin_drain", json!([])).await?;
         let start = Instant::now();
@@ -79,7 +79,7 @@ impl DrainArgs {
             if start.elapsed() >= self.timeout {
                 break false;
             }
-            tokio::time::sleep(POLL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             let now = traffic(&node).await?;
             if now.calls != last.calls {
                 since = Instant::now();
@@ -95,17 +95,17 @@ impl DrainArgs {
 
 async fn traffic(node: &OpsEndpoint) -> Result<Traffic> {
     let answer = node.http.get(node.url.join("/metrics")?).send().await?.error_for_status();
-    let text = answer.wrap_err("the node shows no metrics")?.text().await?;
+    let text = answer.wrap_err("cannot read the node's metrics")?.text().await?;
     Ok(Traffic::read(&text))
 }
 
 impl Traffic {
-    /// Reads an export of Prometheus.
+    /// Parses the Prometheus text format.
     fn read(text: &str) -> Self {
         let sum = |name: &str| -> u64 {
             let lines = text.lines().filter_map(|line| line.strip_prefix(name));
             let is_operators =
-                |labels: &str| OPERATORS.iter().any(|method| labels.contains(method));
+                |labels: &str| OPERATOR_METHODS.iter().any(|method| labels.contains(method));
             let values = lines.filter(|rest| rest.starts_with(['{', ' ']) && !is_operators(rest));
             values.filter_map(|rest| rest.rsplit_once(' ')?.1.parse::<u64>().ok()).sum()
         };
@@ -115,11 +115,10 @@ impl Traffic {
 
 fn text(answer: &Drained, quiet: Duration) -> String {
     let waited = Duration::from_millis(answer.waited_ms);
-    let stays =
-        "the node stays out of the load balancer until `ande drain --undo` or its next start";
+    let stays = "the node stays out of the load balancer until `ande drain --undo` or a restart";
     match (answer.drained, answer.subscriptions) {
-        (true, _) => format!("drained after {waited:?}: no call for {quiet:?}\n"),
-        (false, 0) => format!("clients still call after {waited:?}; {stays}\n"),
+        (true, _) => format!("drained after {waited:?}: no requests for {quiet:?}\n"),
+        (false, 0) => format!("clients are still sending requests after {waited:?}; {stays}\n"),
         (false, open) => format!("{open} subscriptions are still open after {waited:?}; {stays}\n"),
     }
 }

@@ -1,4 +1,4 @@
-//! `ande evidence`: punishments, as the contract tells them.
+//! `ande evidence`: lists the penalties that the contract has imposed.
 
 use alloy::{
     primitives::{Address, B256},
@@ -18,13 +18,13 @@ use crate::{
 };
 
 #[derive(Debug, Args)]
-#[command(after_help = "Nodes bring what they see to the contract themselves: nothing has to be \
-                  sent by hand.\n\n\
-                  Examples:\n  \
-                  ande evidence --config node.toml\n  \
-                  ande evidence --config node.toml --validator 3 --json")]
+#[command(after_help = "Nodes submit evidence to the contract automatically; you do not need to \
+    send any.\n\n\
+    Examples:\n  \
+    ande evidence --config node.toml\n  \
+    ande evidence --config node.toml --validator 3 --json")]
 pub(crate) struct EvidenceArgs {
-    /// Only of this validator
+    /// Show only this validator
     #[arg(long, value_name = "ID")]
     validator: Option<u32>,
     #[command(flatten)]
@@ -41,29 +41,29 @@ struct Punishment {
     transaction: B256,
 }
 
-/// What the contract did.
+/// The kind of penalty.
 #[derive(Debug, Serialize)]
 #[serde(tag = "what", rename_all = "snake_case")]
 enum What {
     /// Lost stake.
     Slashed {
-        /// `votes`, `checkpoints` (two that contradict each other) or `downtime`.
+        /// `votes` or `checkpoints` (equivocation), or `downtime`.
         reason: &'static str,
         epoch: u64,
         /// Whole tokens.
         tokens: String,
-        /// Whole tokens of them for who proved it.
+        /// The reporter's part of the slashed amount, in whole tokens.
         reward: String,
         reporter: Address,
     },
-    /// Out for ever.
+    /// Removed permanently.
     Tombstoned { evidence: B256 },
-    /// Out until it asks to come back.
+    /// Excluded from validator sets until it is unjailed.
     Jailed {
         epoch: u64,
         missed_windows: u32,
         assigned_windows: u32,
-        /// Epoch from which it may.
+        /// First epoch in which it may be unjailed.
         until: u64,
     },
 }
@@ -83,7 +83,7 @@ impl EvidenceArgs {
         let found = self.newest.find(&deployment, filter, wanted).await?;
         output.show(&found, |found| {
             if found.is_empty() {
-                return "nobody was punished\n".to_owned();
+                return "no validator was slashed or jailed\n".to_owned();
             }
             let row = |one: &Punishment| {
                 let (what, details) = one.what.words();

@@ -5,8 +5,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use ande_config::ClusterConfig;
 use ande_haproxy::{Backend, LoadBalancer, Tls, Trust};
-use ande_node::config::ClusterConfig;
 use clap::{Args, Subcommand};
 use eyre::{Context as _, Result, ensure, eyre};
 use serde::Serialize;
@@ -20,14 +20,15 @@ use crate::{
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum HaproxyCommand {
-    /// Print the configuration of HAProxy (2.6 or later) in front of the nodes
+    /// Print a configuration for HAProxy 2.6 or later
     ///
-    /// The nodes are the active validators of the contract, those of the configuration's [[cluster]]
-    /// where there is no contract, or those given with --node. Of the validators' endpoints, which
-    /// strangers chose, those are left out that are no plain host and port, that another validator
-    /// registered before, or that are addresses of this machine or its network; standard error says
-    /// which and why. With followers all clients go to them, and to the others only while no follower
-    /// serves. A client's HTTP requests stay with one node.
+    /// The backends are the nodes given with --node. Without --node they are the members of the
+    /// configuration's `[[cluster]]`, or the contract's active validators. Registered endpoints are
+    /// untrusted, so an endpoint is skipped if it is not a plain host and port, if another
+    /// validator registered it first, or if it is a loopback or private address. Standard error
+    /// lists each skipped endpoint with the reason. With --follower, all clients go to the
+    /// followers, and to the other nodes only while no follower is available. A client's HTTP
+    /// requests stick to one node.
     #[command(after_help = "Examples:\n  \
         ande haproxy render --node node-1=http://10.0.0.1:8545 --node node-2=http://10.0.0.2:8545,ws://10.0.0.2:8546\n  \
         ande haproxy render --l1-rpc http://127.0.0.1:18545 --consensus 0x5FbD... --out /etc/haproxy/haproxy.cfg\n  \
@@ -38,48 +39,49 @@ pub(crate) enum HaproxyCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Render {
-    /// A node, in place of the contract's validators; WebSocket is at the same endpoint unless given
+    /// Backend node to use instead of the contract's validators; WS-URL defaults to the HTTP
+    /// endpoint
     #[arg(long = "node", value_name = "NAME=URL[,WS-URL]", value_parser = parse_node)]
     nodes: Vec<Backend>,
-    /// A node without a vote, which takes the clients off the others
+    /// Follower (RPC node) that serves clients in place of the validators
     #[arg(long = "follower", value_name = "NAME=URL[,WS-URL]", value_parser = parse_node)]
     followers: Vec<Backend>,
-    /// Listener for HTTP
+    /// Listen address for HTTP
     #[arg(long, value_name = "ADDRESS", default_value = "0.0.0.0:8545")]
     rpc_bind: SocketAddr,
-    /// Listener for WebSocket
+    /// Listen address for WebSocket
     #[arg(long, value_name = "ADDRESS", default_value = "0.0.0.0:8546")]
     ws_bind: SocketAddr,
-    /// Listener for statistics and metrics; not for the public
+    /// Listen address for statistics and metrics; do not expose it publicly
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8404")]
     stats_bind: SocketAddr,
-    /// Listener for HTTPS and secure WebSocket
+    /// Listen address for HTTPS and secure WebSocket
     #[arg(long, value_name = "ADDRESS", requires = "tls_certs")]
     tls_bind: Option<SocketAddr>,
-    /// File, or directory of files, with certificate chain and key
+    /// File with the TLS certificate chain and key, or a directory of such files
     #[arg(long, value_name = "PATH", requires = "tls_bind")]
     tls_certs: Option<String>,
-    /// Most transactions of one client in ten seconds
+    /// Rate limit: maximum transactions per client in ten seconds
     #[arg(long, value_name = "N", default_value_t = LoadBalancer::WRITES_PER_10S)]
     writes_per_10s: u32,
-    /// Most other requests of one client in ten seconds
+    /// Rate limit: maximum other requests per client in ten seconds
     #[arg(long, value_name = "N", default_value_t = LoadBalancer::READS_PER_10S)]
     reads_per_10s: u32,
-    /// Take validators whose endpoints are addresses of this machine or its network, too
+    /// Also accept validator endpoints with loopback or private addresses
     #[arg(long)]
     allow_private: bool,
-    /// Write to this file; a running HAProxy sees the old or the new one, never half of it
+    /// Write the configuration to this file, replacing it atomically
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
 }
 
-/// The answer.
+/// Result of rendering the configuration.
 #[derive(Debug, Serialize)]
 struct Rendered {
     nodes: Vec<Server>,
     followers: Vec<Server>,
     skipped: Vec<Skipped>,
-    /// Where the configuration was written.
+    /// File that the configuration was written to.
     file: Option<PathBuf>,
     config: String,
 }
@@ -97,7 +99,7 @@ struct Server {
 #[derive(Debug, PartialEq, Eq, Serialize)]
 struct Skipped {
     validator: u32,
-    /// Escaped.
+    /// The endpoint, with control characters escaped.
     endpoint: String,
     reason: String,
 }
@@ -120,12 +122,12 @@ impl HaproxyCommand {
         };
         for Skipped { validator, endpoint, reason } in &skipped {
             crate::output::note(&format!(
-                "validator {validator} is left out, its endpoint is \"{endpoint}\": {reason}"
+                "validator {validator} is skipped, its endpoint is \"{endpoint}\": {reason}"
             ));
         }
         ensure!(
             !nodes.is_empty(),
-            "no validator has an endpoint that requests can be sent to ({} left out); on a local network add \
+            "no validator has a usable endpoint ({} skipped); on a local network, add \
              --allow-private",
             skipped.len()
         );
@@ -176,7 +178,7 @@ fn parse_node(text: &str) -> Result<Backend> {
     backend.map_err(|error| eyre!("this endpoint cannot be used: {error}"))
 }
 
-/// The members of a chain without contracts.
+/// Returns the members of a `[[cluster]]` as backends.
 fn of_cluster(cluster: &ClusterConfig) -> Result<Vec<Backend>> {
     let members = cluster.members.iter().map(|member| {
         Backend::of(member.signer.to_string(), member.endpoint.as_str(), None, Trust::Operator)
@@ -185,7 +187,7 @@ fn of_cluster(cluster: &ClusterConfig) -> Result<Vec<Backend>> {
     members.collect()
 }
 
-/// The active validators whose endpoints can be used, and the others.
+/// Splits the active validators into backends and those with unusable endpoints.
 fn of_validators(validators: &[RegisteredValidator], trust: Trust) -> (Vec<Backend>, Vec<Skipped>) {
     let mut nodes: Vec<Backend> = Vec::new();
     let mut skipped = Vec::new();
@@ -196,7 +198,7 @@ fn of_validators(validators: &[RegisteredValidator], trust: Trust) -> (Vec<Backe
                 nodes.push(node);
                 continue;
             }
-            Ok(_) => "another validator registered it before".to_owned(),
+            Ok(_) => "another validator registered it first".to_owned(),
             Err(error) => error.to_string(),
         };
         let endpoint = validator.endpoint.clone();
@@ -205,7 +207,7 @@ fn of_validators(validators: &[RegisteredValidator], trust: Trust) -> (Vec<Backe
     (nodes, skipped)
 }
 
-/// Puts a new file in the place of an old one.
+/// Replaces a file atomically.
 fn replace(file: &Path, text: &str) -> Result<()> {
     let mut new = file.as_os_str().to_owned();
     new.push(".new");

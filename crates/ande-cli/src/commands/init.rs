@@ -1,4 +1,4 @@
-//! `ande init`: new networks.
+//! `ande init`: generates the files for a testnet, a cluster or a follower.
 
 use std::{path::PathBuf, time::Duration};
 
@@ -14,47 +14,47 @@ use url::Url;
 use super::init_follower::{Follower, FollowerOptions};
 use crate::output::{Output, note};
 
-/// User of the containers unless it is said otherwise.
+/// Default UID and GID of the containers.
 const CONTAINER_USER: u32 = 10_001;
-/// Shortest time between blocks.
-const SHORTEST_BLOCK: Duration = Duration::from_millis(200);
+/// Minimum block time.
+const MIN_BLOCK_TIME: Duration = Duration::from_millis(200);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum InitCommand {
-    /// Make the directory that docker-compose-testnet.yml needs
+    /// Generate the directory that docker-compose-testnet.yml needs
     ///
-    /// Genesis, keys and configuration of four validators, the load balancer's configuration, targets
-    /// for Prometheus, a random password for Grafana. Doing it again writes configuration again and
-    /// leaves keys, genesis and password as they are.
+    /// Writes the genesis, keys and configuration for four validators, the load balancer
+    /// configuration, Prometheus targets and a random Grafana password. A second run rewrites the
+    /// configuration and keeps the keys, the genesis and the password.
     #[command(after_help = "Example:\n  \
         ande init testnet --dir testnet\n  \
         docker compose --env-file testnet/compose.env -f docker-compose-testnet.yml up --wait")]
     Testnet(Options),
-    /// Make configuration and keys of nodes that order without a settlement chain
+    /// Generate configuration and keys for a cluster without L1 settlement
     ///
-    /// One directory for each node, the most wanted leader first; copy each to its machine. Doing it
-    /// again leaves keys as they are, and saves a node.toml that differs as node.toml.old.
+    /// Writes one directory per node; copy each directory to its machine. A second run keeps the
+    /// keys, and saves a node.toml that differs as node.toml.old.
     #[command(after_help = "Examples:\n  \
         ande init cluster --mode raft --genesis genesis.json http://10.0.0.1:8545 \
         http://10.0.0.2:8545 http://10.0.0.3:8545\n  \
         ande init cluster --mode health --dir trial http://127.0.0.1:8545 http://127.0.0.1:8547 \
         http://127.0.0.1:8549")]
     Cluster(ClusterOptions),
-    /// Make the configuration of a node that follows a chain, without stake
+    /// Generate the configuration for a follower (RPC node), which needs no stake
     #[command(after_help = "Example:\n  \
-        ande init follower https://validator.example:8545 --l1-rpc https://settlement.example\n  \
+        ande init follower https://validator.example:8545 --l1-rpc https://l1.example\n  \
         ande-node --config follower/node.toml")]
     Follower(FollowerOptions),
-    /// Deploy the contracts of such a directory on a fresh anvil and register its validators
+    /// Deploy a testnet's contracts on a fresh anvil and register its validators
     ///
-    /// What an earlier run did is not done again, also when it was interrupted.
+    /// A second run skips the completed steps, so an interrupted run can be resumed.
     #[command(after_help = "Example:\n  \
         ande init contracts --dir testnet --l1-rpc http://127.0.0.1:18545")]
     Contracts {
-        /// Directory of the testnet
+        /// Testnet directory, from `ande init testnet`
         #[arg(long, value_name = "DIR", default_value = "testnet")]
         dir: PathBuf,
-        /// Endpoint of the settlement chain
+        /// L1 JSON-RPC endpoint
         #[arg(long, value_name = "URL", env = "CONSENSUS_RPC_URL", hide_env_values = true)]
         l1_rpc: Url,
     },
@@ -62,55 +62,55 @@ pub(crate) enum InitCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Options {
-    /// Directory; made when it is not there
+    /// Output directory; created if missing
     #[arg(long, value_name = "DIR", default_value = "testnet")]
     dir: PathBuf,
-    /// Time between blocks under load, for example 500ms; 2s unless given
+    /// Block time under load, for example 500ms [default: 2s]
     #[arg(long, value_parser = parse_duration)]
     block_time: Option<Duration>,
-    /// Heights per window; 10 unless given
+    /// Blocks per proposer window [default: 10]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
     rotation: Option<u32>,
-    /// Windows per epoch; 6 unless given
+    /// Windows per epoch [default: 6]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
     epoch_windows: Option<u32>,
-    /// Have load balancer and Prometheus know the container `follower`, a node without a vote that takes
-    /// the reads; start it with `docker compose --profile follower`
+    /// Add the `follower` container, a non-voting node that serves reads, to the load balancer and
+    /// Prometheus; start it with `docker compose --profile follower`
     #[arg(long)]
     follower: bool,
-    /// User that the containers run as and that gets the secrets; without the right to give files
-    /// away it is the user who runs this
+    /// User that the containers run as and that owns the secrets; without permission to chown, the
+    /// current user is used
     #[arg(long, value_name = "UID", default_value_t = CONTAINER_USER)]
     uid: u32,
-    /// Group of the containers
+    /// Group that the containers run as
     #[arg(long, value_name = "GID", default_value_t = CONTAINER_USER)]
     gid: u32,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ClusterOptions {
-    /// Who decides, and who makes blocks
+    /// Consensus mode, which determines the quorum and the proposer schedule
     #[arg(long, value_enum)]
     mode: Mode,
-    /// Directory; made when it is not there
+    /// Output directory; created if missing
     #[arg(long, value_name = "DIR", default_value = "cluster")]
     dir: PathBuf,
-    /// Genesis of the chain in geth's format; without it one for trials, whose accounts have keys
-    /// that everybody knows
+    /// Genesis file in geth's format [default: a test genesis whose account keys are public]
     #[arg(long, value_name = "FILE")]
     genesis: Option<PathBuf>,
-    /// Time between blocks under load, for example 500ms
+    /// Block time under load, for example 500ms
     #[arg(long, default_value = "2s", value_parser = parse_duration)]
     block_time: Duration,
-    /// Blocks after which the leader changes (rotating) or the first node is tried again (health)
+    /// Blocks after which the leader changes (mode rotating) or the first node is tried again (mode
+    /// health)
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
     rotation: u32,
-    /// Where the others reach the JSON-RPC of each node
+    /// JSON-RPC endpoint of each node as the other nodes reach it, in order of leader priority
     #[arg(required = true, value_name = "URL")]
     endpoints: Vec<Url>,
 }
 
-/// What was made.
+/// Result of `ande init testnet`.
 #[derive(Debug, Serialize)]
 struct Made {
     dir: PathBuf,
@@ -156,8 +156,8 @@ impl Options {
     fn make(self) -> Result<Made> {
         let block_time = self.block_time.map(|time| time.as_millis().try_into()).transpose()?;
         ensure!(
-            self.block_time.is_none_or(|time| time >= SHORTEST_BLOCK),
-            "--block-time must be at least {SHORTEST_BLOCK:?}"
+            self.block_time.is_none_or(|time| time >= MIN_BLOCK_TIME),
+            "--block-time must be at least {MIN_BLOCK_TIME:?}"
         );
         let options = TestnetOptions {
             block_time_ms: block_time,
@@ -176,17 +176,17 @@ impl ClusterOptions {
     fn make(self) -> Result<Vec<Machine>> {
         ensure!(
             self.mode != Mode::Contract,
-            "the validators of mode contract are in the contract: see `ande init testnet` and \
-             `ande validator register`"
+            "in mode contract the validator set comes from the L1 contract: see `ande init \
+             testnet` and `ande validator register`"
         );
         ensure!(
-            self.block_time >= SHORTEST_BLOCK,
-            "--block-time must be at least {SHORTEST_BLOCK:?}"
+            self.block_time >= MIN_BLOCK_TIME,
+            "--block-time must be at least {MIN_BLOCK_TIME:?}"
         );
         if self.genesis.is_none() {
             note(match self.dir.join("node-1").exists() {
-                true => "no --genesis: that of node-1 stays",
-                false => "no --genesis: everybody knows the keys of this chain's accounts",
+                true => "no --genesis: keeping the genesis of node-1",
+                false => "no --genesis: using a test genesis whose account keys are public",
             });
         }
         let options = MachinesOptions {
@@ -205,7 +205,7 @@ fn lines(machines: &[Machine]) -> String {
     for machine in machines {
         text.push_str(&format!("{}  {}  {}\n", machine.name, machine.signer, machine.endpoint));
     }
-    text.push_str("\nCopy each directory to its machine, then start there:\n");
+    text.push_str("\nCopy each directory to its machine, then start the node there:\n");
     for machine in machines {
         let file = machine.dir.join("node.toml");
         text.push_str(&format!("  ande-node --config {}\n", file.display()));

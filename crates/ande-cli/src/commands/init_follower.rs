@@ -1,8 +1,8 @@
-//! `ande init follower`: what a node without a vote needs.
+//! `ande init follower`: generates the configuration and genesis of a non-voting node.
 
 use std::{path::PathBuf, time::Duration};
 
-use ande_node::config::{self, Overrides};
+use ande_config::Overrides;
 use clap::Args;
 use eyre::{Context as _, Result, ensure, eyre};
 use serde::Serialize;
@@ -13,27 +13,28 @@ use crate::{
     output::{note, plain},
 };
 
-/// Longest wait for the genesis.
+/// Timeout for downloading the genesis.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Args)]
 pub(crate) struct FollowerOptions {
-    /// Any node of the chain: it tells the contracts and gives the genesis
+    /// JSON-RPC endpoint of any node of the chain, which supplies the contract addresses and
+    /// genesis
     #[arg(value_name = "URL")]
     node: Url,
-    /// Endpoint of the settlement chain
+    /// L1 JSON-RPC endpoint
     #[arg(long, value_name = "URL", env = "CONSENSUS_RPC_URL", hide_env_values = true)]
     l1_rpc: Url,
-    /// Directory; made when it is not there
+    /// Output directory; created if missing
     #[arg(long, value_name = "DIR", default_value = "follower")]
     dir: PathBuf,
-    /// Settlement blocks after which one counts as final, where that chain does not say so itself, as
-    /// development chains
+    /// Number of confirmations after which an L1 block counts as final, for an L1 without finality
+    /// such as a development chain
     #[arg(long, value_name = "BLOCKS")]
     finality_depth: Option<u64>,
 }
 
-/// What was made.
+/// Result of `ande init follower`.
 #[derive(Debug, Serialize)]
 pub(crate) struct Follower {
     config: PathBuf,
@@ -48,16 +49,16 @@ impl FollowerOptions {
         let http = ande_http_client::within([&self.node], TIMEOUT).build()?;
         let status = ask_one(&http, self.node.as_str())
             .await
-            .map_err(|error| eyre!("{} does not say what it is: {error}", self.node))?;
+            .map_err(|error| eyre!("cannot read the status of {}: {error}", self.node))?;
         let Some(l1) = status.l1 else {
             return Err(eyre!(
-                "this chain has no settlement chain. Take node.toml and genesis.json of one of its nodes, and \
-                 leave out [keys]"
+                "this chain does not settle on an L1. Copy node.toml and genesis.json from one of \
+                 its nodes, and remove [keys]"
             ));
         };
         let Settlement { chain_id, consensus, coordinator, .. } = l1;
         let file = self.dir.join("node.toml");
-        ensure!(!file.exists(), "{} is there already", file.display());
+        ensure!(!file.exists(), "{} already exists", file.display());
         let genesis = self.node.join("/genesis.json")?;
         let answer = http.get(genesis.clone()).send().await?.error_for_status();
         let genesis =
@@ -70,7 +71,7 @@ impl FollowerOptions {
             .map_or_else(String::new, |depth| format!("finality = {{ depth = {depth} }}\n"));
         let chain = status.chain;
         let text = format!(
-            r#"# A node that follows; docs/followers.md
+            r#"# A follower (RPC node), which does not vote. See docs/tutorials/rpc-node.md
 mode = "contract"
 data_dir = "data"
 name = "follower"
@@ -90,12 +91,15 @@ coordinator = "{coordinator}"
             chain.l2_chain_id, chain.block_time_ms, chain.heartbeat_ms, self.l1_rpc,
         );
         std::fs::write(&file, text)?;
-        if ande_node::without_secrets(self.l1_rpc.as_str()) != self.l1_rpc.as_str() {
-            note(&format!("{} has the key of the endpoint: mind who can read it", file.display()));
+        if ande_keys::without_secrets(self.l1_rpc.as_str()) != self.l1_rpc.as_str() {
+            note(&format!(
+                "{} contains the L1 endpoint's API key: restrict who can read it",
+                file.display()
+            ));
         }
-        config::load(&file, &Overrides::default())
-            .wrap_err("the node's answers make no configuration")?;
-        note("compare the contracts with those that the operators of the chain publish");
+        ande_config::load(&file, &Overrides::default())
+            .wrap_err("the node's responses do not give a valid configuration")?;
+        note("compare these contract addresses with the ones that the chain's operators publish");
         Ok(Follower {
             config: file,
             l2_chain_id: chain.l2_chain_id,
@@ -109,7 +113,11 @@ coordinator = "{coordinator}"
 impl Follower {
     pub(crate) fn lines(&self) -> String {
         format!(
-            "chain        {}\nsettled on   {}\nconsensus    {}\ncoordinator  {}\n\nStart it:\n  \
+            "chain        {}\n\
+             L1 chain      {}\n\
+             consensus    {}\n\
+             coordinator  {}\n\n\
+             Start it:\n  \
              ande-node --config {}\n",
             self.l2_chain_id,
             self.l1_chain_id,

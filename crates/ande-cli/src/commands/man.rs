@@ -12,7 +12,7 @@ use crate::output::Output;
     ande man | man -l -\n  \
     ande man --dir /usr/local/share/man/man1")]
 pub(crate) struct ManArgs {
-    /// Write a page for every command into this directory; made when it is not there
+    /// Write a man page for every command into this directory; created if missing
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
 }

@@ -1,4 +1,4 @@
-//! What the tool can do: a file or folder for each command, called like it.
+//! The subcommands, each in its own file or folder.
 
 mod batches;
 mod bridge;
@@ -13,6 +13,7 @@ mod healthcheck;
 mod init;
 mod init_follower;
 mod keys;
+mod leadership_transfer;
 mod man;
 mod pause;
 mod payloads;
@@ -20,7 +21,6 @@ mod restore;
 mod schedule;
 mod snapshot;
 mod status;
-mod transfer;
 mod tx;
 mod validator;
 mod verify_l1;
@@ -30,7 +30,7 @@ pub(crate) use self::{
     batches::BatchesArgs, bridge::BridgeArgs, cluster::ClusterCommand, config::ConfigCommand,
     devnet::DevnetArgs, doctor::DoctorArgs, drain::DrainArgs, evidence::EvidenceArgs,
     haproxy::HaproxyCommand, healthcheck::HealthcheckArgs, init::InitCommand, keys::KeysCommand,
-    man::ManArgs, pause::PauseArgs, payloads::PayloadsArgs, restore::RestoreArgs,
-    schedule::ScheduleArgs, snapshot::SnapshotCommand, status::StatusArgs, transfer::TransferArgs,
+    leadership_transfer::TransferArgs, man::ManArgs, pause::PauseArgs, payloads::PayloadsArgs,
+    restore::RestoreArgs, schedule::ScheduleArgs, snapshot::SnapshotCommand, status::StatusArgs,
     tx::TxArgs, validator::ValidatorCommand, verify_l1::VerifyL1Args, why_stalled::WhyStalledArgs,
 };

@@ -1,4 +1,4 @@
-//! `ande pause` and `ande resume`: whether nodes make blocks.
+//! `ande pause` and `ande resume`: stop and restart block production.
 
 use std::fmt::Write as _;
 
@@ -15,45 +15,46 @@ use crate::{
     output::{BadNews, Output},
 };
 
-/// How late a block may be before the answer says why.
-const PATIENCE_MS: u64 = 10_000;
+/// Time by which a block may be late before the chain counts as stalled.
+const STALL_THRESHOLD_MS: u64 = 10_000;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Tells the configured node, or those whose ops endpoints are named, and then asks all \
-                  validators. A paused node makes no block and votes for none until `ande resume`, also \
-                  after a restart; it follows the others, takes transactions and answers clients. The \
-                  chain stands when the nodes that are left do not decide. Exit code 0 when it stands \
-                  after `ande pause` and does not after `ande resume`, 3 when more nodes must be told.\n\n\
-                  Examples:\n  \
-                  ande pause --config node.toml\n  \
-                  ande pause --node http://10.0.0.1:9090 --node http://10.0.0.2:9090\n  \
-                  ande resume --config node.toml"
+    after_help = "Sends the request to the configured node, or to the ops endpoints given with \
+    --node, then queries all validators. A paused node neither proposes nor votes until `ande \
+    resume`, even after a restart. It still follows the chain, accepts transactions and serves \
+    clients. The chain is paused once the unpaused nodes have no quorum. Exits with code 0 if the \
+    chain as a whole has paused or resumed, and with 3 if more nodes must be paused or \
+    resumed.\n\n\
+    Examples:\n  \
+    ande pause --config node.toml\n  \
+    ande pause --node http://10.0.0.1:9090 --node http://10.0.0.2:9090\n  \
+    ande resume --config node.toml"
 )]
 pub(crate) struct PauseArgs {
     #[command(flatten)]
     nodes: NodeArgs,
 }
 
-/// The answer.
+/// Result of pausing or resuming.
 #[derive(Debug, Serialize)]
 struct Answer {
     nodes: Vec<Told>,
-    /// What became of the chain.
+    /// State of the chain afterwards.
     verdict: Diagnosis,
 }
 
-/// A node that was told.
+/// Result for one node.
 #[derive(Debug, Serialize)]
 struct Told {
     node: String,
-    /// None when it did not obey.
+    /// `None` if the request failed.
     paused: Option<bool>,
     error: Option<String>,
 }
 
 impl PauseArgs {
-    /// Pauses nodes, or lets them make blocks again.
+    /// Pauses the nodes, or resumes them if `pause` is false.
     pub(crate) async fn run(self, pause: bool, chain: &ChainArgs, output: Output) -> Result<()> {
         let method = if pause { "admin_pause" } else { "admin_resume" };
         let nodes = join_all(self.nodes.ops(chain)?.into_iter().map(async |node| {
@@ -67,11 +68,12 @@ impl PauseArgs {
             let errors: Vec<String> = nodes.into_iter().filter_map(|node| node.error).collect();
             bail!(errors.join("; "));
         }
-        let verdict = diagnose(&self.nodes.ask_validators(chain).await?, PATIENCE_MS);
+        let verdict = diagnose(&self.nodes.ask_validators(chain).await?, STALL_THRESHOLD_MS);
         let is_done = (verdict.cause == Cause::Paused) == pause;
         output.show(&Answer { nodes, verdict }, |answer| {
             let goes_on = pause && !is_done;
-            let advice = "the chain goes on: pause more nodes, each on its machine or by --node\n";
+            let advice = "the chain still produces blocks: pause more nodes, on their machines or \
+                with --node\n";
             text(answer) + if goes_on { advice } else { "" }
         })?;
         if is_done { Ok(()) } else { Err(BadNews.into()) }
@@ -84,7 +86,7 @@ fn text(answer: &Answer) -> String {
         let _ = match error {
             Some(error) => writeln!(text, "{error}"),
             None if *paused == Some(true) => writeln!(text, "{node} is paused"),
-            None => writeln!(text, "{node} makes blocks"),
+            None => writeln!(text, "{node} is not paused"),
         };
     }
     text + &answer.verdict.reason + "\n"

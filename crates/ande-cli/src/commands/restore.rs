@@ -1,12 +1,9 @@
-//! `ande restore`: the data directory of a node made from the settlement chain alone.
+//! `ande restore`: rebuilds a node's data directory from L1 batches.
 
 use std::time::{Duration, Instant};
 
-use ande_node::{
-    Progress, Restored,
-    config::{self, Overrides},
-    restore,
-};
+use ande_config::Overrides;
+use ande_sync::{Progress, Restored, restore};
 use clap::Args;
 use eyre::{Context as _, Result};
 
@@ -15,44 +12,45 @@ use crate::{
     output::{Output, note},
 };
 
-/// Time between two reports.
-const REPORT: Duration = Duration::from_secs(5);
+/// Interval between progress reports.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Reads every batch that is final on the settlement chain, proves it, and executes all \
-                  blocks from the genesis on. Blocks that were in no final batch are not there. Blobs \
-                  come from l1.beacon_urls; name a beacon node that keeps old ones. Batches on Celestia \
-                  come from the node in [celestia]. Keys and sign guard stay where they are.\n\n\
-                  It can be interrupted: the same command goes on where it was.\n\n\
-                  Examples:\n  \
-                  ande restore --config node.toml\n  \
-                  ande restore --config node.toml --from-block 21000000 --json"
+    after_help = "Reads and verifies every batch that is final on L1, and executes all blocks \
+    from genesis. Blocks that are not in a final batch are not restored. Blobs are read from \
+    l1.beacon_urls, so configure a beacon node that keeps old blobs. Batches on Celestia are read \
+    from the node in [celestia]. Keys and the slashing protection file are not touched.\n\n\
+    To resume an interrupted restore, run the same command again.\n\n\
+    Examples:\n  \
+    ande restore --config node.toml\n  \
+    ande restore --config node.toml --from-block 21000000 --json"
 )]
 pub(crate) struct RestoreArgs {
     #[command(flatten)]
     config: ConfigFile,
-    /// Settlement block at or before the one with the first batch
+    /// L1 block to start searching from, at or before the block with the first batch
     #[arg(long, value_name = "BLOCK", default_value_t = 0)]
     from_block: u64,
 }
 
 impl RestoreArgs {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
-        let node = config::load(&self.config.path, &Overrides::default())?;
+        let node = ande_config::load(&self.config.path, &Overrides::default())?;
         let restored = restore(&node, self.from_block, reporter())
             .await
-            .wrap_err("the data directory is not restored")?;
+            .wrap_err("cannot restore the data directory")?;
         if restored.later_batches > 0 {
             note(&format!(
-                "{} accepted batches were not final yet and are left out. If no node has their blocks, move the \
-                 data directory aside and begin again when they are final: the chain cannot go on without them",
+                "{} accepted batches were not final yet and were skipped. The chain cannot \
+                 continue without their blocks: if no node has them, move the data directory \
+                 aside and restore again once the batches are final",
                 restored.later_batches
             ));
         }
         output.show(&restored, |Restored { rebuilt: it, .. }| {
             format!(
-                "batches      {}, final at settlement block {}\n\
+                "batches      {}, final at L1 block {}\n\
                  blocks       {}\n\
                  block        {}\n\
                  state root   {}\n\
@@ -68,18 +66,18 @@ impl RestoreArgs {
     }
 }
 
-/// Tells now and then how far it is.
+/// Returns a callback that prints progress at intervals.
 pub(super) fn reporter() -> impl FnMut(Progress) {
     let mut last = Instant::now();
     move |progress| {
         let (Progress::Batches { done, all, .. } | Progress::Entries { done, all }) = progress;
-        if last.elapsed() >= REPORT || done == all {
+        if last.elapsed() >= PROGRESS_INTERVAL || done == all {
             last = Instant::now();
             note(&match progress {
                 Progress::Batches { height, .. } => {
                     format!("batch {done} of {all}, block {height}")
                 }
-                Progress::Entries { .. } => format!("forced entry {done} of {all}"),
+                Progress::Entries { .. } => format!("forced transaction {done} of {all}"),
             });
         }
     }

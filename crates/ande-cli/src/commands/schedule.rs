@@ -1,4 +1,4 @@
-//! `ande schedule`: who proposes which heights, as the contract tells it.
+//! `ande schedule`: shows the proposer schedule from the contract.
 
 use alloy::primitives::Address;
 use ande_contracts::AndeSequencerCoordinator;
@@ -13,16 +13,16 @@ use crate::{
     send::refused,
 };
 
-/// Windows shown at most.
+/// Maximum number of windows shown.
 const MAX_WINDOWS: u64 = 1_000;
 
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  ande schedule --config node.toml --windows 3")]
 pub(crate) struct ScheduleArgs {
-    /// First height; the one after the last accepted batch when left out
+    /// First height to show [default: the height after the last accepted batch]
     #[arg(long, value_name = "HEIGHT")]
     from: Option<u64>,
-    /// Windows to show
+    /// Number of proposer windows to show
     #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u64).range(1..=MAX_WINDOWS))]
     windows: u64,
 }
@@ -34,7 +34,7 @@ struct Turn {
     window: u64,
     from_height: u64,
     to_height: u64,
-    /// `None` while the set of the epoch is not frozen.
+    /// `None` while the epoch's validator set is not frozen.
     proposer: Option<Address>,
 }
 
@@ -46,7 +46,7 @@ impl ScheduleArgs {
             let era = consensus.era().call().await?;
             ensure!(
                 era == 0,
-                "the contract is halted: era {era} begins when somebody sends relaunch() to {}",
+                "the contract is halted: era {era} begins when any account sends relaunch() to {}",
                 consensus.address()
             );
             bail!("the chain is not launched: too few validators are registered");
@@ -60,7 +60,8 @@ impl ScheduleArgs {
         let from = self.from.unwrap_or(next).max(1);
         if from < next && consensus.era().call().await.map_err(refused)? > 0 {
             crate::output::note(
-                "the contract has only the sets of this era; `ande_getSchedule` of a node knows earlier ones",
+                "the contract knows only the validator sets of the current era; for earlier eras, \
+                 call `ande_getSchedule` on a node",
             );
         }
         let first = consensus.windowOf(from).call().await.map_err(refused)?;
@@ -73,7 +74,7 @@ impl ScheduleArgs {
             let epoch = consensus.epochOf(from_height).call().await.map_err(refused)?;
             let to_height = begin.saturating_add(rotation - 1);
             let proposer = if epoch <= frozen {
-                // Earlier contracts have neither this function nor that mode.
+                // Older contracts have neither this function nor the standing mode.
                 let mode = consensus.scheduleModeOf(epoch).call().await;
                 let stays = mode.is_ok_and(|mode| mode == ScheduleMode::Standing as u8);
                 let goes_on = to_height >= next && (stays || window == term.window().0);

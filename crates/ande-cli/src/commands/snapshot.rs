@@ -1,16 +1,16 @@
-//! `ande snapshot`: the chain, or the state after its newest block, from elsewhere.
+//! `ande snapshot`: snapshot export and import, and state sync.
 
 use std::{
     path::PathBuf,
     time::{Duration, Instant},
 };
 
-use ande_node::{
-    Exported, FallbackFault, Imported,
-    config::{self, NodeConfig, Overrides},
-    export_snapshot, export_state, fetch_snapshot, import_snapshot,
-};
+use ande_config::{NodeConfig, Overrides};
+use ande_membership::FallbackFault;
 use ande_primitives::Height;
+use ande_sync::{
+    Exported, Imported, export_snapshot, export_state, fetch_snapshot, import_snapshot,
+};
 use clap::{Args, Subcommand};
 use eyre::{Result, ensure, eyre};
 use url::Url;
@@ -20,34 +20,35 @@ use crate::{
     output::{Output, note},
 };
 
-/// Time between reports of long work.
-const REPORT: Duration = Duration::from_secs(2);
+/// Interval between progress reports.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum SnapshotCommand {
-    /// Write every block and its certificate into a new file; the node may run
+    /// Export all blocks and their certificates to a file; the node may be running
     ///
-    /// With `--state` the file has the newest state and the last blocks instead. It is as large as the state,
-    /// however long the chain is.
+    /// With `--state`, the file instead contains the latest state and the last blocks. Its size
+    /// then depends on state size, not on chain length.
     #[command(after_help = "Examples:\n  \
         ande snapshot export --config node.toml chain.snapshot\n  \
         ande snapshot export --config node.toml --state state.snapshot")]
     Export {
         #[command(flatten)]
         config: ConfigFile,
-        /// The newest state of a running node, and no history
+        /// Export the latest state of a running node, without history
         #[arg(long)]
         state: bool,
         #[command(flatten)]
         source: Source,
-        /// File to write; an existing one is never replaced
+        /// Output file; an existing file is never replaced
         file: PathBuf,
     },
-    /// Make the data directory of a node that has none out of the newest state of another node
+    /// State sync: initialise an empty data directory from another node's latest state
     ///
-    /// Takes as long as the state is large, however long the chain is. You need not trust the other node:
-    /// validators must have signed the block, and every piece must have the hash that the block names. An
-    /// interrupted copy goes on with the next call. The new node has no older blocks.
+    /// State sync time depends on state size, not on chain length. You need not trust the other
+    /// node: the block must be signed by the validators, and every chunk is verified against the
+    /// block's state root. To resume an interrupted sync, run the command again. The new node has
+    /// no older blocks.
     #[command(after_help = "Example:\n  \
         ande snapshot fetch --config node.toml --from https://node.example")]
     Fetch {
@@ -58,12 +59,12 @@ pub(crate) enum SnapshotCommand {
         #[command(flatten)]
         fallback: FallbackTrust,
     },
-    /// Make the data directory of a node that has none out of such a file
+    /// Initialise an empty data directory from a snapshot file
     ///
-    /// The file need not come from somebody you trust. Every block must extend the one before it, be
-    /// signed by a quorum of the validators that the settlement chain names for its epoch, and
-    /// execute to what it says. At the first that does not, this ends and leaves nothing behind.
-    /// Keys and sign guard stay where they are.
+    /// You need not trust the file. Every block must extend the previous block, be signed by a
+    /// quorum of the validator set that L1 defines for its epoch, and execute to the results in its
+    /// header. At the first invalid block the import stops and leaves no data behind. Keys and the
+    /// slashing protection file are not touched.
     #[command(after_help = "Example:\n  \
         ande snapshot import --config node.toml chain.snapshot")]
     Import {
@@ -71,30 +72,31 @@ pub(crate) enum SnapshotCommand {
         config: ConfigFile,
         #[command(flatten)]
         fallback: FallbackTrust,
-        /// File to read
+        /// Snapshot file to import
         file: PathBuf,
     },
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Source {
-    /// Node that has the state, and not a load balancer. By itself `fetch` asks the first of `follow.sources`,
-    /// and `export --state` the node of this configuration
+    /// Node to download the state from, not a load balancer [default: the first of `follow.sources`
+    /// for `fetch`, the configured node for `export --state`]
     #[arg(long, value_name = "URL")]
     from: Option<Url>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct FallbackTrust {
-    /// Accept the `[cluster.fallback]` of the configuration, which a node without data cannot verify
+    /// Trust the `[cluster.fallback]` section, which a node without data cannot verify
     #[arg(long)]
     trust_fallback: bool,
 }
 
 impl FallbackTrust {
-    /// After a fallback the members in the configuration prove a snapshot, instead of the contract's validators.
+    /// After a fallback, a snapshot is verified against the configured members instead of the
+    /// contract's validators, so the operator must confirm them.
     fn check(&self, node: &NodeConfig) -> Result<()> {
-        if ande_node::has_fallback(node) && !self.trust_fallback {
+        if ande_membership::has_fallback(node) && !self.trust_fallback {
             return Err(FallbackFault::Unverified("this node has no data yet").into());
         }
         Ok(())
@@ -104,7 +106,7 @@ impl FallbackTrust {
 impl Source {
     fn or(self, other: Option<&Url>) -> Result<Url> {
         self.from.or_else(|| other.cloned()).ok_or_else(|| {
-            eyre!("no node to ask: name one with --from, or in follow.sources of the configuration")
+            eyre!("no source node: pass --from, or set follow.sources in the configuration")
         })
     }
 }
@@ -114,7 +116,7 @@ impl SnapshotCommand {
         let (Self::Export { config, .. }
         | Self::Fetch { config, .. }
         | Self::Import { config, .. }) = &self;
-        let node = config::load(&config.path, &Overrides::default())?;
+        let node = ande_config::load(&config.path, &Overrides::default())?;
         if let Self::Fetch { fallback, .. } | Self::Import { fallback, .. } = &self {
             fallback.check(&node)?;
         }
@@ -122,11 +124,12 @@ impl SnapshotCommand {
             Self::Export { file, state, source, .. } => {
                 let exported = if state {
                     let source = source.or(own_address(&node).as_ref())?;
-                    export_state(&node, &source, &file, piece_reporter()).await?
+                    export_state(&node, &source, &file, chunk_reporter()).await?
                 } else {
                     ensure!(
                         source.from.is_none(),
-                        "--from needs --state: blocks come from the data directory"
+                        "--from requires --state: blocks are exported from the local data \
+                         directory"
                     );
                     export_snapshot(&node, &file, reporter()).await?
                 };
@@ -145,12 +148,10 @@ impl SnapshotCommand {
             }
             Self::Fetch { source, .. } => {
                 let source = source.or(node.follow_sources.first())?;
-                let fetched = fetch_snapshot(&node, &source, piece_reporter()).await?;
+                let fetched = fetch_snapshot(&node, &source, chunk_reporter()).await?;
                 output.show(&fetched, |it: &Imported| {
                     format!(
-                        "block        {} {}\n\
-                         state root   {}, proved\n\
-                         directory    {}\n",
+                        "block        {} {}\nstate root   {}, verified\ndirectory    {}\n",
                         it.height,
                         it.execution_hash,
                         it.state_root,
@@ -163,12 +164,12 @@ impl SnapshotCommand {
                 if imported.void_blocks > 0 {
                     let void = imported.void_blocks;
                     note(&format!(
-                        "the last {void} blocks are void since a new era began, and left out"
+                        "the last {void} blocks were reorged out by a new era, and were skipped"
                     ));
                 }
                 output.show(&imported, |it: &Imported| {
                     format!(
-                        "blocks       {} with {} transactions, all proved\n\
+                        "blocks       {} with {} transactions, all verified\n\
                          block        {}\n\
                          state root   {}\n\
                          directory    {}\n",
@@ -184,7 +185,7 @@ impl SnapshotCommand {
     }
 }
 
-/// Where the node of this configuration answers.
+/// Returns the JSON-RPC URL of the configured node.
 fn own_address(node: &NodeConfig) -> Option<Url> {
     let mut address = node.rpc.listen;
     if address.ip().is_unspecified() {
@@ -193,22 +194,22 @@ fn own_address(node: &NodeConfig) -> Option<Url> {
     format!("http://{address}").parse().ok()
 }
 
-/// Tells now and then how many pieces are there.
-fn piece_reporter() -> impl FnMut(u64) {
+/// Returns a callback that prints the number of downloaded chunks at intervals.
+fn chunk_reporter() -> impl FnMut(u64) {
     let mut last = Instant::now();
-    move |pieces| {
-        if last.elapsed() >= REPORT {
+    move |chunks| {
+        if last.elapsed() >= PROGRESS_INTERVAL {
             last = Instant::now();
-            note(&format!("{pieces} pieces of the state"));
+            note(&format!("downloaded {chunks} state chunks"));
         }
     }
 }
 
-/// Tells now and then how far it is.
+/// Returns a callback that prints the current block at intervals.
 fn reporter() -> impl FnMut(Height, Height) {
     let mut last = Instant::now();
     move |at, of| {
-        if last.elapsed() >= REPORT {
+        if last.elapsed() >= PROGRESS_INTERVAL {
             last = Instant::now();
             note(&format!("block {at} of {of}"));
         }

@@ -1,4 +1,4 @@
-//! `ande tx`: what became of a transaction.
+//! `ande tx`: shows the status of a transaction.
 
 use std::{fmt::Write as _, time::Duration};
 
@@ -17,12 +17,12 @@ use crate::output::{Output, plain};
     ande tx 0x5c50... --node http://127.0.0.1:8545\n  \
     ande tx 0x5c50... --json")]
 pub(crate) struct TxArgs {
-    /// Hash of the transaction
+    /// Transaction hash
     hash: B256,
-    /// Public endpoint of a node
+    /// JSON-RPC endpoint of a node
     #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:8545")]
     node: Url,
-    /// Longest wait for the answer
+    /// Request timeout
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = parse_duration)]
     timeout: Duration,
 }
@@ -33,18 +33,18 @@ impl TxArgs {
         let url = self.node.join(&format!("/tx/{}", self.hash))?;
         let answer = client.get(url).send().await;
         let answer =
-            answer.wrap_err_with(|| format!("the node at {} does not answer", self.node))?;
+            answer.wrap_err_with(|| format!("the node at {} does not respond", self.node))?;
         let status = answer.status();
         if status == StatusCode::NOT_FOUND {
             bail!("the node at {} does not know the transaction {}", self.node, self.hash);
         }
-        ensure!(status.is_success(), "the node at {} answers {status}", self.node);
-        let found: Value = answer.json().await.wrap_err("the answer is not JSON")?;
+        ensure!(status.is_success(), "the node at {} returned HTTP {status}", self.node);
+        let found: Value = answer.json().await.wrap_err("the response is not JSON")?;
         output.show(&found, text)
     }
 }
 
-/// One line for each thing that is known.
+/// Formats one line per non-null field.
 fn text(found: &Value) -> String {
     let mut text = String::new();
     for (key, value) in found.as_object().into_iter().flatten().filter(|(_, it)| !it.is_null()) {

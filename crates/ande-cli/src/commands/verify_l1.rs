@@ -1,10 +1,10 @@
-//! `ande verify-l1`: the chain made again from the settlement chain alone.
+//! `ande verify-l1`: verifies the chain by re-executing its L1 batches.
 
 use std::{path::PathBuf, time::Duration};
 
 use alloy::{primitives::B256, providers::Provider as _};
 use ande_devnet::wait_until;
-use ande_node::{DepositCheck, Rebuilt, rebuild};
+use ande_sync::{DepositCheck, Rebuilt, rebuild};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use serde::Serialize;
@@ -16,32 +16,33 @@ use crate::{
     output::{BadNews, Output},
 };
 
-/// A node that has just started may be behind the settlement chain.
-const CATCHING_UP: Duration = Duration::from_secs(30);
+/// Timeout for the compared node to catch up with L1, for example after a restart.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Reads every batch that is final on the settlement chain, checks certificates, \
-                  hashes and order, and executes all blocks from the genesis on. With a bridge it \
-                  compares the deposits that arrived with those that were made. Of the node's \
-                  configuration it uses chain, contracts, endpoints (a majority of them is \
-                  believed, or only --l1-rpc) and genesis; neither keys nor data. Blobs come from l1.beacon_urls; \
-                  those that beacon nodes no longer keep cannot be verified. Batches on Celestia \
-                  come from the node in [celestia]. Exit code 3 when the node of --rpc has another \
-                  block or state, or a deposit is forged.\n\n\
-                  Examples:\n  \
-                  ande verify-l1 --config node.toml\n  \
-                  ande verify-l1 --config node.toml --rpc http://127.0.0.1:8545 --json\n  \
-                  ande verify-l1 --config node.toml --from-block 21000000 --dir /var/tmp/rebuilt"
+    after_help = "Reads every batch that is final on L1, checks its certificate, hashes and \
+    order, and executes all blocks from genesis. On a chain with a bridge, it also compares the \
+    deposits on the rollup with those on L1.\n\n\
+    From the node's configuration it uses the chain settings, genesis, contracts and L1 \
+    endpoints, but neither keys nor data. It trusts a majority of the L1 endpoints, or only \
+    --l1-rpc if given. Blobs are read from l1.beacon_urls; blobs that the beacon nodes have \
+    pruned cannot be verified. Batches on Celestia are read from the node in [celestia].\n\n\
+    Exits with code 3 if the node at --rpc has a different block or state, or if a deposit is \
+    forged.\n\n\
+    Examples:\n  \
+    ande verify-l1 --config node.toml\n  \
+    ande verify-l1 --config node.toml --rpc http://127.0.0.1:8545 --json\n  \
+    ande verify-l1 --config node.toml --from-block 21000000 --dir /var/tmp/rebuilt"
 )]
 pub(crate) struct VerifyL1Args {
-    /// Node whose blocks are compared with the result
+    /// JSON-RPC endpoint of a node to compare the result with
     #[arg(long, value_name = "URL")]
     rpc: Option<Url>,
-    /// Settlement block at or before the one with the first batch
+    /// L1 block to start searching from, at or before the block with the first batch
     #[arg(long, value_name = "BLOCK", default_value_t = 0)]
     from_block: u64,
-    /// New directory for the state, which is kept; without it a temporary one is used
+    /// Keep the rebuilt state in this new directory [default: a temporary directory]
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
 }
@@ -53,7 +54,7 @@ struct Verified {
     rebuilt: Rebuilt,
     /// None for a chain without a bridge.
     deposits: Option<DepositCheck>,
-    /// Whether the node has the same; none when no node was asked.
+    /// Whether the node has the same block and state; `None` without `--rpc`.
     node_agrees: Option<bool>,
 }
 
@@ -61,7 +62,7 @@ impl VerifyL1Args {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         tokio::select! {
             verified = self.verify(chain, output) => verified,
-            // So the temporary directory is removed, which has a whole state.
+            // Returning drops the temporary directory, which holds a whole state.
             Ok(()) = tokio::signal::ctrl_c() => bail!("interrupted"),
         }
     }
@@ -69,33 +70,36 @@ impl VerifyL1Args {
     async fn verify(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let config = chain
             .node_with_flags()?
-            .wrap_err("say which chain is meant: --config with the configuration of a node")?;
+            .wrap_err("no chain given: pass a node's configuration with --config")?;
         ensure!(
             config.later_contract.is_none(),
-            "the first blocks of this chain are on no settlement chain. To verify the others, run `ande snapshot import` and \
-             `ande restore` with a copy of the configuration that has another data_dir"
+            "the first blocks of this chain were never posted to L1. To verify the later blocks, \
+             run `ande snapshot import` and `ande restore` with a copy of the configuration that \
+             has a different data_dir"
         );
         if let Some(url) = &self.rpc {
             let id = crate::deployment::provider(url)?.get_chain_id().await;
-            let id = id.wrap_err_with(|| format!("the node at {url} does not answer"))?;
-            ensure!(id == config.chain.l2_chain_id, "the node at {url} has another chain, {id}");
+            let id = id.wrap_err_with(|| format!("the node at {url} does not respond"))?;
+            ensure!(
+                id == config.chain.l2_chain_id,
+                "the node at {url} serves a different chain, {id}"
+            );
         }
-        let temporary = tempfile::tempdir().wrap_err("no temporary directory")?;
+        let temporary = tempfile::tempdir().wrap_err("cannot create a temporary directory")?;
         let dir = match &self.dir {
             Some(dir) => {
                 let is_used = dir.read_dir().is_ok_and(|mut entries| entries.next().is_some());
-                ensure!(!is_used, "{} is not empty; name a new directory", dir.display());
+                ensure!(!is_used, "{} is not empty; choose a new directory", dir.display());
                 std::fs::create_dir_all(dir).wrap_err_with(|| format!("{}", dir.display()))?;
                 dir.as_path()
             }
             None => temporary.path(),
         };
         let rebuilt = rebuild(&config, dir, self.from_block, reporter()).await;
-        let (rebuilt, deposits) =
-            rebuilt.wrap_err("the settlement chain does not give the chain")?;
+        let (rebuilt, deposits) = rebuilt.wrap_err("cannot rebuild the chain from L1")?;
         let is_forged = deposits.is_some_and(|deposits| !deposits.agree);
         let node_agrees = match &self.rpc {
-            // An honest node stops at a forgery, and lacks the last block.
+            // An honest node stops at a forged deposit, so it would lack the last block.
             Some(url) if !is_forged => Some(compare(url, &rebuilt).await?),
             _ => None,
         };
@@ -109,9 +113,9 @@ impl VerifyL1Args {
 async fn compare(url: &Url, rebuilt: &Rebuilt) -> Result<bool> {
     let provider = crate::deployment::provider(url)?;
     let what = format!("the node at {url} has block {}", rebuilt.height);
-    let block = wait_until(&what, CATCHING_UP, async || {
+    let block = wait_until(&what, CATCH_UP_TIMEOUT, async || {
         let block = provider.get_block_by_number(rebuilt.height.into()).await;
-        block.wrap_err_with(|| format!("the node at {url} does not answer"))
+        block.wrap_err_with(|| format!("the node at {url} does not respond"))
     })
     .await?;
     let found: (B256, B256) = (block.header.hash, block.header.state_root);
@@ -124,23 +128,24 @@ impl Verified {
         let node = match self.node_agrees {
             None => "",
             Some(true) => "node        has the same block and state\n",
-            Some(false) => "node        HAS ANOTHER BLOCK OR STATE\n",
+            Some(false) => "node        HAS A DIFFERENT BLOCK OR STATE\n",
         };
         let deposits = match self.deposits {
             None => String::new(),
             Some(DepositCheck { agree: true, queued }) => {
-                format!("deposits    {queued}, as the bridge queued them\n")
+                format!("deposits    {queued}, matching those queued on L1\n")
             }
             Some(DepositCheck { agree: false, queued }) => format!(
-                "deposits    FORGED: others have arrived than the {queued} that the bridge queued. \
-                 Tell the guardian (docs/guardian.md)\n"
+                "deposits    FORGED: the deposits on the rollup differ from the {queued} queued \
+                 on L1. Alert the guardian (docs/chain-owners/bridge-incident.md)\n"
             ),
         };
         format!(
-            "batches     {} ({} bytes of data), final at settlement block {}\n\
+            "batches     {} ({} bytes of data), final at L1 block {}\n\
              blocks      {} with {} transactions\n\
              block       {}\n\
-             state root  {}\n{deposits}{node}",
+             state root  {}\n\
+             {deposits}{node}",
             it.batches,
             it.bytes,
             it.l1_block,

@@ -1,4 +1,4 @@
-//! `ande why-stalled`: the diagnosis alone.
+//! `ande why-stalled`: prints only the stall diagnosis.
 
 use std::time::Duration;
 
@@ -14,15 +14,16 @@ use crate::{
 };
 
 #[derive(Debug, Args)]
-#[command(after_help = "One line: the cause, who is missing, which round, which timer. Exit code \
-    0 when blocks come or operators paused the chain, 3 when they do not.\n\n\
+#[command(after_help = "Prints the cause, the missing validators, the round and the running \
+    timeout. Exits with code 0 if the chain produces blocks or was paused by its operators, and \
+    with 3 if it has stalled.\n\n\
     Examples:\n  \
     ande why-stalled --config node.toml\n  \
     ande why-stalled --node http://10.0.0.1:8545 --node http://10.0.0.2:8545 --json")]
 pub(crate) struct WhyStalledArgs {
     #[command(flatten)]
     nodes: NodeArgs,
-    /// How late a block may be before the chain is called stalled
+    /// Time by which a block may be late before the chain counts as stalled
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_duration)]
     after: Duration,
 }

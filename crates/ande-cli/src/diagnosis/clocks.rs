@@ -2,7 +2,7 @@
 
 use ande_primitives::{CLOCK_AHEAD_MS, EARLIEST_AHEAD_FACTOR};
 
-use super::words::time;
+use super::format::time;
 use crate::{
     nodes::{Asked, NodeStatus},
     output::plain,
@@ -20,15 +20,15 @@ fn middle(answers: &[&NodeStatus]) -> Option<u64> {
     times.get(times.len().saturating_sub(1) / 2).copied()
 }
 
-/// How far the latest block is ahead of the clocks, if that is so far that nobody votes for the next
-/// one: it cannot be older.
+/// Returns how far the latest block is ahead of the median clock, if that blocks voting. The next
+/// block may not have an earlier timestamp.
 pub(super) fn block_ahead(answers: &[&NodeStatus]) -> Option<u64> {
     let latest = answers.iter().filter_map(|node| node.blocks.first()).map(|it| it.timestamp_ms);
     let ahead = latest.max()?.saturating_sub(middle(answers)?);
     (ahead > PARENT_AHEAD_MS).then_some(ahead)
 }
 
-/// Who is far from the middle of all clocks.
+/// Lists the nodes whose clocks are far from the median.
 pub(super) fn skew(nodes: &[Asked], answers: &[&NodeStatus]) -> Option<String> {
     let middle = middle(answers)?;
     let wrong = nodes.iter().filter_map(|asked| {

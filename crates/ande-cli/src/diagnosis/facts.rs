@@ -1,25 +1,25 @@
-//! What the answers of the nodes say together.
+//! Facts derived from the status responses of all nodes.
 
 use alloy::primitives::Address;
 use ande_primitives::QuorumFraction;
 
 use super::{
     clocks,
+    format::{named, time},
     missing::Missing,
-    words::{named, time},
 };
 use crate::nodes::{Asked, NodeStatus};
 
-/// Height and round: how far a node is.
+/// Returns a node's consensus height and round.
 pub(super) const fn progress(node: &NodeStatus) -> (u64, u32) {
     (node.consensus.height, node.consensus.round)
 }
 
-/// The answers, and what follows from them.
+/// The status responses and the facts derived from them.
 pub(super) struct Facts<'a> {
     pub(super) nodes: &'a [Asked],
     pub(super) answers: &'a [&'a NodeStatus],
-    /// The node that is furthest.
+    /// The node with the highest height and round.
     pub(super) best: &'a NodeStatus,
     pub(super) missing: Vec<Missing<'a>>,
     /// How far the latest block is ahead of the clocks, if too far.
@@ -27,12 +27,12 @@ pub(super) struct Facts<'a> {
 }
 
 impl Facts<'_> {
-    /// The weight that decides.
+    /// Returns the fraction of the weight that forms a quorum.
     pub(super) fn quorum(&self) -> QuorumFraction {
         self.best.consensus.quorum.unwrap_or(QuorumFraction::TWO_THIRDS)
     }
 
-    /// Whom each node is connected to, if none of them reaches a quorum.
+    /// Describes each node's connections if no node is connected to a quorum.
     pub(super) fn partition(&self, quorum: QuorumFraction, total: u64) -> Option<String> {
         let mut groups = Vec::new();
         for node in self.answers {
@@ -50,13 +50,13 @@ impl Facts<'_> {
         (!groups.is_empty()).then(|| groups.join(", "))
     }
 
-    /// Who does not take part, and why.
+    /// Lists the validators that do not participate, with the reasons.
     pub(super) fn who(&self) -> String {
         let each = |it: &Missing<'_>| format!("{} {}", named(it.validator), it.why);
         self.missing.iter().map(each).collect::<Vec<_>>().join(", ")
     }
 
-    /// The timer that runs.
+    /// Describes the running consensus timeout.
     pub(super) fn timer(&self) -> String {
         let best = self.best;
         let consensus = &best.consensus;
@@ -65,22 +65,26 @@ impl Facts<'_> {
         };
         let same = self.answers.iter().filter(|node| progress(node) == progress(best));
         let wait = consensus.proposer_wait_ms;
-        let voting = "votes have no timer before a quorum of the weight voted";
+        let voting = "voting has no timeout until a quorum has voted";
         if same.clone().any(|node| node.consensus.proposal) {
-            return format!("the proposal came, {voting}; the round is {} old", time(elapsed));
+            return format!("the proposal arrived; {voting}; the round is {} old", time(elapsed));
         }
         let proposer = self.validator(consensus.proposer);
         if elapsed > wait {
             let ago = time(elapsed - wait);
             return format!(
-                "the propose timer of {} for {proposer} ran out {ago} ago, {voting}",
+                "the propose timeout of {} for {proposer} expired {ago} ago; {voting}",
                 time(wait)
             );
         }
-        format!("propose timer of {}, {} gone, waits for {proposer}", time(wait), time(elapsed))
+        format!(
+            "propose timeout of {}, {} elapsed, waiting for {proposer}",
+            time(wait),
+            time(elapsed)
+        )
     }
 
-    /// Whose clock differs.
+    /// Lists the nodes whose clocks differ from the median.
     pub(super) fn clock_skew(&self) -> Option<String> {
         clocks::skew(self.nodes, self.answers)
     }

@@ -1,4 +1,4 @@
-//! Who of the committee does not take part.
+//! Finds the validators that do not participate in consensus.
 
 use super::cause::Cause;
 use crate::{
@@ -6,16 +6,16 @@ use crate::{
     output::plain,
 };
 
-/// A member of the committee that does not take part.
+/// A validator of the current set that does not participate.
 pub(super) struct Missing<'a> {
     pub(super) validator: &'a Validator,
     pub(super) kind: Cause,
     pub(super) why: String,
 }
 
-/// Who does not take part, as far as can be known: a validator that was asked tells itself; of
-/// the others those that answer tell whether they are connected. Who is at most `near` heights
-/// behind `best` is not behind.
+/// Returns the validators known not to participate. A validator that responded reports on itself;
+/// for the others, the responding nodes report whether they are connected. A node at most `near`
+/// heights behind `best` does not count as behind.
 pub(super) fn missing<'a>(
     nodes: &[Asked],
     answers: &[&NodeStatus],
@@ -43,7 +43,7 @@ pub(super) fn missing<'a>(
             }
             continue;
         }
-        // At its endpoint, or at an ops listener with a name that no other validator has.
+        // Match a response by its endpoint, or, for an ops listener, by a unique node name.
         let is_unique =
             best.validators().iter().filter(|it| it.name == validator.name).count() == 1;
         let is_its = |asked: &Asked, node: &NodeStatus| {
@@ -56,7 +56,7 @@ pub(super) fn missing<'a>(
             best.validators().iter().all(|member| member.signer != signer).then_some(signer)
         });
         if let Some(key) = other_key {
-            let why = format!("runs with the key {key}, and this epoch needs {}", validator.signer);
+            let why = format!("runs with the key {key}, but this epoch needs {}", validator.signer);
             add(Cause::QuorumMissing, why);
             continue;
         }
@@ -67,17 +67,17 @@ pub(super) fn missing<'a>(
             .any(|seen| seen.signer == validator.signer && seen.connected);
         match asked {
             Some(Asked { answer: Err(error), .. }) => {
-                add(Cause::QuorumMissing, format!("does not answer ({error})"));
+                add(Cause::QuorumMissing, format!("does not respond ({error})"));
             }
             _ if !connected => add(Cause::QuorumMissing, "is not connected".to_owned()),
-            _ if unnamed => add(Cause::QuorumMissing, "does not answer".to_owned()),
+            _ if unnamed => add(Cause::QuorumMissing, "does not respond".to_owned()),
             _ => {}
         }
     }
     missing
 }
 
-/// Why a node does not vote although it answers.
+/// Returns the reason why a responding node does not vote.
 fn silent(node: &NodeStatus) -> Option<(Cause, String)> {
     if let Some(reason) = &node.consensus.halted {
         return Some((Cause::Halted, format!("is halted: {}", plain(reason))));
@@ -87,7 +87,7 @@ fn silent(node: &NodeStatus) -> Option<(Cause, String)> {
     }
     if let Some(client) = node.execution_client.as_ref().filter(|client| client.health != "up") {
         let why = plain(client.error.as_deref().unwrap_or(&client.health));
-        let why = format!("has no execution client that gives verdicts: {why}");
+        let why = format!("has no working execution client: {why}");
         return Some((Cause::ExecutionClientDown, why));
     }
     let reason = node.consensus.refusal.as_ref()?;

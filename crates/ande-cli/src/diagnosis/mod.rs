@@ -1,34 +1,34 @@
-//! Whether the chain stands, and why: who is missing, which round, which timer.
+//! Diagnoses whether the chain has stalled, and why.
 
 mod cause;
 mod clocks;
 mod facts;
+mod format;
 mod missing;
 mod stalled;
 #[cfg(test)]
 mod tests;
-mod words;
 
 use std::{collections::BTreeMap, fmt::Write as _};
 
 use serde::Serialize;
 
 pub(crate) use clocks::CLOCK_SKEW_MS;
-pub(crate) use words::{named, time};
+pub(crate) use format::{named, time};
 
 pub(crate) use self::cause::Cause;
 use self::{
     facts::{Facts, progress},
+    format::trouble,
     missing::missing,
     stalled::{why_paused, why_stalled},
-    words::trouble,
 };
 use crate::nodes::{Asked, NodeStatus, Phase};
 
-/// So much later than the first node the last one may be asked, in milliseconds.
-const ASKING_MS: u64 = 1_000;
+/// Maximum delay between the requests to the first and the last node, in milliseconds.
+const QUERY_SPREAD_MS: u64 = 1_000;
 
-/// The answer.
+/// Result of the diagnosis.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Diagnosis {
     pub(crate) stalled: bool,
@@ -39,12 +39,12 @@ pub(crate) struct Diagnosis {
     pub(crate) round: u32,
     /// Validators that do not take part, by id.
     pub(crate) missing: BTreeMap<u32, String>,
-    /// One line.
+    /// One-line explanation.
     pub(crate) reason: String,
 }
 
-/// Finds out from what nodes said at one moment. Blocks may be `patience_ms` later than they are
-/// due.
+/// Diagnoses the chain from simultaneous status responses. A block may be `patience_ms` late before
+/// the chain counts as stalled.
 pub(crate) fn diagnose(nodes: &[Asked], patience_ms: u64) -> Diagnosis {
     let answers: Vec<&NodeStatus> =
         nodes.iter().filter_map(|asked| asked.answer.as_ref().ok()).collect();
@@ -62,8 +62,9 @@ pub(crate) fn diagnose(nodes: &[Asked], patience_ms: u64) -> Diagnosis {
     let stalled = age > due.saturating_add(patience_ms)
         || ahead.is_some()
         || best.consensus.phase == Phase::WaitingForSet;
-    // The fastest node of a healthy chain is a block ahead now and then, and some are asked a moment later.
-    let near = if stalled { 0 } else { 1 + ASKING_MS / best.chain.block_time_ms.max(1) };
+    // On a healthy chain the fastest node is sometimes a block ahead, and some nodes are queried
+    // slightly later.
+    let near = if stalled { 0 } else { 1 + QUERY_SPREAD_MS / best.chain.block_time_ms.max(1) };
     let missing = missing(nodes, &answers, best, near);
     let facts = Facts { nodes, answers: &answers, best, missing, ahead };
     let (cause, reason) = if let Some(reason) = why_paused(&facts, latest, age) {
@@ -84,7 +85,7 @@ pub(crate) fn diagnose(nodes: &[Asked], patience_ms: u64) -> Diagnosis {
 }
 
 fn no_answer(nodes: &[Asked]) -> Diagnosis {
-    let mut reason = format!("none of {} nodes answers", nodes.len());
+    let mut reason = format!("none of {} nodes responds", nodes.len());
     for asked in nodes {
         if let Err(error) = &asked.answer {
             let _ = write!(reason, "; {}: {error}", asked.url);
@@ -100,18 +101,18 @@ fn no_answer(nodes: &[Asked]) -> Diagnosis {
     }
 }
 
-/// That blocks come, and what is wrong nevertheless.
+/// Describes a chain that produces blocks, and any problems it has nevertheless.
 fn not_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> String {
     let best = facts.best;
     let mut text = format!("not stalled: block {latest} is {} old", time(age_ms));
     if best.consensus.phase == Phase::Idle {
-        let _ = write!(text, ", nothing to order");
+        let _ = write!(text, ", no pending transactions");
     }
     if !facts.missing.is_empty() {
         let _ = write!(text, "; but {}", facts.who());
     }
     if let Some(l1) = best.l1.as_ref().filter(|l1| !l1.up) {
-        let _ = write!(text, "; but the settlement chain does not answer: {}", trouble(l1));
+        let _ = write!(text, "; but L1 does not respond: {}", trouble(l1));
     }
     if let Some(skew) = facts.clock_skew() {
         let _ = write!(text, "; but clocks differ: {skew}");

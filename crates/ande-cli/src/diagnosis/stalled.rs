@@ -1,5 +1,4 @@
-//! Why there are no blocks: the first cause that explains it, with who is missing, which round and
-//! which timer.
+//! Finds the first cause that explains a stall, and describes it in one line.
 
 use std::fmt::Write as _;
 
@@ -7,15 +6,15 @@ use super::{
     cause::Cause,
     clocks::PARENT_AHEAD_MS,
     facts::Facts,
+    format::{named, time, trouble},
     missing::Missing,
-    words::{named, time, trouble},
 };
 use crate::{
     nodes::{Phase, Validator},
     output::{plain, printable},
 };
 
-/// Who is paused, where the others are too few to decide.
+/// Names the paused validators if the remaining ones have no quorum.
 pub(super) fn why_paused(facts: &Facts<'_>, latest: u64, age_ms: u64) -> Option<String> {
     let paused =
         || facts.missing.iter().filter(|it| it.kind == Cause::Paused).map(|it| it.validator);
@@ -26,13 +25,14 @@ pub(super) fn why_paused(facts: &Facts<'_>, latest: u64, age_ms: u64) -> Option<
     }
     let who: Vec<String> = paused().map(named).collect();
     Some(format!(
-        "paused: no block after {latest} for {}: an operator paused {}; `ande resume` lets them go on",
+        "paused: no block after {latest} for {}: an operator paused {}; run `ande resume` to \
+         continue",
         time(age_ms),
         who.join(", ")
     ))
 }
 
-/// Why there are no blocks.
+/// Returns the cause of a stall and its description.
 pub(super) fn why_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> (Cause, String) {
     let best = facts.best;
     let consensus = &best.consensus;
@@ -45,13 +45,13 @@ pub(super) fn why_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> (Cause
         let (name, refusal) = (plain(&best.node.name), printable(&refusal));
         return (
             Cause::ForkNotReady,
-            format!("not ready for a fork: {at}; {name} says: {refusal}"),
+            format!("not ready for a fork: {at}; {name} reports: {refusal}"),
         );
     }
     if let Some(ahead) = facts.ahead {
         let reason = format!(
             "clocks went back: no block after {latest}, which is {} ahead of the nodes' clocks; \
-             none votes for the next one before that is {}; height {}, round {}",
+             validators vote again once that gap is at most {}; height {}, round {}",
             time(ahead),
             time(PARENT_AHEAD_MS),
             consensus.height,
@@ -68,13 +68,13 @@ pub(super) fn why_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> (Cause
         } else if all(Cause::ExecutionClientDown) {
             (Cause::ExecutionClientDown, "execution clients down")
         } else if all(Cause::BlocksRefused) {
-            (Cause::BlocksRefused, "blocks refused")
+            (Cause::BlocksRefused, "blocks rejected")
         } else {
             (Cause::QuorumMissing, "quorum missing")
         };
         let reason = format!(
-            "{name}: {at}; {}; weight {there} of {total} takes part, more than {}/{} is \
-             needed; {}",
+            "{name}: {at}; {}; weight {there} of {total} participates, more than {}/{} is needed; \
+             {}",
             facts.who(),
             quorum.num,
             quorum.den,
@@ -91,7 +91,7 @@ pub(super) fn why_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> (Cause
     };
     if let Some(gone) = facts.missing.iter().find(proposes) {
         let reason = format!(
-            "proposer down: {at}; {} {}; {}; then the next in the schedule proposes",
+            "proposer down: {at}; {} {}; {}; then the next validator in the schedule proposes",
             named(gone.validator),
             gone.why,
             facts.timer()
@@ -101,7 +101,7 @@ pub(super) fn why_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> (Cause
     if let Some(skew) = facts.clock_skew() {
         return (Cause::ClockSkew, format!("clocks differ: {at}; {skew}; {}", facts.timer()));
     }
-    let mut reason = format!("unknown: {at}; a quorum answers; {}", facts.timer());
+    let mut reason = format!("unknown: {at}; a quorum responds; {}", facts.timer());
     if !facts.missing.is_empty() {
         let _ = write!(reason, "; but {}", facts.who());
     }
@@ -120,41 +120,42 @@ fn waiting_for_set(facts: &Facts<'_>, since: &str) -> (Cause, String) {
     let Some(l1) = &best.l1 else {
         return (
             Cause::WaitingForSet,
-            format!("waiting for set: {since}: the node knows no members"),
+            format!("waiting for validator set: {since}: the node knows no members"),
         );
     };
     if l1.up && !l1.launched && l1.era > 0 {
         let reason = format!(
-            "contract halted: {since}: era {} waits without a timer until somebody, whoever it \
-             is, sends relaunch() to {}, which takes enough validators that said they are there; \
-             with overdue forced transactions read docs/eras.md first",
+            "contract halted: {since}: era {} waits indefinitely until any account sends \
+             relaunch() to {}, which requires enough validators to have confirmed their presence; \
+             if forced transactions are overdue, read docs/chain-owners/halt-and-relaunch.md first",
             l1.era, l1.consensus
         );
         return (Cause::ContractHalted, reason);
     }
     let own = best.consensus.epoch.saturating_add(u64::from(best.validators.is_some()));
-    // A node that has started again shows epoch 0 until it decides.
+    // A restarted node reports epoch 0 until it decides a block.
     let needed = l1.last_frozen_epoch.map_or(own, |epoch| epoch.saturating_add(1));
     let frozen = l1.last_frozen_epoch.map_or("none".to_owned(), |epoch| epoch.to_string());
     let wait = format!(
-        "{since}: waits without a timer for the set of epoch {needed}, frozen and final is \
-         {frozen}"
+        "{since}: waiting indefinitely for the validator set of epoch {needed} (last frozen and \
+         final epoch: {frozen})"
     );
     if !l1.up {
-        let reason = format!("settlement chain down: {wait}; {}", trouble(l1));
+        let reason = format!("L1 down: {wait}; {}", trouble(l1));
         return (Cause::SettlementDown, reason);
     }
-    // Those whose turn it was to post know.
+    // Only the nodes that tried to post know the error.
     let posted = facts.answers.iter().filter_map(|node| node.settlement.as_ref());
     if let Some(error) = posted.filter_map(|it| it.last_error.as_deref()).next() {
         let reason = format!(
-            "batches refused: {wait}, and the contract freezes one when it takes a batch: {}",
+            "batches rejected: {wait}, and the contract freezes the next set only when it accepts \
+             a batch: {}",
             plain(error)
         );
         return (Cause::BatchesRefused, reason);
     }
     let (latest, last) = (l1.latest, l1.final_block);
     let reason =
-        format!("waiting for set: {wait}; the settlement chain is at block {latest}, final {last}");
+        format!("waiting for validator set: {wait}; L1 is at block {latest}, final {last}");
     (Cause::WaitingForSet, reason)
 }

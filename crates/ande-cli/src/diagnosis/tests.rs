@@ -103,12 +103,12 @@ fn two_of_four_are_down() {
         &all,
         Cause::QuorumMissing,
         &[
-            "validator 2 (node-2) does not answer (connection refused)",
+            "validator 2 (node-2) does not respond (connection refused)",
             "validator 3",
             "weight 2000 of 4000",
             "more than 2/3",
             "height 101, round 2",
-            "propose timer of 6.0 s, 1.5 s gone, waits for validator 2 (node-2)",
+            "propose timeout of 6.0 s, 1.5 s elapsed, waiting for validator 2 (node-2)",
         ],
     );
     assert_eq!(diagnose(&all, PATIENCE).missing.keys().copied().collect::<Vec<_>>(), [2, 3]);
@@ -131,7 +131,8 @@ fn a_timer_that_ran_out_is_said_to_have() {
     let mut all = nodes(|_, document| document["consensus"]["round_ms"] = json!(20_000));
     all[1] = silent(2);
     all[2] = silent(3);
-    let words = ["propose timer of 6.0 s for validator 2 (node-2) ran out 14 s ago", "no timer"];
+    let words =
+        ["propose timeout of 6.0 s for validator 2 (node-2) expired 14 s ago", "no timeout"];
     expect(&all, Cause::QuorumMissing, &words);
 }
 
@@ -144,7 +145,7 @@ fn without_other_endpoints_connections_tell_who_is_missing() {
     expect(
         &[answered(one)],
         Cause::QuorumMissing,
-        &["validator 3 (node-3) is not connected", "votes have no timer", "1.5 s old"],
+        &["validator 3 (node-3) is not connected", "voting has no timeout", "1.5 s old"],
     );
 }
 
@@ -158,7 +159,7 @@ fn a_frozen_node_is_still_connected_but_does_not_answer() {
             document: None,
         };
     }
-    expect(&all, Cause::QuorumMissing, &["validator 2 (node-2) does not answer"]);
+    expect(&all, Cause::QuorumMissing, &["validator 2 (node-2) does not respond"]);
 }
 
 #[test]
@@ -168,7 +169,7 @@ fn the_proposer_is_down() {
     expect(
         &all,
         Cause::ProposerDown,
-        &["validator 2 (node-2) does not answer", "round 2", "propose timer of 6.0 s"],
+        &["validator 2 (node-2) does not respond", "round 2", "propose timeout of 6.0 s"],
     );
 }
 
@@ -187,7 +188,7 @@ fn the_settlement_chain_is_down_when_the_next_set_is_due() {
     expect(
         &down,
         Cause::SettlementDown,
-        &["set of epoch 3", "read 95 s ago: connection refused\u{fffd}[2J", "without a timer"],
+        &["set of epoch 3", "read 95 s ago: connection refused\u{fffd}[2J", "waiting indefinitely"],
     );
     let late = nodes(|_, document| waits(document));
     expect(&late, Cause::WaitingForSet, &["set of epoch 3", "block 50, final 45"]);
@@ -210,7 +211,7 @@ fn the_contract_takes_no_batches_or_is_halted() {
             document["settlement"] = json!({ "last_error": "the guardian paused this" });
         }
     });
-    expect(&paused, Cause::BatchesRefused, &["epoch 3", "takes a batch: the guardian paused"]);
+    expect(&paused, Cause::BatchesRefused, &["epoch 3", "accepts a batch: the guardian paused"]);
     let halted = nodes(|_, document| {
         waits(document);
         document["validators"] = Value::Null;
@@ -238,7 +239,7 @@ fn validators_refuse_what_is_proposed() {
         &["validator 3 (node-3) does not vote for the block: state root is 1", "weight 2000"],
     );
     // The others are a quorum, and who proposes is there.
-    expect(&refuses(3), Cause::Unknown, &["a quorum answers"]);
+    expect(&refuses(3), Cause::Unknown, &["a quorum responds"]);
 }
 
 #[test]
@@ -254,7 +255,7 @@ fn a_chain_that_operators_paused_is_not_stalled() {
         Cause::Paused,
         &["no block after 100", "paused validator 1 (node-1), validator 2", "`ande resume`"],
     );
-    expect(&first(1), Cause::Unknown, &["a quorum answers", "but validator 1 (node-1) is paused"]);
+    expect(&first(1), Cause::Unknown, &["a quorum responds", "but validator 1 (node-1) is paused"]);
 }
 
 #[test]
@@ -302,11 +303,15 @@ fn execution_clients_are_down() {
             document["execution_client"] = json!({ "health": "down", "error": "refused" });
         }
     });
-    expect(&all, Cause::ExecutionClientDown, &["validator 3 (node-3) has no execution client"]);
+    expect(
+        &all,
+        Cause::ExecutionClientDown,
+        &["validator 3 (node-3) has no working execution client"],
+    );
     // One down and one gone is not only the clients.
     let mut mixed = all;
     mixed[3] = silent(4);
-    expect(&mixed, Cause::QuorumMissing, &["has no execution client", "does not answer"]);
+    expect(&mixed, Cause::QuorumMissing, &["has no working execution client", "does not respond"]);
 }
 
 #[test]
@@ -322,20 +327,20 @@ fn clocks_differ() {
 #[test]
 fn what_is_not_known_is_said() {
     let all = nodes(|_, document| document["warnings"] = json!(["a quorum is missing"]));
-    expect(&all, Cause::Unknown, &["a quorum answers", "a quorum is missing"]);
+    expect(&all, Cause::Unknown, &["a quorum responds", "a quorum is missing"]);
 }
 
 #[test]
 fn blocks_come() {
     let fresh = |_, document: &mut Value| document["blocks"][0]["timestamp_ms"] = json!(1_059_000);
     expect(&nodes(fresh), Cause::NotStalled, &["block 100 is 1.0 s old"]);
-    // Nothing is in the pool: a block is due at the heartbeat only.
+    // The mempool is empty, so a block is due only at the heartbeat.
     let idle = nodes(|_, document| {
         document["blocks"][0]["timestamp_ms"] = json!(1_042_000);
         document["queue"]["pending"] = json!(0);
         document["consensus"]["phase"] = json!("idle");
     });
-    expect(&idle, Cause::NotStalled, &["nothing to order"]);
+    expect(&idle, Cause::NotStalled, &["no pending transactions"]);
     let mut troubled = nodes(|id, document| {
         fresh(id, document);
         document["l1"]["up"] = json!(false);
@@ -344,7 +349,7 @@ fn blocks_come() {
     expect(
         &troubled,
         Cause::NotStalled,
-        &["but validator 4 (node-4) does not answer", "but the settlement chain does not"],
+        &["but validator 4 (node-4) does not respond", "but L1 does not respond"],
     );
 }
 

@@ -1,9 +1,9 @@
-//! Finds the nodes and asks them.
+//! Finds the nodes of a chain and queries their status.
 
 use std::time::Duration;
 
+use ande_config::NodeConfig;
 use ande_devnet::parse_duration;
-use ande_node::config::NodeConfig;
 use ande_primitives::root_cause;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
@@ -23,37 +23,38 @@ use crate::{
     validators,
 };
 
-/// Largest status document that is read: nodes of others may answer with anything.
-const MAX_ANSWER: usize = 4 << 20;
+/// Maximum size of a status response. Other operators' nodes are untrusted.
+const MAX_RESPONSE_BYTES: usize = 4 << 20;
 
-/// Which nodes are asked.
+/// Selects the nodes to query.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct NodeArgs {
-    /// JSON-RPC or ops endpoint of a node; repeat it for several. Without it, all validators of the
-    /// configured node or of the contract are asked
+    /// JSON-RPC or ops endpoint of a node; repeat for several nodes [default: all validators known
+    /// to the configured node or the contract]
     #[arg(long = "node", value_name = "URL")]
     nodes: Vec<Url>,
-    /// Longest wait for a node's answer
+    /// Timeout for each node's response
     #[arg(long, value_name = "TIME", default_value = "3s", value_parser = parse_duration)]
     timeout: Duration,
 }
 
-/// A node and what it said.
+/// A node and its status response.
 #[derive(Debug)]
 pub(crate) struct Asked {
     pub(crate) url: String,
     pub(crate) answer: Result<NodeStatus, String>,
-    /// The document as it came.
+    /// The unparsed status document.
     pub(crate) document: Option<Value>,
 }
 
 impl NodeArgs {
-    /// Asks all nodes at the same time. The chain is that of the configuration, or else the one that most of them have.
+    /// Queries all nodes concurrently. Keeps the responses for the configured chain, or else for
+    /// the most common chain.
     ///
     /// # Errors
-    /// When nothing says which nodes there are.
+    /// Neither flags nor configuration identify any node.
     pub(crate) async fn ask(&self, chain: &ChainArgs) -> Result<Vec<Asked>> {
-        // Named nodes need no configuration, whatever the environment says of one.
+        // With `--node`, ignore any configuration that the environment names.
         let config = if self.nodes.is_empty() { chain.node()? } else { None };
         let l2_chain_id = config.as_ref().map(|config| config.chain.l2_chain_id);
         let mut all = self.ask_any(chain, config).await?;
@@ -66,7 +67,7 @@ impl NodeArgs {
             let named = ande_http_client::within(&self.nodes, self.timeout).build()?;
             return Ok(ask_all(&named, self.nodes.iter().map(Url::to_string)).await);
         }
-        // The own node knows the others even while the settlement chain is down.
+        // The local node knows the other validators even while L1 is down.
         if let Some(config) = config {
             let direct = direct_client(self.timeout)?;
             let mut all = ask_all(&direct, [local_url(config.ops_listen)]).await;
@@ -75,7 +76,7 @@ impl NodeArgs {
                 all.extend(Registered::beside(&all).ask(self.timeout).await?);
                 return Ok(all);
             }
-            // Only its data say whether contracts have taken over.
+            // Only the node's data shows whether the contracts have taken over.
             let knows_phase = config.later_contract.is_none() || config.data_dir.exists();
             if knows_phase
                 && let Ok(config) = present_with_members(config).await
@@ -84,10 +85,14 @@ impl NodeArgs {
                 let members = cluster.members.iter().map(|member| member.endpoint.to_string());
                 return Ok(ask_all(&direct, members).await);
             }
-            note("the configured node does not answer; asking the validators of the contract");
+            note(
+                "the configured node does not respond; querying the contract's validators instead",
+            );
         }
-        let deployment =
-            chain.open().await.wrap_err("without --node the nodes are those of the contract")?;
+        let deployment = chain
+            .open()
+            .await
+            .wrap_err("no --node given, and cannot read the validators from the contract")?;
         let validators = validators::list(&deployment).await?.into_iter();
         let there = validators.filter(|it| !matches!(it.status, "tombstoned" | "exited"));
         let stakes: Vec<_> = there.map(|it| (it.endpoint, it.stake_wei)).collect();
@@ -95,10 +100,10 @@ impl NodeArgs {
         Registered::all(stakes).ask(self.timeout).await
     }
 
-    /// As [`Self::ask`], and beside named nodes the other validators that answer.
+    /// Like [`Self::ask`], but with `--node` it adds the other validators that respond.
     ///
     /// # Errors
-    /// When nothing says which nodes there are.
+    /// Neither flags nor configuration identify any node.
     pub(crate) async fn ask_validators(&self, chain: &ChainArgs) -> Result<Vec<Asked>> {
         let mut all = self.ask(chain).await?;
         if !self.nodes.is_empty() {
@@ -109,20 +114,20 @@ impl NodeArgs {
         Ok(all)
     }
 
-    /// Where operators tell the named nodes something; the configured one when none is named.
+    /// Returns the ops endpoints given with `--node`, or else that of the configured node.
     ///
     /// # Errors
-    /// When nothing says which node is meant.
+    /// Neither flags nor configuration identify a node.
     pub(crate) fn ops(&self, chain: &ChainArgs) -> Result<Vec<OpsEndpoint>> {
         if !self.nodes.is_empty() {
             return self.nodes.iter().cloned().map(OpsEndpoint::named).collect();
         }
-        let config = chain.node()?.wrap_err("say which nodes are meant: --node or --config")?;
+        let config = chain.node()?.wrap_err("no nodes given: pass --node or --config")?;
         Ok(vec![OpsEndpoint::configured(local_url(config.ops_listen).parse()?)?])
     }
 }
 
-/// Blocks of another chain say nothing of this one: such an answer counts as none. In a tie the first answer wins.
+/// Turns responses from another chain into errors. On a tie, the chain of the first response wins.
 fn keep_one_chain(all: &mut [Asked], l2_chain_id: Option<u64>) {
     let answers = all.iter().filter_map(|asked| asked.answer.as_ref().ok());
     let chains: Vec<Chain> = answers.map(|node| node.chain.clone()).collect();
@@ -131,17 +136,18 @@ fn keep_one_chain(all: &mut [Asked], l2_chain_id: Option<u64>) {
     let ours = possible.max_by_key(|chain| chains.iter().filter(|it| it.is(chain)).count());
     for asked in all {
         if asked.answer.as_ref().is_ok_and(|node| !ours.is_some_and(|ours| node.chain.is(ours))) {
-            asked.answer = Err("it has another chain".to_owned());
+            asked.answer = Err("it serves a different chain".to_owned());
         }
     }
 }
 
-/// For the node on this machine, and for what that node reaches without the proxy of the environment.
+/// Creates a client that ignores proxy variables, for the local node and for hosts that the node
+/// reaches directly.
 pub(crate) fn direct_client(timeout: Duration) -> reqwest::Result<reqwest::Client> {
     reqwest::Client::builder().timeout(timeout).no_proxy().build()
 }
 
-/// Asks all at once.
+/// Queries the status of all `urls` concurrently.
 pub(crate) async fn ask_all(
     http: &reqwest::Client,
     urls: impl IntoIterator<Item = String>,
@@ -154,13 +160,14 @@ pub(crate) async fn ask_all(
     .await
 }
 
-/// What the node at an endpoint says of itself.
+/// Queries the status of one node.
 pub(crate) async fn ask_one(http: &reqwest::Client, url: &str) -> Result<NodeStatus, String> {
     ask(http, url).await.and_then(read)
 }
 
 fn read(document: Value) -> Result<NodeStatus, String> {
-    serde_json::from_value(document).map_err(|error| plain(&format!("unknown answer: {error}")))
+    serde_json::from_value(document)
+        .map_err(|error| plain(&format!("unexpected response: {error}")))
 }
 
 async fn ask(http: &reqwest::Client, url: &str) -> Result<Value, String> {
@@ -176,8 +183,8 @@ async fn ask(http: &reqwest::Client, url: &str) -> Result<Value, String> {
     let mut bytes = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(short)? {
         bytes.extend_from_slice(&chunk);
-        if bytes.len() > MAX_ANSWER {
-            return Err("its answer is too long".to_owned());
+        if bytes.len() > MAX_RESPONSE_BYTES {
+            return Err("its response is too large".to_owned());
         }
     }
     let status = response.status();

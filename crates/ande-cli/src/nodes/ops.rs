@@ -1,4 +1,4 @@
-//! What operators tell a node, on its ops endpoint.
+//! Sends admin requests to a node's ops endpoint.
 
 use std::time::Duration;
 
@@ -13,17 +13,17 @@ use url::Url;
 use super::direct_client;
 use crate::{config_file::ConfigFile, output::plain};
 
-/// Longest wait for one answer.
-const ANSWER: Duration = Duration::from_secs(10);
+/// Timeout for one request.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// JSON-RPC's code of an unknown method.
+/// JSON-RPC error code for an unknown method.
 const NO_METHOD: i64 = -32601;
 
-/// Which node is told.
+/// Selects the node that receives an admin request.
 #[derive(Debug, Args)]
 #[command(mut_arg("path", |config| config.required(false)))]
 pub(crate) struct OpsArgs {
-    /// Ops endpoint of the node; that of the configuration when left out
+    /// Ops endpoint of the node [default: ops.listen of the configuration]
     #[arg(long, value_name = "URL", required_unless_present = "path")]
     node: Option<Url>,
     #[command(flatten)]
@@ -42,36 +42,38 @@ impl OpsArgs {
         match (&self.node, &self.file) {
             (Some(url), _) => OpsEndpoint::named(url.clone()),
             (None, Some(file)) => OpsEndpoint::configured(file.ops_url()?),
-            (None, None) => bail!("say which node is meant: --node or --config"),
+            (None, None) => bail!("no node given: pass --node or --config"),
         }
     }
 }
 
 impl OpsEndpoint {
-    /// Of a node anywhere.
+    /// Creates the endpoint of a node given by URL.
     pub(crate) fn named(url: Url) -> Result<Self> {
-        Ok(Self { http: ande_http_client::within([&url], ANSWER).build()?, url })
+        Ok(Self { http: ande_http_client::within([&url], REQUEST_TIMEOUT).build()?, url })
     }
 
-    /// Of the node on this machine.
+    /// Creates the endpoint of the local node, ignoring proxy variables.
     pub(crate) fn configured(url: Url) -> Result<Self> {
-        Ok(Self { url, http: direct_client(ANSWER)? })
+        Ok(Self { url, http: direct_client(REQUEST_TIMEOUT)? })
     }
 
-    /// Calls a method of the operator's.
+    /// Calls an `admin_*` method.
     pub(crate) async fn call<T: DeserializeOwned>(&self, method: &str, params: Value) -> Result<T> {
         let url = &self.url;
         match Rpc::with_client(url.as_str(), self.http.clone()).call(method, params).await {
             Ok(answer) => Ok(answer),
             Err(RpcError::Server { code: NO_METHOD, .. }) => {
-                bail!("{url} has no {method}; is it the ops endpoint?")
+                bail!("{url} does not serve {method}; is it the ops endpoint?")
             }
-            Err(RpcError::Server { message, .. }) => bail!("{url} refuses: {}", plain(&message)),
+            Err(RpcError::Server { message, .. }) => {
+                bail!("{url} rejected the request: {}", plain(&message))
+            }
             Err(error @ RpcError::Transport(_)) => {
-                Err(error).wrap_err_with(|| format!("the node at {url} does not answer"))
+                Err(error).wrap_err_with(|| format!("the node at {url} does not respond"))
             }
             Err(error @ RpcError::Shape(_)) => {
-                Err(error).wrap_err_with(|| format!("{url} is no ops endpoint"))
+                Err(error).wrap_err_with(|| format!("{url} is not an ops endpoint"))
             }
         }
     }

@@ -56,7 +56,7 @@ impl Node {
         for (section, key) in
             [("p2p", "listen"), ("rpc", "listen"), ("rpc", "ws_listen"), ("ops", "listen")]
         {
-            let port = ande_ports::reserve().unwrap();
+            let port = ande_test_ports::reserve().unwrap();
             node.set(section, key, &format!("\"127.0.0.1:{port}\""));
         }
         node
@@ -80,11 +80,11 @@ impl Node {
 
     /// Puts the validator's key into a keystore, and a password into the configuration.
     fn keystore(&mut self, password: &str, configured: Option<&str>) {
-        let key = ande_node::read_validator_key(&self.file("validator.key")).unwrap();
-        ande_node::write_keystore(&self.file("validator.json"), &key, password).unwrap();
+        let key = ande_keys::read_validator_key(&self.file("validator.key")).unwrap();
+        ande_keys::write_keystore(&self.file("validator.json"), &key, password).unwrap();
         self.set("keys", "validator", "\"validator.json\"");
         if let Some(text) = configured {
-            ande_node::write_secret(&self.file("password.txt"), text).unwrap();
+            ande_keys::write_secret(&self.file("password.txt"), text).unwrap();
             self.set("keys", "validator_password", "\"password.txt\"");
         }
     }
@@ -183,7 +183,7 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
             node.set("chain", "block_time_ms", "1");
         }),
         fault("config-value", "keys.node is required", |node| node.remove("keys", "node")),
-        fault("config-value", "not host:port", |node| {
+        fault("config-value", "is not a host:port", |node| {
             node.set("p2p", "advertise", "\"0.0.0.0:30303\"");
         }),
         fault("config-value", "is not an http(s) URL", |node| {
@@ -201,7 +201,7 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
         fault("key-password", "validator_password", |node| {
             node.keystore("its password", None);
         }),
-        fault("key-password", "has another password", |node| {
+        fault("key-password", "the password is wrong", |node| {
             node.keystore("its password", Some("another"));
         }),
         fault("password-missing", "password.txt", |node| {
@@ -217,7 +217,7 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
             node.set("execution_client", "url", "\"http://127.0.0.1:1\"");
             node.set("execution_client", "jwt_secret", "\"jwt.hex\"");
         }),
-        fault("execution-client", "does not answer", move |node| {
+        fault("execution-client", "does not respond", move |node| {
             node.set("execution_client", "url", &format!("\"{client_down}\""));
             node.set("execution_client", "jwt_secret", "\"validator.key\"");
         }),
@@ -228,7 +228,7 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
         fault("beacon-node", "l1.beacon_urls", move |node| {
             node.set("l1", "beacon_urls", &format!("[\"{beacon_down}\"]"));
         }),
-        fault("celestia", "does not answer", move |node| {
+        fault("celestia", "does not respond", move |node| {
             node.set("celestia", "url", &format!("\"{celestia_down}\""));
         }),
         fault("celestia", "cannot be read", |node| {
@@ -257,7 +257,7 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
         fault("port-taken", "an address that this machine has", |node| {
             node.set("rpc", "listen", "\"203.0.113.7:8545\"");
         }),
-        fault("ops-public", "for everybody", |node| {
+        fault("ops-public", "admin methods publicly", |node| {
             let port = node.values[&("ops", "listen")].rsplit_once(':').unwrap().1.to_owned();
             node.set("ops", "listen", &format!("\"0.0.0.0:{port}"));
         }),
@@ -270,7 +270,7 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
         fault("config-value", "wss://a.invalid/(hidden)", |node| {
             node.set("l1", "rpc_urls", "[\"wss://a.invalid/v2/0123456789abcdef0123\"]");
         }),
-        fault("guard-held", "two signers", |node| {
+        fault("guard-held", "double signing", |node| {
             let file = fs::File::create(node.file("validator.key.guard")).unwrap();
             file.lock().unwrap();
             // Held until the process ends.
@@ -323,7 +323,7 @@ async fn injected_faults_are_found() {
     l1.register(&mine).await;
 
     let found = node.examine(&node.config(), "");
-    assert_eq!(found, BTreeMap::new(), "nothing is wrong");
+    assert_eq!(found, BTreeMap::new(), "no problems found");
     let mut sealed = Node::healthy(&l1, &mine);
     sealed.keystore("its password", Some("its password"));
     assert_eq!(sealed.examine(&sealed.config(), ""), BTreeMap::new(), "a keystore that opens");
@@ -333,7 +333,7 @@ async fn injected_faults_are_found() {
     assert!(found["open-files"].contains("ulimit -n"), "{found:?}");
 
     let port = taken.local_addr().unwrap().port();
-    let all = faults(&l1, port, ande_ports::reserve().unwrap());
+    let all = faults(&l1, port, ande_test_ports::reserve().unwrap());
     let examine = |(check, word, make): &Fault| {
         let mut node = Node::healthy(&l1, &mine);
         make(&mut node);
@@ -389,7 +389,7 @@ async fn faults_of_the_registration_are_found() {
     let node = Node::healthy(&l1, &mine);
     l1.register(&mine).await;
     let found = node.examine(&node.config(), "");
-    assert!(found["endpoint-of-other"].contains("node \"other\" answers"), "{found:?}");
+    assert!(found["endpoint-of-other"].contains("node, \"other\", responds"), "{found:?}");
 
     let contract = AndeConsensus::new(l1.consensus, l1.provider(&mine.key));
     let endpoint = |text: &str| contract.updateEndpoint(1, mine.node.id().0, text.to_owned());
@@ -398,7 +398,7 @@ async fn faults_of_the_registration_are_found() {
     assert!(found["endpoint-form"].contains("validator update --endpoint"), "{found:?}");
     endpoint("http://198.51.100.1:8545").send().await.unwrap().get_receipt().await.unwrap();
     let found = node.examine(&node.config(), "");
-    assert!(found["advertise-private"].contains("is only this machine"), "{found:?}");
+    assert!(found["advertise-private"].contains("is a loopback address"), "{found:?}");
 
     contract.requestExit(1).send().await.unwrap().get_receipt().await.unwrap();
     let found = node.examine(&node.config(), "");
@@ -408,7 +408,7 @@ async fn faults_of_the_registration_are_found() {
     l1.rpc("evm_increaseTime", (U256::from(3_600),)).await;
     l1.mine(1).await;
     let found = node.examine(&node.config(), "");
-    assert!(found["clock"].contains("behind block"), "{found:?}");
+    assert!(found["clock"].contains("behind L1 block"), "{found:?}");
 }
 
 /// A settlement chain whose contracts are of the node's genesis.

@@ -59,10 +59,10 @@ async fn validators_are_balanced_and_hostile_endpoints_left_out() {
     let skipped = answer["skipped"].as_array().unwrap();
     let reasons: Vec<_> = skipped.iter().map(|it| it["validator"].as_u64().unwrap()).collect();
     assert_eq!(reasons, [3, 4, 5, 6]);
-    assert!(skipped[2]["reason"].as_str().unwrap().contains("registered it before"), "{skipped:?}");
+    assert!(skipped[2]["reason"].as_str().unwrap().contains("registered it first"), "{skipped:?}");
     let config = answer["config"].as_str().unwrap();
     assert!(!config.contains("four.example") && !config.contains("127.0.0.1:8404 "), "{config}");
-    assert!(err.contains("validator 4 is left out") && err.contains("has a path"), "{err}");
+    assert!(err.contains("validator 4 is skipped") && err.contains("has a path"), "{err}");
 
     // The same text without --json, and in a file; private addresses only when asked for.
     let (ok, text, _) = render(&place);
@@ -96,7 +96,7 @@ fn given_nodes_are_balanced_and_mistakes_are_named() {
     for (words, complaint) in [
         (&["--node", "http://10.0.0.1"][..], "expected NAME=URL"),
         (&["--node", "a=ftp://x"], "not an http or https URL"),
-        (&["--node", "a b=http://x"], "cannot stand in"),
+        (&["--node", "a b=http://x"], "is not a valid value"),
         (&["--node", "a=http://x", "--node", "a=http://y"], "two nodes are called"),
         (&["--node", "a=http://x", "--tls-bind", "0.0.0.0:443"], "--tls-certs"),
         (&[], "--config or --l1-rpc"),
@@ -171,7 +171,7 @@ async fn clients_stay_with_a_node_and_what_executes_has_its_time_and_runs_once()
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("haproxy.cfg");
     let [rpc, ws, stats] =
-        [(); 3].map(|()| format!("127.0.0.1:{}", ande_ports::reserve().unwrap()));
+        [(); 3].map(|()| format!("127.0.0.1:{}", ande_test_ports::reserve().unwrap()));
     let places = [1, 2].map(|n| format!("node-{n}=http://127.0.0.1:{}", nodes[n - 1].port));
     let words = ["--node", &places[0], "--node", &places[1], "--out", file.to_str().unwrap()];
     let binds = ["--rpc-bind", &rpc, "--ws-bind", &ws, "--stats-bind", &stats];
@@ -268,7 +268,7 @@ async fn nodes_behind_a_front_with_several_names_serve() {
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
     let both = files.each_ref().map(|file| std::fs::read_to_string(file).unwrap()).concat();
     std::fs::write(dir.path().join("both.pem"), both).unwrap();
-    let ports = [(); 4].map(|()| ande_ports::reserve().unwrap().to_string());
+    let ports = [(); 4].map(|()| ande_test_ports::reserve().unwrap().to_string());
     let [port, rpc, ws, stats] = &ports;
     let [rpc, ws, stats] = [rpc, ws, stats].map(|port| format!("127.0.0.1:{port}"));
     let start = |name: &str, text: &str| {

@@ -64,11 +64,11 @@ fn containers_can_read_a_testnet_that_was_made_with_a_strict_umask() {
 
 #[test]
 fn a_node_that_does_not_answer_is_not_healthy() {
-    let closed = format!("http://127.0.0.1:{}", ande_ports::reserve().unwrap());
+    let closed = format!("http://127.0.0.1:{}", ande_test_ports::reserve().unwrap());
     let (ok, _, err) = ande(&["healthcheck", "--url", &closed]);
-    assert!(!ok && err.contains("does not answer"), "{err}");
+    assert!(!ok && err.contains("does not respond"), "{err}");
     let (ok, out, err) = ande(&["status", "--node", &closed]);
-    assert!(ok && out.contains("none of 1 nodes answers"), "{out}{err}");
+    assert!(ok && out.contains("none of 1 nodes responds"), "{out}{err}");
     let (ok, _, err) = ande(&["init", "contracts", "--dir", "/nonexistent", "--l1-rpc", &closed]);
     assert!(!ok && err.contains("ande init testnet"), "{err}");
 }
@@ -76,15 +76,16 @@ fn a_node_that_does_not_answer_is_not_healthy() {
 #[test]
 fn no_change_is_signed_after_which_the_chain_would_stand() {
     let root = tempfile::tempdir().unwrap();
-    let [a, b] = [(); 2].map(|()| format!("http://127.0.0.1:{}", ande_ports::reserve().unwrap()));
+    let [a, b] =
+        [(); 2].map(|()| format!("http://127.0.0.1:{}", ande_test_ports::reserve().unwrap()));
     let dir = root.path().to_str().unwrap();
     assert!(ande(&["init", "cluster", "--dir", dir, "--mode", "raft", &a, &b]).0);
     let file = root.path().join("node-1/node.toml");
     let remove = ["cluster", "remove", "--config", file.to_str().unwrap(), &a];
     let (ok, _, err) = ande(&remove);
-    assert!(!ok && err.contains(&format!("would stand without {b}")), "{err}");
+    assert!(!ok && err.contains(&format!("would stall without {b}")), "{err}");
     let (_, _, err) = ande(&[&remove[..], &["--force"]].concat());
-    assert!(err.contains("the node on this machine does not answer"), "{err}");
+    assert!(err.contains("the local node does not respond"), "{err}");
 }
 
 #[test]
@@ -107,14 +108,14 @@ fn a_mistyped_address_gets_nothing() {
 fn edits_are_remarked_on_and_kept_and_the_first_release_gets_no_change() {
     let root = tempfile::tempdir().unwrap();
     let old = crate::doctor::server("", r#"{"result":{"ready":true}}"#);
-    let own = format!("http://127.0.0.1:{}", ande_ports::reserve().unwrap());
+    let own = format!("http://127.0.0.1:{}", ande_test_ports::reserve().unwrap());
     let dir = root.path().to_str().unwrap();
     let make = || assert!(ande(&["init", "cluster", "--dir", dir, "--mode", "raft", &own, &old]).0);
     make();
     let file = root.path().join("node-1/node.toml");
     let config = file.to_str().unwrap();
     let (ok, _, err) = ande(&["cluster", "promote", "--config", config, "--dry-run", &old]);
-    assert!(!ok && err.contains("runs the first release"), "{err}");
+    assert!(!ok && err.contains("runs v0.1.0"), "{err}");
 
     assert_eq!(ande(&["config", "check", "--config", config]).2, "");
     let edit = |file: &Path, from: &str, to: &str| {
@@ -144,7 +145,7 @@ fn a_cluster_is_made_and_its_members_are_looked_for() {
         ande(&words.into_iter().chain([mode]).chain(endpoints).collect::<Vec<_>>())
     };
     let (ok, out, err) = make("raft");
-    assert!(ok && err.contains("everybody knows the keys"), "{err}");
+    assert!(ok && err.contains("account keys are public"), "{err}");
     let made: Value = serde_json::from_str(&out).unwrap();
     assert_eq!(made.as_array().unwrap().len(), 3);
     let (ok, _, err) = make("contract");

@@ -136,7 +136,7 @@ fn a_keystore_of_cast_is_imported() {
     assert_eq!(shown["validator"]["address"], ADDRESS);
     dir.write("password", "wrong", 0o600);
     let said = dir.refused("inspect theirs --password-file password");
-    assert!(said.contains("another password"), "{said}");
+    assert!(said.contains("the password is wrong"), "{said}");
     dir.write("password", PASSWORD, 0o644);
     let said = dir.refused("inspect theirs --password-file password");
     assert!(said.contains("chmod 600"), "{said}");
@@ -161,7 +161,7 @@ fn keys_come_from_files_standard_input_and_the_environment() {
     dir.write("theirs", DIGITS, 0o640);
     for (line, expected) in [
         ("import --file theirs --out d.key", "chmod 600"),
-        ("import --file a.key --out b.key", "cannot be made"),
+        ("import --file a.key --out b.key", "cannot be created"),
         ("import --env NOWHERE --out d.key", "NOWHERE"),
         ("import --file - --out d.key", "standard input: expected"),
         ("import --out d.key", "--keystore"),

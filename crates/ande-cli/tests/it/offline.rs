@@ -25,7 +25,7 @@ fn ande(words: &[&str], env: &[(&str, &str)]) -> (i32, String, String) {
 fn the_committed_references_are_the_generated_ones() {
     for (name, generated) in [
         ("cli.md", ande_cli::reference()),
-        ("config.md", ande_node::config::reference()),
+        ("config.md", ande_config::reference()),
         ("errors.md", ande_cli::errors()),
     ] {
         let file = format!("{DOCS}/{name}");
@@ -146,5 +146,5 @@ fn the_configuration_is_shown_with_its_origins_and_without_secrets() {
         assert!(code == 2 && err.contains("--config"), "{err}");
     }
     let (code, _, err) = ande(&["schedule"], &[("CONSENSUS_RPC_URL", "")]);
-    assert!(code == 1 && err.contains("say where the settlement chain is"), "{err}");
+    assert!(code == 1 && err.contains("no L1 endpoint"), "{err}");
 }

@@ -27,7 +27,7 @@ fn a_node_of_another_chain_does_not_count() {
         let found: Value =
             serde_json::from_slice(&status(answers).output().unwrap().stdout).unwrap();
         for (place, node) in found["nodes"].as_array().unwrap().iter().enumerate() {
-            assert_eq!(node["error"] == "it has another chain", place == other, "{found}");
+            assert_eq!(node["error"] == "it serves a different chain", place == other, "{found}");
         }
     }
 }

@@ -54,7 +54,7 @@ async fn who_leaves_before_the_launch_has_its_stake_at_once() {
     l1.register(&alone).await;
     let key = key_file(dir.path(), &alone);
     let (ok, out, err) = ande(&l1, &["validator", "exit", "--key", &key]);
-    assert!(ok && out.contains("leaves at once"), "{out}{err}");
+    assert!(ok && out.contains("leaves immediately"), "{out}{err}");
     assert!(!ande(&l1, &["validator", "show", "1"]).1.contains("unlocked"));
     assert!(ande(&l1, &["validator", "claim", "--key", &key]).0);
 }
@@ -81,7 +81,7 @@ async fn a_validator_registers_adds_stake_and_moves() {
     assert!(!ok && err.contains("has 0 tokens"), "{err}");
     l1.give_tokens(mine.key.address(), 2_000).await;
     let (ok, _, err) = ande(&l1, &register("0.5"));
-    assert!(!ok && err.contains("the contract refuses"), "{err}");
+    assert!(!ok && err.contains("the contract rejects the call"), "{err}");
 
     // A dry run sends nothing and says what cast would send.
     let mut words = register("1000");
@@ -99,14 +99,14 @@ async fn a_validator_registers_adds_stake_and_moves() {
     assert_eq!(done["validator"], 2);
     assert_eq!(done["steps"].as_array().unwrap().len(), 2);
     let (ok, _, err) = ande(&l1, &register("1000"));
-    assert!(!ok && err.contains("owns a validator already"), "{err}");
+    assert!(!ok && err.contains("already owns a validator"), "{err}");
 
     let (ok, _, err) = ande(&l1, &["validator", "top-up", "--key", &key, "--stake", "500.25"]);
     assert!(ok, "{err}");
     // The same owner out of a keystore.
     let (keystore, password) = (dir.path().join("owner.json"), dir.path().join("password"));
-    ande_node::write_keystore(&keystore, &mine.key, "word").unwrap();
-    ande_node::write_secret(&password, "word\n").unwrap();
+    ande_keys::write_keystore(&keystore, &mine.key, "word").unwrap();
+    ande_keys::write_secret(&password, "word\n").unwrap();
     let (keystore, password) = (keystore.to_str().unwrap(), password.to_str().unwrap());
     let words = ["validator", "top-up", "--keystore", keystore, "--stake", "1", "--dry-run"];
     let opened = [&words[..], &["--password-file", password, "--json"]].concat();
@@ -154,11 +154,11 @@ async fn a_validator_registers_adds_stake_and_moves() {
     let signer = json(&l1, &["validator", "show", "2", "--json"])["signer"].clone();
     assert_eq!(signer, format!("{:#x}", next.key.address()));
     let (ok, _, err) = ande(&l1, &rotate);
-    assert!(!ok && err.contains("the contract refuses"), "{err}");
+    assert!(!ok && err.contains("the contract rejects the call"), "{err}");
 
     // It leaves; its stake stays locked.
     let (ok, _, err) = ande(&l1, &["validator", "unjail", "--key", &key]);
-    assert!(!ok && err.contains("the contract refuses"), "{err}");
+    assert!(!ok && err.contains("the contract rejects the call"), "{err}");
     let (ok, out, _) = ande(&l1, &["validator", "exit", "--key", &key, "--dry-run"]);
     assert!(ok && out.contains("'requestExit(uint32)' 2"), "{out}");
     assert_eq!(json(&l1, &["validator", "show", "2", "--json"])["status"], "active");
@@ -168,7 +168,7 @@ async fn a_validator_registers_adds_stake_and_moves() {
     assert_eq!(shown["status"], "exiting");
     assert!(out.contains(&format!("leaves after epoch {}:", shown["last_duty_epoch"])), "{out}");
     let (ok, _, err) = ande(&l1, &["validator", "claim", "--key", &key]);
-    assert!(!ok && err.contains("the contract refuses"), "{err}");
+    assert!(!ok && err.contains("the contract rejects the call"), "{err}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -226,7 +226,7 @@ async fn an_owner_registers_the_key_of_the_node() {
     l1.fund(heir.key.address()).await;
     let accept = ["validator", "accept", "--key", &heirs_key, "1", "--json"];
     let (ok, _, err) = ande(&l1, &accept);
-    assert!(!ok && err.contains("the contract refuses"), "{err}");
+    assert!(!ok && err.contains("the contract rejects the call"), "{err}");
     json(&l1, &["validator", "offer", "--key", &key, &address, "--json"]);
     assert_eq!(json(&l1, &accept)["validator"], 1);
     assert_eq!(json(&l1, &["validator", "show", "1", "--json"])["owner"], address);
@@ -255,9 +255,9 @@ async fn wrong_places_are_refused_with_advice() {
     let token = l1.token.to_string();
     let error = run(&["validator", "--l1-rpc", &url, "--consensus", &token, "list"]);
     assert!(error.contains("is not AndeConsensus"), "{error}");
-    let closed = format!("http://127.0.0.1:{}", ande_ports::reserve().unwrap());
+    let closed = format!("http://127.0.0.1:{}", ande_test_ports::reserve().unwrap());
     let error = run(&["validator", "--l1-rpc", &closed, "--consensus", &consensus, "list"]);
-    assert!(error.contains("does not answer"), "{error}");
+    assert!(error.contains("does not respond"), "{error}");
     let error = run(&["schedule", "--l1-rpc", &url, "--consensus", &consensus]);
     assert!(error.contains("not launched"), "{error}");
     let place = ["--l1-rpc", url.as_str(), "--consensus", consensus.as_str()];

@@ -122,7 +122,7 @@ pub(super) fn bounded_list<T: Decodable>(buf: &mut &[u8], max: usize) -> alloy_r
 
 /// A defined round to its number.
 pub(super) fn round_out(round: Round) -> Result<u32, CodecError> {
-    round.as_u32().ok_or(CodecError::Bounds("a nil round where a round is due"))
+    round.as_u32().ok_or(CodecError::Bounds("the round must not be nil"))
 }
 
 /// A round from its number.

@@ -46,12 +46,12 @@ impl WireInit {
     fn open(self) -> Result<ProposalPart, CodecError> {
         let length = usize::try_from(self.length).unwrap_or(usize::MAX);
         if length == 0 || length > MAX_BLOCK_BYTES {
-            return Err(CodecError::Bounds("a block of no or too many bytes"));
+            return Err(CodecError::Bounds("the block is empty or too large"));
         }
         round_in(self.round)?;
         let pol_round = opt_round_in(self.pol_round)?.as_u32().map(Round);
         if pol_round.is_some_and(|pol_round| pol_round.0 >= self.round) {
-            return Err(CodecError::Bounds("a lock round that is not before the round"));
+            return Err(CodecError::Bounds("the lock round is not before the round"));
         }
         Ok(ProposalPart::Init(Init {
             height: Height(self.height),
@@ -102,14 +102,14 @@ impl WirePass {
 
 fn data(bytes: ChainBytes) -> Result<ProposalPart, CodecError> {
     if bytes.is_empty() || bytes.len() > CHUNK_BYTES {
-        return Err(CodecError::Bounds("a part of no or too many bytes"));
+        return Err(CodecError::Bounds("the part is empty or too large"));
     }
     Ok(ProposalPart::Data(bytes.0))
 }
 
 fn share(share: Share) -> Result<ProposalPart, CodecError> {
     if !share.is_in_bounds() {
-        return Err(CodecError::Bounds("a share whose numbers do not fit"));
+        return Err(CodecError::Bounds("the share's parameters are out of bounds"));
     }
     Ok(ProposalPart::Share(Box::new(share)))
 }
@@ -131,7 +131,7 @@ impl<T: Encodable + Decodable> Streamed<T> {
 
     fn check(&self) -> Result<(), CodecError> {
         if StreamKey::from_bytes(&self.stream).is_none() {
-            return Err(CodecError::Bounds("a stream id of a wrong length"));
+            return Err(CodecError::Bounds("the stream id has the wrong length"));
         }
         // Init is 0, chunks follow, then the end.
         if self.sequence > MAX_CHUNKS + 1 {
@@ -197,7 +197,11 @@ impl EngineCodec<StreamMessage<ProposalPart>> for Codec {
                 body::<Streamed<Share>>(rest)?.open(|it| share(it).map(StreamContent::Data))
             }
             tag if tag == Tag::StreamFin as u8 => body::<Streamed<bool>>(rest)?.open(|end| {
-                if end { Ok(StreamContent::Fin) } else { Err(CodecError::Bounds("no end")) }
+                if end {
+                    Ok(StreamContent::Fin)
+                } else {
+                    Err(CodecError::Bounds("the end-of-stream flag is false"))
+                }
             }),
             tag => Err(CodecError::Tag(tag)),
         }

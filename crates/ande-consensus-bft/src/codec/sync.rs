@@ -62,7 +62,7 @@ impl WireDecided {
             .iter()
             .map(|entry| {
                 if entry.extension.is_some() {
-                    return Err(CodecError::Unsupported("a vote extension"));
+                    return Err(CodecError::Unsupported("vote extensions are not supported"));
                 }
                 let signature = vote_signature(&entry.signature)?;
                 Ok(WireSigner { signer: entry.address.0, signature })
@@ -86,7 +86,7 @@ impl WireDecided {
         }
         // The library compares only after the block was executed and stored.
         if header_of(&self.block).is_none_or(|header| header.hash() != self.block_hash) {
-            return Err(CodecError::Bounds("a block that its certificate does not name"));
+            return Err(CodecError::Bounds("the block does not match its certificate"));
         }
         let commit_signatures = self
             .signatures

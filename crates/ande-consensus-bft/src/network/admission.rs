@@ -1,14 +1,15 @@
 //! Admission control: which gossip messages reach Malachite and are relayed.
 //!
-//! The checks run from cheap to expensive: the encoding, the height, the sender's membership in the validator set of that
-//! height, the sender's quota, and last the signatures. So a peer without a seat causes no signature recovery, and a member
-//! causes a bounded number. A message of a later height is held until the validator set of that height is known.
+//! The checks run from cheap to expensive: the encoding, the height, the sender's membership in the
+//! validator set of that height, the sender's quota, and last the signatures. So a peer without a
+//! seat causes no signature recovery, and a member causes a bounded number. A message of a later
+//! height is held until the validator set of that height is known.
 
 use std::{collections::HashMap, time::Instant};
 
 use alloy_primitives::Address;
 use ande_clock::TokenBucket;
-use ande_consensus::StartHeight;
+use ande_consensus_api::StartHeight;
 use ande_primitives::{EpochSet, Height, MAX_BLOCK_BYTES, MAX_COMMITTEE, Round};
 use bytes::Bytes;
 use libp2p::PeerId;
@@ -17,11 +18,13 @@ use malachitebft_network::Channel;
 use super::{message::Message, rates::Rates, roster::Roster};
 use crate::{assembly::HEIGHT_WINDOW, signing::EngineVerifier};
 
-/// Votes and proposals of one account that are admitted before the first round of their height starts.
+/// Votes and proposals of one account that are admitted before the first round of their height
+/// starts.
 const EARLY_BALLOTS: usize = 16;
 /// Capacity that Malachite's queue for one height needs to hold the early ballots of all accounts.
 pub(crate) const QUEUED_PER_HEIGHT: usize = EARLY_BALLOTS * 3 * MAX_COMMITTEE;
-/// Block data of one account for each round of a height. A proposer that publishes all shares itself sends 2.5 blocks.
+/// Block data of one account for each round of a height. A proposer that publishes all shares
+/// itself sends 2.5 blocks.
 const BLOCK_DATA_PER_ROUND: usize = 4 * MAX_BLOCK_BYTES;
 /// Minimum size that a message with block data counts with.
 const MIN_BLOCK_DATA: usize = 4 << 10;
@@ -68,7 +71,8 @@ pub(super) enum Rejection {
 }
 
 impl Rejection {
-    /// Whether an honest author in the same era never publishes such a message, whatever the state of this node is.
+    /// Whether an honest author in the same era never publishes such a message, whatever the state
+    /// of this node is.
     pub(super) const fn is_fault(self) -> bool {
         matches!(self, Self::Malformed | Self::NotMember | Self::Signature | Self::Rate)
     }
@@ -98,8 +102,9 @@ pub(super) trait Admit: Send {
     ) -> Decision;
 }
 
-/// How a message came from the member that is charged for it. Each route has an account of its own, so that a peer that
-/// replays a member's old envelopes cannot use up the quota of that member's own connection.
+/// How a message came from the member that is charged for it. Each route has an account of its own,
+/// so that a peer that replays a member's old envelopes cannot use up the quota of that member's
+/// own connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Route {
     /// The member is the author and has sent the message itself.
@@ -117,7 +122,7 @@ struct Account {
     block_data: usize,
 }
 
-/// See the module.
+/// Verifies gossip messages and charges them to each validator's quota for the current height.
 pub(super) struct Admission {
     verifier: EngineVerifier,
     rates: Rates,
@@ -169,7 +174,8 @@ impl Admission {
         let set = set.filter(|_| height == current.height || message.is_ballot());
         let set = set.ok_or(Rejection::Height)?;
         let payer = payer(envelope, roster, &set).ok_or(Rejection::NotMember)?;
-        // Where a majority decides, the members trust each other, and a proposer repeats its call many times in a round.
+        // Where a majority decides, the members trust each other, and a proposer repeats its call
+        // many times in a round.
         if !set.quorum.is_majority() {
             self.account(payer, current.height, now).charge(message, envelope, progress, now)?;
         }
@@ -188,11 +194,13 @@ impl Admission {
     }
 }
 
-/// The account that a message is charged to; none if no member has published or relayed the message.
+/// The account that a message is charged to; none if no member has published or relayed the
+/// message.
 fn payer(envelope: &Envelope, roster: &Roster, set: &EpochSet) -> Option<(Address, Route)> {
     match roster.member(&envelope.author, set) {
         Some(author) if envelope.author == envelope.from => Some((author, Route::Direct)),
-        // Gossipsub drops later copies as duplicates, so the first copy must count whoever has relayed it.
+        // Gossipsub drops later copies as duplicates, so the first copy must count whoever has
+        // relayed it.
         Some(author) => Some((author, Route::Relayed)),
         None => Some((roster.member(&envelope.from, set)?, Route::Vouched)),
     }

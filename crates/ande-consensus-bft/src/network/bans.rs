@@ -10,12 +10,12 @@ use libp2p::PeerId;
 
 /// How long a banned peer can neither connect nor be dialled.
 pub(super) const BAN: Duration = Duration::from_secs(30);
-/// Invalid messages that a peer may send at once, and per second. An honest peer sends some while it is in another era
-/// than this node, because its signatures then cover that era.
+/// Invalid messages that a peer may send at once, and per second. An honest peer sends some while
+/// it is in another era than this node, because its signatures then cover that era.
 pub(super) const TOLERATED_BURST: u32 = 256;
 const TOLERATED_PER_SECOND: u32 = 16;
 
-/// See the module.
+/// Each peer's remaining tolerance for invalid messages, and the expiry of its ban.
 #[derive(Debug, Default)]
 pub(super) struct Bans {
     tolerance: HashMap<PeerId, TokenBucket>,

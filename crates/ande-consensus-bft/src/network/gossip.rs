@@ -1,5 +1,5 @@
-//! Gossipsub as the library sets it up, but no peer takes the id of another's message, and what was asked for in vain is
-//! asked for again.
+//! Gossipsub as the library sets it up, but no peer takes the id of another's message, and what was
+//! asked for in vain is asked for again.
 
 use std::{
     collections::HashMap,
@@ -23,7 +23,8 @@ use seahash::SeaHasher;
 
 /// Bytes of an envelope besides its topic, at most: author, number, signature.
 const ENVELOPE: usize = 128;
-/// Time after which a message may be asked for again. Peers tell for three seconds that they have it.
+/// Time after which a message may be asked for again. Peers tell for three seconds that they have
+/// it.
 const ANSWER: Duration = Duration::from_millis(500);
 /// Longer than gossipsub takes a message with a known id for a copy.
 const ID_MEMORY: Duration = Duration::from_secs(90);
@@ -82,7 +83,8 @@ fn join(
         settings.build()?,
         WhitelistSubscriptionFilter(topics.clone().map(|topic| topic.hash()).collect()),
     )?;
-    // Only the application score counts. Without scoring, gossipsub never stops waiting for a message that it requested.
+    // Only the application score counts. Without scoring, gossipsub never stops waiting for a
+    // message that it requested.
     let scores = PeerScoreParams {
         ip_colocation_factor_weight: 0.0,
         behaviour_penalty_weight: 0.0,
@@ -98,15 +100,15 @@ fn join(
     Ok(gossip)
 }
 
-/// The id of a message in the first release, by which nodes tell each other what they have.
+/// The id of a message in v0.1.0, by which nodes tell each other what they have.
 fn hash(message: &Message) -> u64 {
     let mut hasher = SeaHasher::new();
     message.hash(&mut hasher);
     hasher.finish()
 }
 
-/// Anybody can make a message with a given [`hash`], and the true one would then be dropped as a copy. So a hash is the id
-/// only for the author who used it first.
+/// Anybody can make a message with a given [`hash`], and the true one would then be dropped as a
+/// copy. So a hash is the id only for the author who used it first.
 struct MessageIds {
     authors: HashMap<u64, Option<PeerId>>,
     /// Those of the time before `since`.

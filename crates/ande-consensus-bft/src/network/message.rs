@@ -1,6 +1,6 @@
 //! Decodes a gossip message and verifies its signatures.
 
-use ande_consensus::StartHeight;
+use ande_consensus_api::StartHeight;
 use ande_primitives::{EpochSet, Height, Round};
 use bytes::Bytes;
 use futures::FutureExt as _;

@@ -1,7 +1,7 @@
 //! Gossipsub with a rate limit for each peer.
 //!
-//! Gossipsub reports neither duplicates nor messages with a wrong envelope, although each costs a signature check. So the
-//! limit is applied between the connections and gossipsub.
+//! Gossipsub reports neither duplicates nor messages with a wrong envelope, although each costs a
+//! signature check. So the limit is applied between the connections and gossipsub.
 
 use std::{
     collections::{HashMap, HashSet, VecDeque},
@@ -26,18 +26,20 @@ use super::rates::Rates;
 
 /// All peers outside the validator set together get the rate of this many members.
 const OUTSIDERS_SHARE: usize = 2;
-/// An application score that keeps a peer out of the mesh, but above the thresholds for publishing and gossip.
+/// An application score that keeps a peer out of the mesh, but above the thresholds for publishing
+/// and gossip.
 const OUTSIDER_SCORE: f64 = -0.5;
 
 type HandlerEvent = THandlerOutEvent<GossipsubBehaviour>;
 
 struct Meter {
     messages: TokenBucket,
-    /// A third party can make an honest peer send control messages, so an excess of those is dropped without a ban.
+    /// A third party can make an honest peer send control messages, so an excess of those is
+    /// dropped without a ban.
     control: TokenBucket,
 }
 
-/// See the module.
+/// A wrapper around gossipsub that disconnects peers that exceed their rate limit.
 pub(super) struct MeteredGossip {
     gossip: GossipsubBehaviour,
     rates: Rates,
@@ -60,7 +62,8 @@ impl MeteredGossip {
         }
     }
 
-    /// Names the connected peers that are outside the validator set. They share one rate limit and stay out of the mesh.
+    /// Names the connected peers that are outside the validator set. They share one rate limit and
+    /// stay out of the mesh.
     pub(super) fn set_outsiders(&mut self, outsiders: HashSet<PeerId>) {
         let connected: Vec<PeerId> = self.gossip.all_peers().map(|(peer, _)| *peer).collect();
         for peer in connected {
@@ -73,7 +76,8 @@ impl MeteredGossip {
         self.meters.retain(|_, it| !(it.messages.is_full(now) && it.control.is_full(now)));
     }
 
-    /// Whether the connections to this peer were closed because the peer exceeded its rate limit. Clears that mark.
+    /// Whether the connections to this peer were closed because the peer exceeded its rate limit.
+    /// Clears that mark.
     pub(super) fn take_flooder(&mut self, peer: &PeerId) -> bool {
         self.flooders.remove(peer)
     }

@@ -1,12 +1,12 @@
-//! The validators' network: the protocols of the engine library, over connections that this module makes.
+//! The consensus network: Malachite's protocols over connections that this module manages.
 //!
-//! The library's own loop speaks with a stranger until that says who it is, keeps dead connections, and gives up dialling.
-//! The wire format is the same. In addition, this module limits [connections](slots) and their [rates](metered), and applies
-//! [admission control](admission) before Malachite sees a message or the node relays it.
+//! Malachite's own network loop talks to an unauthenticated peer until that peer identifies itself,
+//! keeps dead connections, and gives up dialling. This module replaces the loop and keeps the wire
+//! format. It also limits [connections](slots) and their [rates](metered), and applies [admission
+//! control](admission) before Malachite sees a message or the node relays it.
 
 mod admission;
 mod bans;
-mod census;
 mod config;
 #[cfg(feature = "test-support")]
 mod flooder;
@@ -16,6 +16,7 @@ mod inbound;
 mod key_proofs;
 mod message;
 mod metered;
+mod peer_metrics;
 mod peers;
 mod rates;
 mod roster;
@@ -26,7 +27,7 @@ mod swarm;
 mod tests;
 mod traffic;
 
-use ande_consensus::PeerAddress;
+use ande_consensus_api::PeerAddress;
 use async_trait::async_trait;
 use malachitebft_engine::{
     network::{self as library, NetworkIdentity, NetworkMsg, NetworkRef, State},
@@ -46,14 +47,15 @@ pub(crate) use self::{
 };
 use crate::{BftConfig, codec::Codec, context::Ctx, signing::EngineVerifier};
 
-/// Events that an actor may be behind before it loses some. With the library's 128 one round of a large set could do that.
+/// Number of events that an actor may lag behind before it loses some. One round of a large
+/// validator set could exceed Malachite's default of 128.
 const EVENTS: usize = 16 * ande_primitives::MAX_COMMITTEE;
 
-/// The library's actor, which encodes and decodes, with our [`traffic`] below it.
+/// Malachite's network actor, which encodes and decodes, on top of ANDE's [`traffic`] task.
 pub(crate) struct Network(library::Network<Ctx, Codec>);
 
 impl Network {
-    /// Listens, and keeps connections with `peers` and nobody else.
+    /// Starts listening, and keeps connections with `peers` only.
     pub(crate) async fn start(
         engine: &BftConfig,
         identity: &NetworkIdentity,

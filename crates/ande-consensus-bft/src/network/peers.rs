@@ -1,4 +1,4 @@
-//! Lets the listed peers in unless they are banned, and dials those without a connection.
+//! Admits the listed peers unless they are banned, and dials those without a connection.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use ande_consensus::PeerAddress;
+use ande_consensus_api::PeerAddress;
 use ande_peer::Resolver;
 use futures::{StreamExt as _, future::BoxFuture, stream::FuturesUnordered};
 use libp2p::{PeerId, swarm::dial_opts::DialOpts};
@@ -26,9 +26,9 @@ use super::{
 use crate::address::{AddressError, host_and_port, peer_id};
 
 /// Time between two dials of a peer, and between two ticks of [`KeyProofs`].
-const TICK: Duration = Duration::from_secs(1);
+const DIAL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// What there is to do.
+/// The next task that is due.
 pub(super) enum Due {
     NewList,
     Tick,
@@ -38,14 +38,14 @@ pub(super) enum Due {
 struct Listed {
     host: String,
     port: u16,
-    /// Each goes to the next address of the host.
+    /// Number of dials so far. Each dial uses the next address of the host.
     dials: usize,
 }
 
-/// See the module.
+/// The peers that may connect, with their bans and pending DNS lookups.
 pub(super) struct Peers {
     list: watch::Receiver<Vec<PeerAddress>>,
-    /// All but ourselves.
+    /// All listed peers except this node.
     listed: HashMap<PeerId, Listed>,
     resolver: Resolver,
     lookups: FuturesUnordered<BoxFuture<'static, Due>>,
@@ -59,7 +59,7 @@ pub(super) struct Peers {
 
 impl Peers {
     pub(super) fn new(list: watch::Receiver<Vec<PeerAddress>>, swarm: &mut Swarm) -> Self {
-        let mut ticks = tokio::time::interval_at(Instant::now() + TICK, TICK);
+        let mut ticks = tokio::time::interval_at(Instant::now() + DIAL_INTERVAL, DIAL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut peers = Self {
             list,
@@ -76,7 +76,7 @@ impl Peers {
         peers
     }
 
-    /// Nothing is lost when the future is dropped.
+    /// Waits for the next task. Cancellation safe.
     pub(super) async fn due(&mut self) -> Due {
         tokio::select! {
             Ok(()) = self.list.changed() => Due::NewList,
@@ -98,9 +98,10 @@ impl Peers {
                     }
                 }
                 self.look_up(swarm);
-                // They are dialled at the next tick, when both sides have seen the connections close.
+                // They are dialled at the next tick, when both sides have seen the connections
+                // close.
                 for peer in self.key_proofs.tick() {
-                    warn!(%peer, "connecting again: the peer still holds a dead connection to this node");
+                    warn!(%peer, "reconnecting: the peer still holds a dead connection to this node");
                     let _ = swarm.disconnect_peer_id(peer);
                 }
             }
@@ -109,19 +110,20 @@ impl Peers {
                 if let Some(listed) = self.listed.get_mut(&peer)
                     && let Err(error) = found.and_then(|found| listed.dial(peer, found, swarm))
                 {
-                    warn!(host = listed.host, error, "the address of a peer is not found");
+                    warn!(host = listed.host, error, "cannot resolve the address of a peer");
                 }
             }
         }
     }
 
-    /// Closes the peer's connections and accepts no new ones for a while. Returns false if the peer is banned already.
+    /// Closes the peer's connections and accepts no new ones for a while. Returns false if the peer
+    /// is banned already.
     pub(super) fn ban(&mut self, peer: PeerId, swarm: &mut Swarm) -> bool {
         swarm.behaviour_mut().listed.disallow_peer(peer);
         self.bans.ban(peer, Instant::now().into_std())
     }
 
-    /// For the log.
+    /// The peer's address, for the log.
     pub(super) fn address(&self, peer: &PeerId) -> Option<String> {
         self.listed.get(peer).map(|Listed { host, port, .. }| format!("{host}:{port}"))
     }
@@ -132,7 +134,7 @@ impl Peers {
             Ok((peer_id(peer.node_id)?.to_libp2p(), Listed { host, port, dials: 0 }))
         };
         let entry = |peer: &PeerAddress| {
-            entry(peer).inspect_err(|error| warn!(node_id = %peer.node_id, %error, "peer left out"))
+            entry(peer).inspect_err(|error| warn!(node_id = %peer.node_id, %error, "skipping a peer with an invalid address or node id"))
         };
         let list = self.list.borrow_and_update().clone();
         let key = |peer: &PeerAddress| Some((peer_id(peer.node_id).ok()?.to_libp2p(), peer.signer));
@@ -144,7 +146,7 @@ impl Peers {
             match self.listed.get(&peer) {
                 None => _ = swarm.behaviour_mut().listed.disallow_peer(peer),
                 Some(new) if (&new.host, new.port) == (&old.host, old.port) => {}
-                // A dial or a dead connection to the old address would be waited for.
+                // Otherwise the node would wait for a dial or a dead connection to the old address.
                 Some(_) => _ = swarm.disconnect_peer_id(peer),
             }
         }
@@ -173,15 +175,17 @@ impl Listed {
         mut found: Vec<SocketAddr>,
         swarm: &mut Swarm,
     ) -> Result<(), String> {
-        // A name counts as IPv4, as in the first release.
+        // A host name resolves to IPv4 only, as in v0.1.0.
         found.retain(|address| address.is_ipv4() || self.host.contains(':'));
         found.sort_unstable();
-        let place = self.dials.checked_rem(found.len()).ok_or("it has none of IPv4")?;
+        let place =
+            self.dials.checked_rem(found.len()).ok_or("the host name has no IPv4 address")?;
         let address = multiaddr(SocketAddr::new(found[place].ip(), self.port));
         swarm.behaviour_mut().slots.note_address(peer, &address);
-        // From the listening port, two that dial each other at once would get one connection that neither accepted.
+        // Dial from a new port. If two peers dial each other from their listening ports at once,
+        // they get one connection that neither side accepted.
         let options = DialOpts::peer_id(peer).addresses(vec![address]).allocate_new_port();
-        // It is refused while the peer is connected or being dialled.
+        // The dial is rejected while the peer is connected or being dialled.
         self.dials += usize::from(swarm.dial(options.build()).is_ok());
         Ok(())
     }

@@ -14,19 +14,20 @@ pub(crate) fn advertised_name(moniker: &str) -> String {
     format!("{moniker}{VERSION_SUFFIX}")
 }
 
-/// A peer's name from the agent version in its identify message, and whether the peer knows only the legacy format of
-/// [signed parts](crate::signing::SignedPart).
+/// A peer's name from the agent version in its identify message, and whether the peer knows only
+/// the legacy format of [signed parts](crate::signing::SignedPart).
 pub(super) fn parse_agent(agent: &str) -> (&str, bool) {
     let name = agent.strip_prefix("moniker=").unwrap_or("unknown");
     name.strip_suffix(VERSION_SUFFIX).map_or((name, true), |name| (name, false))
 }
 
-/// See the module.
+/// The validator key and the message format of each peer.
 #[derive(Debug, Default)]
 pub(super) struct Roster {
     /// The key of each listed peer, according to its registration or the configuration.
     pub listed: HashMap<PeerId, Address>,
-    /// The key that a connected peer has proved to hold. It differs from the listed key during a key rotation.
+    /// The key that a connected peer has proved to hold. It differs from the listed key during a
+    /// key rotation.
     pub proven: HashMap<PeerId, Address>,
     /// Connected peers that know only the legacy format.
     pub legacy: HashSet<PeerId>,

@@ -1,12 +1,12 @@
 //! Limits on handshakes and connections, with slots that only members of the validator set can use.
 //!
-//! Before the handshake only a peer's address is known. So each address of a member has its own handshake slots and its own
-//! rate limit, and all other addresses share one pool.
+//! Before the handshake only a peer's address is known. So each address of a member has its own
+//! handshake slots and its own rate limit, and all other addresses share one pool.
 
 use std::{
     collections::{HashMap, HashSet},
     convert::Infallible,
-    net::{IpAddr, Ipv6Addr},
+    net::IpAddr,
     task::{Context, Poll},
     time::Instant,
 };
@@ -22,14 +22,16 @@ use libp2p::{
     },
 };
 
-/// Concurrent inbound handshakes of one address, and the further ones for each listed peer at that address.
+/// Concurrent inbound handshakes of one address, and the further ones for each listed peer at that
+/// address.
 const HANDSHAKES_PER_ADDRESS: usize = 8;
 const HANDSHAKES_PER_PEER: usize = 2;
 /// Concurrent inbound handshakes of all addresses without a member.
 const SHARED_HANDSHAKES: usize = 256;
 /// Inbound handshakes per second of one member's address, and of all other addresses together.
 const HANDSHAKES_PER_SECOND: u32 = 100;
-/// Connections to one peer. A peer that restarts can leave dead connections behind for some seconds.
+/// Connections to one peer. A peer that restarts can leave dead connections behind for some
+/// seconds.
 const CONNECTIONS_PER_PEER: usize = 8;
 /// Connections to all peers outside the validator set.
 const OUTSIDER_CONNECTIONS: usize = 512;
@@ -45,7 +47,7 @@ enum Full {
 /// The address of a member, or none for the pool of all other addresses.
 type Pool = Option<IpAddr>;
 
-/// See the module.
+/// A libp2p behaviour that enforces the limits on handshakes and connections.
 #[derive(Debug, Default)]
 pub(super) struct Slots {
     members: HashSet<PeerId>,
@@ -57,7 +59,8 @@ pub(super) struct Slots {
 }
 
 impl Slots {
-    /// Names the members of the validator set, and forgets the addresses of peers that are not listed any more.
+    /// Names the members of the validator set, and forgets the addresses of peers that are not
+    /// listed any more.
     pub(super) fn set_members(
         &mut self,
         members: HashSet<PeerId>,
@@ -103,14 +106,12 @@ impl Slots {
     }
 }
 
-/// An IPv4 address, or the /64 network of an IPv6 address, which one party usually controls as a whole.
+/// An IPv4 address, or the /64 network of an IPv6 address, which one party usually controls as a
+/// whole.
 fn network_of(address: &Multiaddr) -> Option<IpAddr> {
     match address.iter().next()? {
         Protocol::Ip4(ip) => Some(ip.into()),
-        Protocol::Ip6(ip) => Some(match ip.to_ipv4_mapped() {
-            Some(ip) => ip.into(),
-            None => Ipv6Addr::from_bits(ip.to_bits() & (u128::MAX << 64)).into(),
-        }),
+        Protocol::Ip6(ip) => Some(ande_clock::network_of(ip.into())),
         _ => None,
     }
 }

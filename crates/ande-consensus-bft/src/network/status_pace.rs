@@ -1,15 +1,18 @@
 //! When a node repeats its status, and when it asks for those of its peers again.
 //!
-//! The library's protocol sends only to all peers, each message on a stream of its own. The engine repeats its status at
-//! least every second and for every peer that asks, and a node asks all whenever it gets a further connection to one.
+//! The library's protocol sends only to all peers, each message on a stream of its own. The engine
+//! repeats its status at least every second and for every peer that asks, and a node asks all
+//! whenever it gets a further connection to one.
 
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 
-/// So many peers get everything. For each further such group the pauses grow by a step, so that a node hears as much.
+/// So many peers get everything. For each further such group the pauses grow by a step, so that a
+/// node hears as much.
 const GROUP: usize = 3;
-/// A status that does not get through also ends the connection to a frozen peer, so pauses are bounded.
+/// A status that does not get through also ends the connection to a frozen peer, so pauses are
+/// bounded.
 const MAX_STEPS: usize = 5;
 /// A step of the pause before a status is repeated.
 const LONG: Duration = Duration::from_secs(1);
@@ -18,7 +21,7 @@ pub(super) const SHORT: Duration = Duration::from_millis(100);
 /// How long a peer's question counts: its engine may not have listened to the first answer.
 const ASKED_FOR: Duration = Duration::from_secs(3);
 
-/// See the module.
+/// Rate limits this node's repeated status messages and its requests for peers' statuses.
 #[derive(Default)]
 pub(super) struct StatusPace {
     status: Bytes,

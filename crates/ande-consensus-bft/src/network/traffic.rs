@@ -1,4 +1,4 @@
-//! The task that sends what the engine orders, and tells it what comes in.
+//! The network task, which executes Malachite's commands and reports incoming events.
 
 use std::{
     collections::HashMap,
@@ -6,7 +6,7 @@ use std::{
 };
 
 use alloy_primitives::Address;
-use ande_consensus::PeerAddress;
+use ande_consensus_api::PeerAddress;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use libp2p::{
@@ -28,16 +28,16 @@ use tracing::{Instrument as _, debug, error, warn};
 
 use super::{
     admission::{Envelope, Rejection},
-    census::{Census, METRICS_PREFIX},
     forwarding::{HeldParts, Received},
     inbound::{Inbound, Policy},
+    peer_metrics::{METRICS_PREFIX, PeerMetrics},
     peers::{Due, Peers},
     roster::parse_agent,
     status_pace::StatusPace,
     swarm::{self, Swarm},
 };
 
-/// Orders and events on their way between the task and the actor.
+/// Capacity of the command and event channels between the task and the actor.
 const QUEUE: usize = 32;
 /// Unanswered sync requests of all peers outside the validator set. Malachite queues 96 in total.
 const OUTSIDER_SYNC_REQUESTS: usize = 32;
@@ -57,7 +57,7 @@ pub(super) fn start(
     let mut traffic = Traffic {
         peers: Peers::new(peers, &mut swarm),
         swarm,
-        census: Census::new(&config, identity, registry),
+        peer_metrics: PeerMetrics::new(&config, identity, registry),
         config,
         metrics: registry.with_prefix(METRICS_PREFIX, Metrics::new),
         answers: HashMap::new(),
@@ -76,8 +76,8 @@ pub(super) struct Traffic {
     config: Config,
     pub peers: Peers,
     metrics: Metrics,
-    census: Census,
-    /// Where the responses to sync requests go, and whether a member has sent the request.
+    peer_metrics: PeerMetrics,
+    /// The response channel of each sync request, and whether a validator sent the request.
     answers: HashMap<InboundRequestId, (ResponseChannel, bool)>,
     pub held: HeldParts,
     status_pace: StatusPace,
@@ -108,7 +108,7 @@ impl Traffic {
                 due = self.peers.due() => {
                     if matches!(due, Due::Tick) {
                         let gossip = &self.swarm.behaviour().gossip;
-                        self.census.show(gossip, &self.config.channel_names, &self.peers.roster);
+                        self.peer_metrics.show(gossip, &self.config.channel_names, &self.peers.roster);
                         self.apply_roster();
                         self.ask_for_statuses_if_due();
                     }
@@ -138,13 +138,13 @@ impl Traffic {
                 if let Some(((answer, _), sync)) =
                     self.answers.remove(&request).zip(protocols.sync.as_mut())
                 {
-                    // Fails when the peer has gone or waits no longer.
+                    // This fails if the peer has disconnected or stopped waiting.
                     let _ = sync.send_response(answer, data);
                 }
             }
             CtrlMsg::SyncCancelReply(request) => _ = self.answers.remove(&request),
             CtrlMsg::ValidatorProofVerified { peer_id, result, .. } if !result.is_valid() => {
-                self.disconnect(peer_id.to_libp2p(), "the proof of its key is wrong");
+                self.disconnect(peer_id.to_libp2p(), "its validator key proof is invalid");
             }
             CtrlMsg::ValidatorProofVerified { peer_id, public_key: Some(key), .. }
                 if self.swarm.is_connected(&peer_id.to_libp2p()) =>
@@ -152,8 +152,8 @@ impl Traffic {
                 let key = Address::try_from(&key[..]).map(|key| (peer_id.to_libp2p(), key));
                 self.peers.roster.proven.extend(key);
             }
-            CtrlMsg::UpdateValidatorSet(validators) => self.census.validators = validators,
-            // Nobody here asks for the state of the library's loop, or changes its list.
+            CtrlMsg::UpdateValidatorSet(validators) => self.peer_metrics.validators = validators,
+            // ANDE never queries the state of Malachite's network loop or changes its peer list.
             _ => {}
         }
     }
@@ -161,15 +161,15 @@ impl Traffic {
     fn publish(&mut self, channel: Channel, data: Bytes) {
         let topic = channel.to_gossipsub_topic(&self.config.channel_names);
         match self.swarm.behaviour_mut().gossip.publish(topic, data) {
-            // The node itself says when it lacks peers.
+            // The node reports a lack of peers elsewhere.
             Ok(_) | Err(PublishError::NoPeersSubscribedToTopic) => {}
-            Err(error) => error!(%channel, %error, "a message was not published"),
+            Err(error) => error!(%channel, %error, "cannot publish a message"),
         }
     }
 
     fn on_swarm(&mut self, event: SwarmEvent<NetworkEvent>) -> Option<Event> {
         self.metrics.record(&event);
-        self.census.note(&event);
+        self.peer_metrics.note(&event);
         match event {
             SwarmEvent::Behaviour(event) => return self.on_protocol(event),
             SwarmEvent::NewListenAddr { address, .. } => return Some(Event::Listening(address)),
@@ -181,7 +181,7 @@ impl Traffic {
             }
             SwarmEvent::ConnectionClosed { peer_id, num_established, cause, .. } => {
                 if let Some(cause) = cause {
-                    warn!(address = self.peers.address(&peer_id), %cause, "a connection has ended");
+                    warn!(address = self.peers.address(&peer_id), %cause, "connection closed");
                 }
                 if num_established == 0 {
                     self.peers.key_proofs.forget(&peer_id);
@@ -189,7 +189,8 @@ impl Traffic {
                     if self.swarm.behaviour_mut().gossip.take_flooder(&peer_id) {
                         self.ban(peer_id, Rejection::Rate);
                     }
-                    // Also of one that never said who it is: the engine may have its status.
+                    // Reported even for a peer that never identified itself, because Malachite may
+                    // hold its status.
                     return Some(Event::PeerDisconnected(engine_id(&peer_id)));
                 }
                 self.ask_for_statuses();
@@ -203,11 +204,12 @@ impl Traffic {
                 send_back_addr,
                 ..
             } => {
-                // Lines that repeat are shown once, and a stranger has any number of ports and identities.
+                // Log only the host: repeated lines are shown once, and an unauthenticated peer can
+                // use any number of ports and identities.
                 let from = send_back_addr.iter().next().map(|host| host.to_string());
                 warn!(
                     from,
-                    "refused a node that is not among the peers, is banned, or has too many connections"
+                    "rejected a node that is not a known peer, is banned, or has too many connections"
                 );
                 debug!(%peer, "refused");
             }
@@ -244,11 +246,11 @@ impl Traffic {
             return None;
         }
         if info.protocol_version != self.config.protocol_names.consensus {
-            self.disconnect(peer, "it is of another chain");
+            self.disconnect(peer, "it belongs to another chain");
             return None;
         }
         let (name, is_legacy) = parse_agent(&info.agent_version);
-        if !(self.swarm.is_connected(&peer) && self.census.identify(peer, name)) {
+        if !(self.swarm.is_connected(&peer) && self.peer_metrics.identify(peer, name)) {
             return None;
         }
         self.peers.roster.legacy.extend(is_legacy.then_some(peer));
@@ -266,10 +268,10 @@ impl Traffic {
                     Envelope { channel, author: message.source?, from, data: message.data.into() };
                 self.on_message(Received { id: message_id, from }, envelope)
             }
-            // Messages that were given up on a stalled link count as waiting until the peer has no connection.
+            // Messages abandoned on a stalled link count as queued until the peer disconnects.
             gossipsub::Event::SlowPeer { peer_id, failed_messages } => {
                 if failed_messages.priority > 0 {
-                    self.disconnect(peer_id, "too many messages wait for it");
+                    self.disconnect(peer_id, "its send queue is full");
                 }
                 None
             }
@@ -337,7 +339,8 @@ impl Traffic {
         }
     }
 
-    /// The protocol does so by itself only on the first connection to a peer, which may be one that ends.
+    /// Requests the peers' statuses. The protocol does so itself only on the first connection to a
+    /// peer, which may be about to close.
     fn ask_for_statuses(&mut self) {
         self.status_pace.want_to_ask();
         self.ask_for_statuses_if_due();
@@ -351,10 +354,10 @@ impl Traffic {
         }
     }
 
-    /// The peer is dialled again.
+    /// Disconnects a peer, which is dialled again later.
     fn disconnect(&mut self, peer: PeerId, reason: &str) {
         warn!(address = self.peers.address(&peer), reason, "disconnecting a peer");
-        // Fails when it has gone.
+        // This fails if the peer has already disconnected.
         let _ = self.swarm.disconnect_peer_id(peer);
     }
 }

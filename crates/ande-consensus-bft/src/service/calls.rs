@@ -1,26 +1,29 @@
-//! Calls: there is work for a height, or its proposer is at work or hands over.
+//! Wake calls and passes, two messages that ANDE adds to Tendermint.
+//!
+//! A wake call announces that there is work for a height, or that its proposer is building. A pass
+//! announces that the proposer gives up its turn.
 
 use std::{sync::Arc, time::Duration};
 
 use ande_primitives::{Height, Round};
 
-use super::{Service, Shared, delays::call_interval, state::Report};
+use super::{Service, delays::call_interval, shared::Shared, state::Report};
 use crate::{
     signing::{Format, UNSIGNED},
     wire::{Pass, ProposalPart, StreamKey, Wake},
 };
 
-/// Shortest and longest silence before a proposer is called.
-const CALL_PATIENCE: [Duration; 2] = [Duration::from_millis(10), Duration::from_millis(100)];
-/// A round number no stream has: marks calls.
+/// Minimum and maximum delay before this node sends a wake call to a silent proposer.
+const CALL_DELAY_RANGE: [Duration; 2] = [Duration::from_millis(10), Duration::from_millis(100)];
+/// Round number that marks wake calls and passes. No block stream has this round.
 const CALL_ROUND: Round = Round(u32::MAX);
 
 impl Service {
-    /// Calls the proposer if nobody is seen at work at a height shortly after there is work for it.
+    /// Sends a wake call unless another validator starts the height shortly after work arrives.
     pub(super) fn call_if_silent(&mut self, height: Height) {
         let mut active = self.state.active_height.subscribe();
         let (shared, nonce) = (self.shared.clone(), self.next_nonce());
-        let [least, most] = CALL_PATIENCE;
+        let [least, most] = CALL_DELAY_RANGE;
         let patience = (shared.config.block_time / 10).clamp(least, most);
         self.spawn(async move {
             let heard = active.wait_for(|active| *active >= height);
@@ -30,8 +33,9 @@ impl Service {
         });
     }
 
-    /// Calls the proposer if it is not heard after so long, whoever else is at work. Those who made this node start the
-    /// height may have kept that from the proposer, so that its round ends while it rests.
+    /// Sends a wake call if the proposer is still silent after `patience`, even if other validators
+    /// are active. A Byzantine validator may have woken this node but not the proposer, whose round
+    /// would then expire while the proposer is idle.
     pub(super) fn call_if_unheard(&mut self, height: Height, patience: Duration) {
         if self.state.called_for.replace(height) != Some(height) {
             let report = self.report.clone();
@@ -51,7 +55,7 @@ impl Service {
     }
 }
 
-/// Says that there is work for a height, and that we are at it or hand it over.
+/// Publishes a wake call for `height`, or a pass if `handed_over` is above zero.
 pub(super) async fn announce(shared: &Shared, height: Height, nonce: u32, handed_over: u32) {
     let key = StreamKey { height, round: CALL_ROUND, nonce };
     let legacy = shared.verifier.legacy.any().then_some(Format::Legacy);
@@ -70,8 +74,8 @@ pub(super) async fn announce(shared: &Shared, height: Height, nonce: u32, handed
     }
 }
 
-/// Says again and again that we are at work: a block that takes long must not look like a node that
-/// is gone.
+/// Repeats the wake call until the task is dropped, so that peers do not mistake a slow build for
+/// an offline proposer.
 pub(super) async fn keep_calling(shared: Arc<Shared>, height: Height, nonce: u32) {
     loop {
         tokio::time::sleep(call_interval(&shared.config)).await;

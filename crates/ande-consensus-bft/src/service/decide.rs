@@ -1,7 +1,8 @@
-//! Decisions: committed once, in order, with a certificate; then evidence and the next height.
+//! Commits each decided block once, in order and with its certificate, then reports equivocations
+//! and prepares the next height.
 
 use alloy_primitives::keccak256;
-use ande_consensus::{AppError, EngineError, Evidence};
+use ande_consensus_api::{AppError, EngineError, Evidence};
 use ande_failpoint::corrupts;
 use ande_primitives::{Commit, Height};
 use malachitebft_core_consensus::{MisbehaviorEvidence, SignedConsensusMsg};
@@ -12,8 +13,9 @@ use ractor::RpcReplyPort;
 use tracing::{info, warn};
 
 use super::{
-    Service, Shared,
+    Service,
     propose::stored_block,
+    shared::Shared,
     state::{Report, StartPort},
 };
 use crate::{
@@ -23,7 +25,7 @@ use crate::{
 };
 
 impl Service {
-    /// The engine has decided. The commit runs in a task that is not dropped.
+    /// Handles Malachite's decision. The commit runs in a task that shutdown waits for.
     pub(super) fn on_decided(
         &mut self,
         decided: &CommitCertificate<Ctx>,
@@ -32,7 +34,7 @@ impl Service {
         let height: Height = decided.height.into();
         let Some(running) = self.state.open(height) else {
             return Err(AppError::Fatal(format!(
-                "the engine decided height {height}, which does not run or is decided already"
+                "the engine decided height {height}, which is not running or is already decided"
             ))
             .into());
         };
@@ -40,7 +42,7 @@ impl Service {
         let hash = decided.value_id.0;
         let known = running.valid(&hash);
         let set = running.start.set.clone();
-        // What is left to happen at this height needs no blocks.
+        // The remaining steps of this height do not need the candidate blocks.
         running.blocks.clear();
         running.unclaimed.clear();
         running.ahead.clear();
@@ -72,7 +74,7 @@ impl Service {
             };
             let done = match committed.await {
                 Ok(()) => {
-                    // From here on the engine offers the block to peers that catch up.
+                    // After this reply Malachite offers the block to peers that catch up.
                     let _ = reply.send(());
                     Report::Committed(height)
                 }
@@ -88,7 +90,7 @@ impl Service {
         self.prepare_next(height);
     }
 
-    /// The height is over: what is left is evidence, and to start the next one.
+    /// Handles the end of a height: reports its evidence and starts the next height if that is due.
     pub(super) fn on_finalized(
         &mut self,
         height: Height,
@@ -96,7 +98,7 @@ impl Service {
         reply: RpcReplyPort<Next<Ctx>>,
     ) {
         if !evidence.is_empty() {
-            warn!(height = height.0, "validators contradicted themselves");
+            warn!(height = height.0, "validators equivocated");
         }
         let shared = self.shared.clone();
         let evidence = from_engine(&shared.domain, &shared.height_sets, evidence);
@@ -111,16 +113,16 @@ impl Service {
             warn!(
                 signer = %evidence.signer, height = evidence.first.vote.height.0,
                 round = evidence.first.vote.round.0, kind = ?evidence.first.vote.kind,
-                "a validator signed two votes for one slot"
+                "equivocation: a validator signed two votes for one slot"
             );
             let shared = self.shared.clone();
-            // Waited for like a commit: a proof is not seen twice.
+            // Shutdown waits for this task as for a commit, because evidence is seen only once.
             self.commits.spawn(async move { shared.app.misbehaviour(evidence).await });
         }
     }
 }
 
-/// What only a dishonest validator does, for tests: a precommit for another block as well.
+/// Test fault: equivocates by also precommitting for another block.
 async fn contradict(shared: &Shared, decided: &CommitCertificate<Ctx>) {
     let other = BlockHash(keccak256(decided.value_id.0));
     let vote = Vote {

@@ -1,64 +1,46 @@
-//! Who leads, and whether leaders give up the lead or lose it.
+//! Detects leader changes and leader failures, for metrics.
 
 use alloy_primitives::Address;
-use ande_consensus::StartHeight;
+use ande_consensus_api::StartHeight;
 use ande_primitives::{Height, Round, Skip};
 
-use super::Service;
-
-/// What is known of leaders.
+/// The most recent leader and leadership transfer.
 #[derive(Debug, Default)]
 pub(super) struct Leaders {
-    /// Who built the last block.
+    /// The validator that built the last block.
     last: Option<Address>,
-    /// Who handed over last, and at which height.
+    /// Height and signer of the most recent leadership transfer.
     passed: Option<(Height, Address)>,
 }
 
 impl Leaders {
-    /// A validator hands over.
+    /// Records a leadership transfer.
     pub(super) fn on_pass(&mut self, height: Height, signer: Address) {
         self.passed = Some((height, signer));
     }
 
-    /// A height ended here in a round, with a block of this skip count. Whether another validator leads
-    /// than before, and whether the one whose turn it was has lost the lead.
-    fn on_block(&mut self, start: &StartHeight, round: Round, skip: Skip) -> [bool; 2] {
+    /// Records a height that ended in `round` with a block of skip count `skip`. Returns whether
+    /// the leader changed, and whether the scheduled leader was replaced without a transfer.
+    pub(super) fn on_block(&mut self, start: &StartHeight, round: Round, skip: Skip) -> [bool; 2] {
         let leader = start.set.proposer_address(start.height, skip);
         let is_new = self.last.replace(leader).is_some_and(|last| last != leader);
         let wanted = start.proposer(Round(0));
         let is_passed = self.passed == Some((start.height, wanted));
-        // Who catches up was not there and cannot tell.
+        // A node that is catching up decides in round 0 and cannot detect a failure.
         [is_new, leader != wanted && round > Round(0) && !is_passed]
-    }
-}
-
-impl Service {
-    /// Counts changes of the leader with the height before the next one.
-    pub(super) fn note_leader(&mut self, next: &StartHeight) {
-        let over = self.state.running.as_ref();
-        let Some(over) = over.filter(|over| over.start.height == next.parent.height) else {
-            return;
-        };
-        let [is_new, is_lost] =
-            self.state.leaders.on_block(&over.start, over.round, next.parent.skip);
-        self.shared.view.send_modify(|view| {
-            view.leader_changes += u64::from(is_new);
-            view.leader_failures += u64::from(is_lost);
-        });
     }
 }
 
 #[cfg(test)]
 mod tests {
     use alloy_primitives::B256;
-    use ande_consensus::Parent;
+    use ande_consensus_api::Parent;
 
     use super::*;
     use crate::test_support::set;
 
     #[test]
-    fn only_who_does_not_hand_over_has_lost_the_lead() {
+    fn a_leadership_transfer_is_not_counted_as_a_leader_failure() {
         let set = std::sync::Arc::new(set());
         let start = |height: u64| {
             let parent = Parent { height: Height(height - 1), ..Parent::genesis(B256::ZERO) };

@@ -1,13 +1,12 @@
-//! Between heights: the set of the next one, and whether there is work for it.
+//! Decides when the next height starts, once its validator set is known.
 //!
-//! The next height starts when the application has work, or when another validator is at work at
-//! it: a vote, a proposal or a wake call; or when [the others have decided it](super::peer_heights).
-//! A validator that has
-//! work of its own and hears nothing of the height sends a wake call, so a transaction that reached
-//! one node only still moves the proposer. A proposer sends the same call when it starts, which
-//! tells the others that it is there.
+//! The next height starts when the application has work, when another validator sends a vote, a
+//! proposal or a wake call for it, or when [the others have decided it](super::peer_heights). A
+//! validator that has work and hears nothing of the height sends a wake call, so a transaction that
+//! reached only one node still wakes the proposer. A proposer sends the same call when it starts,
+//! which tells the others that it is online.
 //!
-//! A paused node starts only heights that the others are past.
+//! A paused node starts only heights that the others have already decided.
 
 use std::{
     collections::HashSet,
@@ -15,7 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_consensus::{
+use ande_consensus_api::{
     AppError, EngineError, EnginePhase, PeerAddress, SET_PATIENCE, StartHeight, View,
 };
 use ande_primitives::{EpochSet, Height, QuorumFraction, Round};
@@ -26,7 +25,8 @@ use tokio::sync::{mpsc, watch};
 use tracing::{info, warn};
 
 use super::{
-    Service, Shared,
+    Service,
+    shared::Shared,
     stake::is_quorum,
     state::{Report, StartPort, Upcoming},
 };
@@ -35,11 +35,11 @@ use crate::{
     network::Progress,
 };
 
-/// Pause before the application is asked again after a passing fault.
+/// Delay before the application is called again after a transient error.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 impl Service {
-    /// The engine has started and asks for its first height.
+    /// Handles Malachite's request for its first height.
     pub(super) fn on_consensus_ready(
         &mut self,
         reply: RpcReplyPort<(context::Height, HeightParams<Ctx>)>,
@@ -50,7 +50,7 @@ impl Service {
         self.spawn(prepare(self.shared.clone(), self.report.clone(), Begin::First(first)));
     }
 
-    /// A block was committed: find out about the next height.
+    /// Starts preparing the height that follows a committed block.
     pub(super) fn prepare_next(&mut self, after: Height) {
         let begin = Begin::After(after, self.state.active_height.subscribe());
         self.spawn(prepare(self.shared.clone(), self.report.clone(), begin));
@@ -62,7 +62,8 @@ impl Service {
         self.shared.height_sets.insert(height, start.set.clone());
         let is_first = matches!(self.state.port, Some(StartPort::First(_)));
         if is_first {
-            // The engine offers no blocks before it has started a height, which a paused node does not.
+            // Malachite serves no blocks before it has started a height, and a paused node starts
+            // none.
             self.shared.sync.send(SyncMsg::Decided(start.parent.height.into()));
         }
         self.shared.view.send_modify(|view| {
@@ -87,6 +88,20 @@ impl Service {
         self.check_tips();
     }
 
+    /// Updates the leader metrics with the outcome of the height before `next`.
+    fn note_leader(&mut self, next: &StartHeight) {
+        let over = self.state.running.as_ref();
+        let Some(over) = over.filter(|over| over.start.height == next.parent.height) else {
+            return;
+        };
+        let [is_new, is_lost] =
+            self.state.leaders.on_block(&over.start, over.round, next.parent.skip);
+        self.shared.view.send_modify(|view| {
+            view.leader_changes += u64::from(is_new);
+            view.leader_failures += u64::from(is_lost);
+        });
+    }
+
     pub(super) fn on_ready(&mut self, height: Height, own_work: bool) {
         if let Some(upcoming) = &mut self.state.upcoming
             && upcoming.start.height == height
@@ -96,7 +111,7 @@ impl Service {
         self.start_if_due();
     }
 
-    /// The engine waits for the next height, and there is no reason for one.
+    /// Reports the idle phase if Malachite waits for the next height and there is no work for it.
     pub(super) fn show_idle(&self) {
         let is_waiting = matches!(self.state.port, Some(StartPort::Next(_)));
         let is_idle = self.state.upcoming.as_ref().is_some_and(|next| next.ready.is_none());
@@ -105,8 +120,8 @@ impl Service {
         }
     }
 
-    /// Starts the next height once the engine waits for it, there is a reason to, and its proposer is
-    /// there or given up.
+    /// Starts the next height once Malachite waits for it, there is work for it, and its proposer
+    /// has been heard or given up on.
     pub(super) fn start_if_due(&mut self) {
         let ready = self.state.upcoming.as_ref().and_then(|it| Some((it.start.height, it.ready?)));
         let (Some((height, own_work)), Some(port)) = (ready, &self.state.port) else { return };
@@ -162,14 +177,14 @@ impl Service {
     }
 }
 
-/// What the first height of a run waits for.
+/// Delays the first height after the process starts.
 struct FirstHeight {
     peers: watch::Receiver<Vec<PeerAddress>>,
 }
 
 impl FirstHeight {
-    /// Waits briefly until a quorum of the stake is connected. All nodes start round 0 of a new chain or era at once, and
-    /// that round is lost if they cannot hear each other yet.
+    /// Waits briefly until a quorum of the stake is connected. All nodes start round 0 of a new
+    /// chain or era at once, and that round is lost if they are not connected yet.
     async fn settle(self, shared: &Shared, set: &EpochSet) {
         let has_quorum = |view: &View| {
             let peers = self.peers.borrow();
@@ -179,20 +194,20 @@ impl FirstHeight {
             is_quorum(set, &signers)
         };
         let mut view = shared.view.subscribe();
-        // Both errors mean that waiting is over.
+        // Both errors end the wait.
         let _ = tokio::time::timeout(shared.config.start_delay, view.wait_for(has_quorum)).await;
     }
 }
 
-/// What a height comes after.
+/// The event that precedes a height.
 enum Begin {
     /// The start of the process.
     First(FirstHeight),
-    /// A height that this run has committed.
+    /// A commit by this process.
     After(Height, watch::Receiver<Height>),
 }
 
-/// Finds out about the next height: its set, then whether it may start.
+/// Waits for the validator set of the next height, then for a reason to start that height.
 async fn prepare(shared: Arc<Shared>, report: mpsc::UnboundedSender<Report>, begin: Begin) {
     let start = match next_start(&shared, &begin).await {
         Ok(start) => start,
@@ -208,8 +223,8 @@ async fn prepare(shared: Arc<Shared>, report: mpsc::UnboundedSender<Report>, beg
         return;
     }
     let own_work = match begin {
-        // After a restart the engine may owe votes of this height, and a node that was away
-        // shows that it is back.
+        // The first height starts without work: after a restart Malachite may still owe votes for
+        // it, and the votes show peers that this node is back.
         Begin::First(first) => {
             if all_start {
                 first.settle(&shared, &set).await;
@@ -231,7 +246,7 @@ async fn next_start(shared: &Shared, begin: &Begin) -> Result<StartHeight, Engin
     let start = match tokio::time::timeout(SET_PATIENCE, &mut asked).await {
         Ok(start) => start?,
         Err(_) => {
-            warn!("the set of the next height is not known yet");
+            warn!("the validator set of the next height is not known yet");
             shared.view.send_modify(|view| {
                 view.phase = EnginePhase::WaitingForSet;
                 if let Begin::After(height, _) = begin {
@@ -258,7 +273,7 @@ async fn next_start(shared: &Shared, begin: &Begin) -> Result<StartHeight, Engin
     Ok(start)
 }
 
-/// The application's answer; a passing fault is waited out.
+/// Calls `start_height` on the application, retrying transient errors.
 async fn ask_start(shared: &Shared) -> Result<StartHeight, AppError> {
     loop {
         match shared.app.start_height().await {

@@ -1,9 +1,10 @@
-//! Blocks of others: assembled, checked, judged by the application, given to the engine.
+//! Assembles the blocks of other proposers, has the application validate them, and passes the
+//! results to Malachite.
 
 use std::sync::Arc;
 
 use alloy_primitives::B256;
-use ande_consensus::{BuiltIn, Candidate, Verdict};
+use ande_consensus_api::{BuiltIn, Candidate, Verdict};
 use ande_primitives::{Block, Height, Round};
 use malachitebft_core_types::{Round as EngineRound, SignedMessage, Validity};
 use malachitebft_engine::{
@@ -14,9 +15,10 @@ use malachitebft_sync::PeerId;
 use tracing::{debug, warn};
 
 use super::{
-    Service, Shared,
-    state::{BlockStatus, Report},
-    streamed::{StreamedBlock, built_in},
+    Service,
+    shared::Shared,
+    state::Report,
+    streamed::{BlockStatus, ROUND_WINDOW, StreamedBlock, built_in},
 };
 use crate::{
     address::node_id,
@@ -25,20 +27,19 @@ use crate::{
     wire::{Init, ProposalPart},
 };
 
-/// Blocks that are judged of one streamer in a round. A second one proves a contradiction, a third
-/// one proves nothing new.
+/// Maximum number of blocks validated per streamer and round. A second block proves equivocation,
+/// and a third proves nothing new.
 const BLOCKS_PER_ROUND: usize = 2;
-/// Messages that wait for one verdict.
+/// Maximum number of stream headers that wait for the validation of one block.
 const MAX_WAITING: usize = 64;
-/// Rounds ahead of the current one whose blocks are kept; the engine looks as far ahead.
-pub(super) const ROUND_WINDOW: u32 = 10;
-/// Blocks of one streamer that wait for their round, and as many that wait for their proposal.
+/// Maximum number of blocks per streamer that wait for their round. The same limit applies to
+/// blocks that wait for their proposal.
 const WAITING_PER_STREAMER: usize = 2;
-/// Proposals of heights to come that are kept.
+/// Maximum number of buffered proposals for future heights.
 const MAX_EARLY: usize = 64;
 
 impl Service {
-    /// A part of a stream.
+    /// Handles one part of a block stream.
     pub(super) fn on_part(&mut self, publisher: PeerId, part: StreamMessage<ProposalPart>) {
         if matches!(
             part.content,
@@ -51,7 +52,8 @@ impl Service {
         if let Some(node) = node_id(&publisher) {
             self.on_progress(node);
         }
-        // A member may relay the stream of a publisher that this node has not listed. Those publishers share one quota.
+        // A member may relay the stream of a publisher that this node has not listed. Those
+        // publishers share one quota.
         let owner = self.peer_of(&publisher).map_or(Owner::Strangers, |_| Owner::Peer(publisher));
         let lowest = self.state.lowest();
         match self.state.streams.accept(publisher, owner, lowest, part) {
@@ -65,11 +67,11 @@ impl Service {
                 });
             }
             Ok(None) => {}
-            Err(error) => debug!(%publisher, %error, "a part was dropped"),
+            Err(error) => debug!(%publisher, %error, "a block part was dropped"),
         }
     }
 
-    /// A whole block whose hash is the announced one.
+    /// Handles a complete block whose hash matches its stream header.
     pub(super) fn on_streamed_block(&mut self, opened: StreamedBlock) {
         let height = opened.init.height;
         let lowest = self.state.lowest();
@@ -86,24 +88,25 @@ impl Service {
         {
             warn!(
                 height = height.0, round = init.round.0, streamer = %opened.streamer,
-                "a block of somebody who may not propose it was dropped"
+                "dropped a block whose proposer or round is not acceptable"
             );
             return;
         }
         let may_wait = opened.may_wait(running.ahead.iter().chain(&running.unclaimed));
-        // The engine pairs a valid block with the proposal of any round. A proposer could have that of a later round
-        // certified in this one, and nobody who catches up would take it.
+        // Malachite pairs a valid block with the proposal of any round. A proposer could get its
+        // block for a later round certified in this round, and nodes that catch up would reject
+        // that block.
         if init.round > running.round && !running.start.set.quorum.is_majority() {
             if may_wait {
                 park(&mut running.ahead, opened);
             }
             return;
         }
-        // Others than the proposer bring up a block only together with the proposal.
+        // A block from anyone but the proposer counts only together with the signed proposal.
         let is_claimed = opened.streamer == init.proposer
             || running.proposed.contains(&(init.round, init.block_hash));
-        // A block that is proposed again may have an old timestamp and an earlier proposer. Only a polka certificate proves
-        // that the block really is from an earlier round.
+        // A block that is proposed again may have an old timestamp and an earlier proposer. Only a
+        // polka certificate proves that the block really is from an earlier round.
         let is_justified =
             init.pol_round.is_none() || has_polka || running.valid(&init.block_hash).is_some();
         if is_claimed && is_justified {
@@ -113,7 +116,7 @@ impl Service {
         }
     }
 
-    /// A quorum has prevoted for a block.
+    /// Handles a polka: a quorum of prevotes for one block.
     pub(super) fn on_polka(&mut self, height: Height, hash: B256) {
         if height >= self.state.lowest() && self.state.polkas.insert((height, hash)) {
             self.take_up_unclaimed(height, hash);
@@ -129,7 +132,7 @@ impl Service {
         }
     }
 
-    /// A round has begun, for which blocks may have come already.
+    /// Retries the blocks that arrived before their round began.
     pub(super) fn take_up_ahead(&mut self) {
         let ahead = self.state.running.as_mut().map(|running| std::mem::take(&mut running.ahead));
         ahead.into_iter().flatten().for_each(|opened| self.on_streamed_block(opened));
@@ -171,7 +174,7 @@ impl Service {
         self.start_engine_if_due();
     }
 
-    /// Has a block of the running height validated once, whatever brings it.
+    /// Validates a block of the running height once, however many streams deliver it.
     fn validate(&mut self, opened: StreamedBlock) {
         let shared = self.shared.clone();
         let Some(running) = self.state.open(opened.init.height) else {
@@ -187,7 +190,8 @@ impl Service {
                 warn!(height = init.height.0, %streamer, "a block of another round was dropped");
             }
             Some(BlockStatus::Validating(waiting) | BlockStatus::Undecided(_, waiting)) => {
-                // The first is judged again. A block that was too old for its own round is not when it is proposed again.
+                // A retry validates with the first entry, so a re-proposal goes first: a block that
+                // was too old for its own round can be valid as a re-proposal.
                 let place = if init.pol_round.is_some() { 0 } else { waiting.len() };
                 waiting.insert(place, init);
                 waiting.truncate(MAX_WAITING);
@@ -238,7 +242,7 @@ impl Service {
         verdict: Verdict,
     ) {
         let shared = self.shared.clone();
-        // Also when the others have decided meanwhile.
+        // The rejection counts even if the others have decided the height meanwhile.
         if !matches!(verdict, Verdict::Valid) && height > self.state.refused_at {
             self.state.refused_at = height;
             shared.view.send_modify(|view| view.refusals += 1);
@@ -248,7 +252,7 @@ impl Service {
         };
         let waiting = match running.blocks.remove(&hash) {
             Some(BlockStatus::Validating(waiting)) => waiting,
-            // Our own block or a stored one came in between: that verdict stands.
+            // The block was built or loaded from the store meanwhile, and that status stays.
             Some(other) => {
                 running.blocks.insert(hash, other);
                 return;
@@ -273,7 +277,7 @@ impl Service {
                 (BlockStatus::Invalid, Validity::Invalid)
             }
             Verdict::Unknown(reason) | Verdict::Damaged(reason) => {
-                warn!(height = height.0, %hash, reason, "a proposed block cannot be judged yet");
+                warn!(height = height.0, %hash, reason, "cannot validate the proposed block yet");
                 running.blocks.insert(hash, BlockStatus::Undecided(block, waiting));
                 return;
             }
@@ -284,7 +288,7 @@ impl Service {
         }
     }
 
-    /// A new round: blocks that could not be judged get another chance.
+    /// Retries, at the start of a round, the blocks that could not be validated before.
     pub(super) fn retry_undecided(&mut self) {
         let Some(running) = self.state.running.as_mut().filter(|running| !running.decided) else {
             return;
@@ -303,7 +307,7 @@ impl Service {
         }
     }
 
-    /// Reads what an earlier run of the process stored for the height it was stopped in.
+    /// Loads the candidate blocks that the previous process stored for this height.
     pub(super) fn load_candidates(&mut self, height: Height) {
         let (shared, report) = (self.shared.clone(), self.report.clone());
         self.spawn(async move {
@@ -311,7 +315,9 @@ impl Service {
                 Ok(candidates) => {
                     let _ = report.send(Report::Stored { height, candidates });
                 }
-                Err(error) => warn!(height = height.0, %error, "stored candidates are not read"),
+                Err(error) => {
+                    warn!(height = height.0, %error, "cannot load the stored candidate blocks")
+                }
             }
         });
     }
@@ -345,15 +351,19 @@ impl Service {
     }
 }
 
-/// Finds out who streamed a block.
+/// Recovers the signer of an assembled stream and decodes its block.
 fn open(shared: &Shared, assembled: Assembled) -> Result<StreamedBlock, String> {
     let Assembled { init, block } = assembled;
     let streamer = shared.verifier.part_signer(&init).map_err(|error| error.to_string())?;
-    let set = shared.height_sets.get(init.height).ok_or("its height is long past")?;
+    let set = shared
+        .height_sets
+        .get(init.height)
+        .ok_or("the validator set of its height is not cached")?;
     StreamedBlock::decode(init, streamer, set.era, &block)
 }
 
-/// Parks a block, and evicts the oldest block of the same streamer if that streamer has too many parked.
+/// Parks a block, and evicts the oldest block of the same streamer if that streamer has too many
+/// parked.
 fn park(parked: &mut Vec<StreamedBlock>, opened: StreamedBlock) {
     let is_same = |other: &StreamedBlock| other.streamer == opened.streamer;
     if parked.iter().filter(|other| is_same(other)).count() >= WAITING_PER_STREAMER

@@ -1,9 +1,9 @@
-//! Our own turn, and blocks brought up again.
+//! Builds and sends this node's proposals, and restreams blocks of earlier rounds.
 
 use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, B256};
-use ande_consensus::{AppError, BuiltIn, StartHeight, Turn};
+use ande_consensus_api::{AppError, BuiltIn, StartHeight, Turn};
 use ande_failpoint::corrupts;
 use ande_primitives::{Block, Canonical as _, Height, Round};
 use bytes::Bytes;
@@ -19,10 +19,7 @@ use tokio_util::task::AbortOnDropHandle;
 use tracing::{debug, error, info, warn};
 
 use super::{
-    Service, Shared,
-    calls::keep_calling,
-    shares,
-    state::{BlockStatus, Report},
+    Service, calls::keep_calling, shared::Shared, shares, state::Report, streamed::BlockStatus,
 };
 use crate::{
     context::Ctx,
@@ -31,13 +28,13 @@ use crate::{
     wire::{CHUNK_BYTES, Init, ProposalPart, StreamKey},
 };
 
-/// Longest wait of a proposer that was called for the work to arrive.
-const MAX_GRACE: Duration = Duration::from_millis(250);
+/// Maximum time that a proposer woken by a peer waits for that peer's transactions to arrive.
+const MAX_WORK_WAIT: Duration = Duration::from_millis(250);
 
 type Reply = RpcReplyPort<LocallyProposedValue<Ctx>>;
 
 impl Service {
-    /// It is our turn. Without a reply the round times out.
+    /// Handles this node's turn to propose. Without a reply the round times out.
     pub(super) fn on_get_value(
         &mut self,
         height: Height,
@@ -45,7 +42,8 @@ impl Service {
         timeout: Duration,
         reply: Reply,
     ) {
-        // A node that is behind needs its processor and link to catch up, and a paused one only follows.
+        // A node that is behind needs its CPU and bandwidth to catch up. A paused node only
+        // follows.
         let is_paused = *self.paused.borrow();
         if self.is_too_late_for(height) || is_paused && self.is_decided_by_others(height) {
             return;
@@ -55,7 +53,11 @@ impl Service {
             return;
         };
         if running.timeouts.is_passed(round) {
-            info!(height = height.0, round = round.0, "the turn is handed over");
+            info!(
+                height = height.0,
+                round = round.0,
+                "not proposing: leadership is being transferred"
+            );
             return;
         }
         let mut turn = Turn { start: running.start.clone(), round };
@@ -65,20 +67,20 @@ impl Service {
         if corrupts("claim-earlier-round") {
             turn.round = Round(0);
         }
-        // Somebody else has work; it is on its way to us as well.
+        // Another validator has work, and its transactions are on their way to this node.
         let called = round == Round(0) && !running.own_work;
         let nonce = self.next_nonce();
         let relays = if round == Round(0) { self.relays(&turn.start.set) } else { Vec::new() };
         let (shared, report) = (self.shared.clone(), self.report.clone());
-        // Where a majority decides the others wait for as long as they hear from us.
+        // With a majority quorum, peers wait for the block as long as they receive wake calls.
         let is_heard = round == Round(0) && turn.start.set.quorum.is_majority();
         self.spawn(async move {
             let _calls = is_heard.then(|| {
                 AbortOnDropHandle::new(tokio::spawn(keep_calling(shared.clone(), height, nonce)))
             });
             if called {
-                let grace = (shared.config.block_time / 4).min(MAX_GRACE);
-                // Either way we build.
+                let grace = (shared.config.block_time / 4).min(MAX_WORK_WAIT);
+                // The block is built whether or not work arrives.
                 let _ = tokio::time::timeout(grace, shared.app.work(&turn.start.parent)).await;
             }
             let block = match build(&shared, &turn, deadline).await {
@@ -90,7 +92,8 @@ impl Service {
                 }
             };
             let hash = block.hash();
-            // The network would sign all parts for nobody.
+            // A sole validator without peers skips streaming, which would sign parts that nobody
+            // reads.
             let is_alone =
                 turn.start.set.committee.size() == 1 && shared.view.borrow().peers.is_empty();
             let bytes = (!is_alone).then(|| Bytes::from(block.to_canonical()));
@@ -98,7 +101,8 @@ impl Service {
                 let signers: Vec<Address> = relays.iter().map(|(signer, _)| *signer).collect();
                 Coding::begin(&turn.start, &signers, hash, bytes)
             });
-            // If the guard knows another block for this slot we stay silent and prevote nil like everybody else.
+            // If slashing protection has another block for this slot, this node proposes nothing
+            // and prevotes nil like the others.
             let Some(proposal) = shared.signer.propose(height, round, hash).await else { return };
             let _ = report.send(Report::Built { height, block });
             let value = LocallyProposedValue::new(height.into(), proposal.round, proposal.value);
@@ -107,7 +111,8 @@ impl Service {
                 return;
             }
             let Some(bytes) = bytes else { return };
-            // Nobody votes without it. The engine's copy leaves behind the block, and after its own vote is on disk.
+            // Peers cannot vote without the proposal, so it is sent ahead of the block. Malachite's
+            // own copy is sent after the block, and only once its own vote is on disk.
             if round == Round(0) {
                 let message = SignedConsensusMsg::Proposal(proposal);
                 let _ = shared.network.cast(NetworkMsg::PublishConsensusMsg(message));
@@ -132,7 +137,7 @@ impl Service {
         }
     }
 
-    /// The engine proposes a block of an earlier round again, or spreads the block it is locked on.
+    /// Streams a block again that Malachite re-proposes from an earlier round or is locked on.
     pub(super) fn on_restream(
         &mut self,
         height: Height,
@@ -154,7 +159,9 @@ impl Service {
                     let plan = StreamPlan { height, round, pol_round, proposer, nonce };
                     stream(&shared, plan, hash, block.to_canonical().into()).await;
                 }
-                None => warn!(height = height.0, %hash, "a block to stream again is not stored"),
+                None => {
+                    warn!(height = height.0, %hash, "cannot restream a block that is not stored")
+                }
             }
         });
     }
@@ -165,7 +172,7 @@ impl Service {
     }
 }
 
-/// A candidate that the application has stored.
+/// Looks up a candidate block that the application has stored.
 pub(super) async fn stored_block(
     shared: &Shared,
     height: Height,
@@ -177,13 +184,14 @@ pub(super) async fn stored_block(
             .find(|candidate| candidate.block.hash() == hash)
             .map(|candidate| Arc::new(candidate.block)),
         Err(error) => {
-            error!(height = height.0, %error, "stored candidates cannot be read");
+            error!(height = height.0, %error, "cannot read the stored candidate blocks");
             None
         }
     }
 }
 
-/// The block of our turn; none if there is none in time. A fatal fault is passed on.
+/// Builds the block of this node's turn. Returns `None` if no valid block is ready by the deadline,
+/// and an error only for a fatal fault.
 async fn build(
     shared: &Shared,
     turn: &Turn,
@@ -205,7 +213,7 @@ async fn build(
         }
     };
     if let Err(error) = check_own(shared, &turn.start, turn.round, &block) {
-        error!(height, round, error, "the built block breaks the rules, it is not proposed");
+        error!(height, round, error, "the built block is invalid and is not proposed");
         return Ok(None);
     }
     info!(height, round, transactions = block.transactions.len(), "block built");
@@ -225,7 +233,7 @@ fn check_own(
         .map_err(|error| error.to_string())
 }
 
-/// What a stream is for.
+/// The proposal that a stream belongs to.
 struct StreamPlan {
     height: Height,
     round: Round,
@@ -242,7 +250,7 @@ async fn stream(shared: &Shared, plan: StreamPlan, block_hash: B256, bytes: Byte
     let StreamPlan { height, round, pol_round, proposer, nonce } = plan;
     let mut init =
         Init { height, round, pol_round, proposer, block_hash, length, signature: UNSIGNED };
-    // A stream has room for one signature, and every version accepts the legacy one here.
+    // A stream header holds only one signature, and every version accepts the legacy format here.
     let format = if shared.verifier.legacy.any() { Format::Legacy } else { Format::Current };
     let Some(signature) = shared.signer.sign_part(&init, format).await else {
         return;

@@ -1,131 +1,35 @@
-//! Whether the proposer of the first round is there.
+//! Failure detection for the proposer of round 0.
 //!
-//! A proposer says that it is at work when its height starts. The other validators are ready at the
-//! same time and start the height when they hear it. They pass a proposer over, without a timeout,
-//! when its connection has closed, or when it is silent for much longer than proposers lately were.
+//! A proposer sends a wake call when its height starts. The other validators are ready at the same
+//! time and start the height when they receive that call. They skip the proposer without waiting
+//! for the propose timeout if its connection has closed, or if it is silent for much longer than
+//! recent proposers were.
 //!
-//! A validator that does not know how long proposers take listens for a while too, and then starts the height with
-//! what is left of the timeout.
+//! A validator that has too few samples of proposer delays also waits for a while, and then starts
+//! the height with the rest of the timeout.
 //!
-//! Where a majority decides they go on listening until its block is there, and the proposer says again
-//! and again that it is at work.
+//! With a majority quorum, validators keep waiting until the block arrives, and the proposer
+//! repeats its wake call while it builds.
 
-use std::{
-    collections::HashMap,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use alloy_primitives::Address;
-use ande_consensus::{StartHeight, Successor};
-use ande_primitives::{Height, NodeId, QuorumFraction, Round};
+use ande_consensus_api::{StartHeight, Successor};
+use ande_primitives::{Height, NodeId, Round};
 use tracing::debug;
 
 use super::{
     Service,
-    delays::{Delays, head_start},
+    delays::head_start,
+    proposers::Proposers,
     stake::is_quorum,
     state::{Report, StartPort},
 };
-use crate::{BftConfig, timeouts::RoundTimeouts, wire::Pass};
-
-/// Somebody else who proposes in the first round of the next height, or of the running one.
-#[derive(Debug)]
-pub(super) struct Awaited {
-    height: Height,
-    proposer: Address,
-    quorum: QuorumFraction,
-    /// When we were ready.
-    since: Option<Instant>,
-    /// When it gave its last sign of life: a signed message of this height, or a part of a block.
-    heard: Option<Instant>,
-    has_block: bool,
-    /// Whether a [`Report::Waited`] will come.
-    is_timed: bool,
-    /// How many rounds get no block because it hands over.
-    passed: u32,
-}
-
-impl Awaited {
-    /// Whether another sign of life tells something.
-    const fn is_open(&self) -> bool {
-        self.heard.is_none() || self.quorum.is_majority() && !self.has_block
-    }
-
-    fn silence(&self) -> Duration {
-        self.heard.max(self.since).map_or(Duration::ZERO, |last| last.elapsed())
-    }
-
-    /// How long it may stay silent from now on; none when it is given up. It is not waited for longer
-    /// than the propose timeout, whatever it says.
-    fn left(&self, patience: Duration, config: &BftConfig) -> Option<Duration> {
-        let whole = config.propose_timeout.saturating_sub(self.since?.elapsed());
-        let left = patience.saturating_sub(self.silence()).min(whole);
-        (!left.is_zero()).then_some(left)
-    }
-}
-
-/// What is known of proposers.
-#[derive(Debug, Default)]
-pub(super) struct Proposers {
-    awaited: Option<Awaited>,
-    delays: Delays,
-    /// Nodes whose connection closed, with the highest height whose messages may have come before.
-    gone: HashMap<NodeId, Height>,
-}
-
-impl Proposers {
-    /// The height that comes next here, where `me` votes.
-    pub(super) fn expect(&mut self, start: &StartHeight, me: Address) {
-        let (height, proposer) = (start.height, start.proposer(Round(0)));
-        let waits = proposer != me && start.set.committee.get(me).is_some();
-        self.awaited = waits.then_some(Awaited {
-            height,
-            proposer,
-            quorum: start.set.quorum,
-            since: None,
-            heard: None,
-            has_block: false,
-            is_timed: false,
-            passed: 0,
-        });
-    }
-
-    /// The proposer hands over. Where members may lie it only gives up its own turn.
-    pub(super) fn on_pass(&mut self, pass: &Pass, signer: Address) {
-        if let Some(awaited) = &mut self.awaited
-            && (awaited.height, awaited.proposer) == (pass.height, signer)
-        {
-            let may_choose = awaited.quorum.is_majority();
-            awaited.passed = if may_choose { pass.rounds } else { pass.rounds.min(1) };
-        }
-    }
-
-    /// The others have decided the next height.
-    pub(super) fn expect_nobody(&mut self) {
-        self.awaited = None;
-    }
-
-    /// Whether we would like to hear of the proposer of this height.
-    pub(super) fn is_awaited(&self, height: Height) -> bool {
-        self.awaited.as_ref().is_some_and(|awaited| awaited.height == height && awaited.is_open())
-    }
-
-    pub(super) fn is_heard(&self, height: Height) -> bool {
-        self.awaited.as_ref().is_some_and(|it| it.height == height && it.heard.is_some())
-    }
-
-    pub(super) fn on_connection(&mut self, node: NodeId, connected: bool, height: Height) {
-        if connected {
-            self.gone.remove(&node);
-        } else {
-            self.gone.insert(node, height.next());
-        }
-    }
-}
+use crate::timeouts::RoundTimeouts;
 
 impl Service {
-    /// A member of the committee has signed a message of this height. True when that is what the
-    /// start of the height waited for.
+    /// Handles a message of this height that a validator signed. Returns true if the start of the
+    /// height was waiting for that message.
     pub(super) fn on_heard(&mut self, height: Height, signer: Address) -> bool {
         let node = self.node_of(signer);
         let proposers = &mut self.state.proposers;
@@ -138,7 +42,7 @@ impl Service {
         awaited.is_some_and(|it| it.proposer == signer) && self.on_sign_of_life()
     }
 
-    /// A part of a block came from a node.
+    /// Handles a block part from `publisher`, which shows that the publisher is still online.
     pub(super) fn on_progress(&mut self, publisher: NodeId) {
         let awaited = self.state.proposers.awaited.as_ref();
         if awaited
@@ -148,7 +52,7 @@ impl Service {
         }
     }
 
-    /// The proposer is there. True when it said so for the first time.
+    /// Records a message from the awaited proposer. Returns true for its first message.
     fn on_sign_of_life(&mut self) -> bool {
         let Proposers { awaited, delays, .. } = &mut self.state.proposers;
         let Some(awaited) = awaited.as_mut().filter(|it| it.is_open()) else {
@@ -157,7 +61,7 @@ impl Service {
         let silence = awaited.silence();
         let is_first = awaited.heard.replace(Instant::now()).is_none();
         if is_first {
-            debug!(height = awaited.height.0, delay = ?silence, "the proposer is there");
+            debug!(height = awaited.height.0, delay = ?silence, "first message from the proposer received");
             delays.note(silence);
         } else {
             delays.note_again(silence);
@@ -165,7 +69,7 @@ impl Service {
         is_first
     }
 
-    /// Whether the next height, for which we are ready, waits for its proposer.
+    /// Whether the next height, which is otherwise ready to start, still waits for its proposer.
     pub(super) fn waits_for_proposer(&mut self, own_work: bool) -> bool {
         let Some(awaited) = &mut self.state.proposers.awaited else { return false };
         let (height, is_new) = (awaited.height, awaited.since.is_none());
@@ -177,7 +81,7 @@ impl Service {
         if is_new && own_work {
             self.call_if_silent(height);
         }
-        // Where a majority decides nobody lies.
+        // A majority quorum assumes that no member is Byzantine, so it needs no second call.
         if is_new && !quorum.is_majority() {
             let config = &self.shared.config;
             let patience = self.state.proposers.delays.patience(config, quorum);
@@ -193,12 +97,12 @@ impl Service {
             return false;
         };
         let height = running.start.height;
-        // That of a later round is as good: the others are past the first one.
+        // A block of a later round also ends the wait, because the others are past round 0.
         let has_block = running.proposed.iter().any(|(_, hash)| running.blocks.contains_key(hash));
         let awaited = self.state.proposers.awaited.as_mut().filter(|it| it.height == height);
         let Some(awaited) = awaited else { return false };
         awaited.has_block |= has_block;
-        // Who hands over makes no block.
+        // A proposer that passes its turn sends no block.
         awaited.heard.is_some()
             && awaited.is_open()
             && awaited.passed == 0
@@ -206,7 +110,8 @@ impl Service {
             && self.bears_silence()
     }
 
-    /// Whether we still listen for the proposer. If so, a report comes when that may end.
+    /// Whether to keep waiting for the proposer. If so, schedules a [`Report::Waited`] for the end
+    /// of the wait.
     fn bears_silence(&mut self) -> bool {
         let Proposers { awaited: Some(awaited), delays, .. } = &self.state.proposers else {
             return false;
@@ -228,9 +133,9 @@ impl Service {
         true
     }
 
-    /// The proposer of a height may have been silent for too long.
+    /// Handles the expiry of the wait for a proposer.
     pub(super) fn on_waited(&mut self, height: Height) {
-        // What came while we were busy counts.
+        // Messages that are already queued arrived in time, so they are handled first.
         for _ in 0..self.inboxes.network.len() {
             if let Ok(event) = self.inboxes.network.try_recv() {
                 self.on_observed(event);
@@ -244,8 +149,8 @@ impl Service {
         }
     }
 
-    /// The timeouts of a height that starts: rounds of proposers that are gone are passed over, and
-    /// the first ones when we hand over in our turn.
+    /// Computes the timeouts of a starting height. The rounds of offline proposers are skipped, and
+    /// so are the first rounds during a leadership transfer.
     pub(super) fn timeouts(&self, start: &StartHeight, handed_over: u32) -> RoundTimeouts {
         let config = &self.shared.config;
         let patience = self.state.proposers.delays.patience(config, start.set.quorum);
@@ -257,7 +162,8 @@ impl Service {
         let has_block = awaited.is_some_and(|it| it.has_block);
         let passed = awaited.map_or(handed_over, |it| it.passed);
         let committee = &start.set.committee;
-        // Without a quorum somebody has to come back, and must then find its round open.
+        // Without an online quorum no round is skipped: a returning proposer must find its round
+        // open.
         let signers = committee.members().iter().map(|member| member.signer);
         let decides = is_quorum(&start.set, &signers.filter(|it| !self.is_gone(*it)).collect());
         let unheard = awaited.filter(|it| it.heard.is_none());
@@ -268,8 +174,8 @@ impl Service {
         })
     }
 
-    /// How many rounds of a height get no block because we were asked to hand over; 0 when we were
-    /// not, or when it is not our turn.
+    /// Returns how many rounds get no block because this node was asked to transfer leadership.
+    /// Returns 0 if there is no such request or this node is not the proposer.
     pub(super) fn handed_over(&self, start: &StartHeight) -> u32 {
         let Some(successor) = self.shared.config.transfer.take() else { return 0 };
         if start.proposer(Round(0)) != self.shared.address {

@@ -1,9 +1,10 @@
-//! Blocks in [shares](crate::shares): ours go out, those of others are passed on and joined.
+//! Sends this node's blocks as [shares](crate::shares), and relays and reassembles the shares of
+//! other proposers.
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use alloy_primitives::Address;
-use ande_consensus::{PeerAddress, StartHeight};
+use ande_consensus_api::{PeerAddress, StartHeight};
 use ande_primitives::{EpochSet, Era, NodeId, Round};
 use bytes::Bytes;
 use malachitebft_codec::Codec as _;
@@ -11,22 +12,25 @@ use tokio::{sync::Semaphore, task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
-use super::{Service, Shared, stake::is_quorum, state::Report, streamed::StreamedBlock};
+use super::{Service, shared::Shared, stake::is_quorum, state::Report, streamed::StreamedBlock};
 use crate::{
     codec::Codec,
     shares::{Coding, Collector, Enough, Manifest, Share, Way},
     wire::{Init, ProposalPart, StreamKey},
 };
 
-/// When half of the shares are taken and no further one for so long, the proposer publishes the rest itself. While most
-/// are under way its own link is the narrow one, and publishing would send each share to everybody over it.
-const HAND_OVER: Duration = Duration::from_millis(500);
-/// Shares on their way to one node: it takes few requests at a time, and a large validator gets a hundred.
-const AT_ONCE: usize = 16;
+/// Once half of the shares are delivered and no further delivery finishes within this timeout, the
+/// proposer publishes the rest itself. Before that, the proposer's uplink is the bottleneck, and
+/// publishing would send each share to every peer over that uplink.
+const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(500);
+/// Maximum number of concurrent share requests to one node. A node accepts few requests at a time,
+/// and a validator with a large stake gets a hundred shares.
+const MAX_SHARES_IN_FLIGHT: usize = 16;
 
 impl Service {
-    /// The connected members that take shares, with their nodes. The list is empty unless those members and this node are
-    /// a quorum, because the other members cannot vote for a block that is sent in shares.
+    /// Returns the connected validators that accept shares, with their node ids. The list is empty
+    /// unless those validators and this node form a quorum, because the others cannot vote for a
+    /// block that is sent in shares.
     pub(super) fn relays(&self, set: &EpochSet) -> Vec<(Address, NodeId)> {
         let Some(links) = &self.shared.links else { return Vec::new() };
         let connected = self.shared.view.borrow().peers.clone();
@@ -45,11 +49,11 @@ impl Service {
     pub(super) fn on_handed(&mut self, from: NodeId, message: Bytes) {
         match Codec.decode(message) {
             Ok(ProposalPart::Share(share)) => self.on_handed_share(from, *share),
-            _ => debug!(%from, "what was handed over is no share"),
+            _ => debug!(%from, "a peer sent an invalid message instead of a share"),
         }
     }
 
-    /// The next height is known.
+    /// Starts collecting shares for the next height, beginning with those that arrived early.
     pub(super) fn collect_shares(&mut self, start: StartHeight) {
         let early = self.state.early_shares.take(start.height);
         self.state.shares = Some(Collector::new(start, self.shared.address));
@@ -85,13 +89,15 @@ impl Service {
             let report = self.report.clone();
             self.tasks.spawn_blocking(move || match join(&enough, proposer, era) {
                 Ok(streamed) => _ = report.send(streamed),
-                Err(error) => warn!(%proposer, error, "a block in shares was dropped"),
+                Err(error) => {
+                    warn!(%proposer, error, "a block reassembled from shares was dropped")
+                }
             });
         }
     }
 }
 
-/// The block as if its proposer had streamed it.
+/// Decodes the shares into a block, reported as if its proposer had streamed it.
 fn join(enough: &Enough, proposer: Address, era: Era) -> Result<Report, String> {
     let Manifest { height, block_hash, length, signature, .. } = enough.manifest;
     let init =
@@ -105,7 +111,7 @@ fn publish(shared: &Shared, share: Share) {
     shared.publish(key, ProposalPart::Share(Box::new(share)));
 }
 
-/// Sends our block of the first round in shares; none when it has to be streamed.
+/// Sends this node's block for round 0 in shares. Returns `None` if the block must be streamed.
 pub(super) async fn send(
     shared: &Arc<Shared>,
     relays: &[(Address, NodeId)],
@@ -117,10 +123,11 @@ pub(super) async fn send(
     let mut turns = HashMap::new();
     for (relay, share) in shares {
         let (_, node) = relays.iter().find(|(signer, _)| *signer == relay)?;
-        let turns = turns.entry(*node).or_insert_with(|| Arc::new(Semaphore::new(AT_ONCE)));
+        let turns =
+            turns.entry(*node).or_insert_with(|| Arc::new(Semaphore::new(MAX_SHARES_IN_FLIGHT)));
         sending.spawn(hand_over(shared.clone(), (*node, turns.clone()), share, is_late.clone()));
     }
-    let latest = Instant::now() + HAND_OVER.max(shared.config.propose_timeout / 4);
+    let latest = Instant::now() + HAND_OVER_TIMEOUT.max(shared.config.propose_timeout / 4);
     let mut late = latest;
     let mut handed_over = 0;
     while !sending.is_empty() {
@@ -129,14 +136,15 @@ pub(super) async fn send(
             () = tokio::time::sleep_until(late), if !is_late.is_cancelled() => is_late.cancel(),
         }
         if 2 * sending.len() <= total {
-            late = latest.min(Instant::now() + HAND_OVER);
+            late = latest.min(Instant::now() + HAND_OVER_TIMEOUT);
         }
     }
     info!(height = height.0, shares = total, needed, handed_over, "block sent in shares");
     Some(())
 }
 
-/// Whether the node took it.
+/// Sends a share to its relay, or publishes it if that fails. Returns whether the relay accepted
+/// it.
 async fn hand_over(
     shared: Arc<Shared>,
     (node, turns): (NodeId, Arc<Semaphore>),

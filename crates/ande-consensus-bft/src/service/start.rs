@@ -1,12 +1,12 @@
-//! A height starts: here at once, and in the engine when the first block is there.
+//! Starts a height, first in the service and then in Malachite.
 //!
-//! The engine cannot cut a timeout short that runs, nor extend it. So where a majority decides it is
-//! told of the height when it has nothing to wait for: the block of the first round is there, or its
-//! proposer is given up.
+//! Malachite can neither shorten nor extend a running timeout. With a majority quorum, the service
+//! therefore starts the height in Malachite only when there is nothing left to wait for: the block
+//! of round 0 has arrived, or its proposer has been given up on.
 
 use std::time::Instant;
 
-use ande_consensus::{EnginePhase, StartHeight};
+use ande_consensus_api::{EnginePhase, StartHeight};
 use ande_primitives::Round;
 use malachitebft_core_types::HeightParams;
 use malachitebft_engine::host::Next;
@@ -67,7 +67,8 @@ impl Service {
         }
     }
 
-    /// Tells the engine of the running height, if it waits for one and need not wait for a block.
+    /// Starts the running height in Malachite, if Malachite waits for a height and the service is
+    /// not waiting for a block.
     pub(super) fn start_engine_if_due(&mut self) {
         if self.state.port.is_none() || self.waits_for_block() {
             return;
@@ -79,7 +80,7 @@ impl Service {
         let timeouts = self.timeouts(start, running.handed_over);
         let height = start.height;
         if timeouts.is_passed(Round(0)) {
-            info!(height = height.0, proposer = %start.proposer(Round(0)), "passed over: it is gone or hands over");
+            info!(height = height.0, proposer = %start.proposer(Round(0)), "skipping the proposer: it is offline or is transferring leadership");
         }
         let left = self.shared.config.block_time.saturating_sub(running.since.elapsed());
         let params = HeightParams::new(ValidatorSet::of(start), timeouts, Some(left));

@@ -1,4 +1,4 @@
-//! What the service knows.
+//! The mutable state of the service, and the reports with which tasks update it.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet, VecDeque},
@@ -8,7 +8,7 @@ use std::{
 
 use alloy_primitives::{Address, B256};
 use ande_clock::now_ms;
-use ande_consensus::{Candidate, EngineError, StartHeight, Verdict};
+use ande_consensus_api::{Candidate, EngineError, StartHeight, Verdict};
 use ande_primitives::{Block, Height, NodeId, Round};
 use malachitebft_core_types::{CommitCertificate, SignedMessage};
 use malachitebft_engine::host::{HeightParams, Next};
@@ -17,7 +17,9 @@ use ractor::RpcReplyPort;
 use tokio::sync::watch;
 
 use super::{
-    leaders::Leaders, proposals::ROUND_WINDOW, proposer_wait::Proposers, streamed::StreamedBlock,
+    leaders::Leaders,
+    proposers::Proposers,
+    streamed::{BlockStatus, StreamedBlock},
 };
 use crate::{
     assembly::Assembler,
@@ -27,39 +29,38 @@ use crate::{
     evidence::LateVotes,
     shares::{Collector, Share},
     timeouts::RoundTimeouts,
-    wire::Init,
 };
 
-/// What a task reports back.
+/// The result that a spawned task sends back to the service.
 pub(super) enum Report {
     /// The engine must stop.
     Failed(EngineError),
-    /// The next height's set is known.
+    /// The validator set of the next height is known.
     Prepared(StartHeight),
-    /// There is work for the next height: of our own, or somebody called.
+    /// There is work for the next height, on this node or on another validator.
     Ready { height: Height, own_work: bool },
     /// The proposer of the next height was silent for too long.
     Waited(Height),
-    /// It may have to be called.
+    /// The proposer of this height may need a wake call.
     Unheard(Height),
-    /// Candidates stored by an earlier run.
+    /// Candidate blocks that the previous process stored.
     Stored { height: Height, candidates: Vec<Candidate> },
-    /// A complete stream whose bytes are the block it announced.
+    /// A complete stream that contains the block that it announced.
     Streamed(Box<StreamedBlock>),
     /// The application's verdict on a block.
     Validated { height: Height, hash: B256, block: Arc<Block>, verdict: Verdict },
-    /// Our own block, which the application has stored.
+    /// This node's own block, which the application has stored.
     Built { height: Height, block: Arc<Block> },
     /// A block became part of the chain.
     Committed(Height),
 }
 
-/// Most blocks of one streamer kept of a height to come.
+/// Maximum number of buffered blocks per streamer and future height.
 const EARLY_PER_STREAMER: usize = 2;
-/// Bytes of all blocks of heights to come; the latest height gives way.
+/// Maximum total size of buffered blocks. The highest height is evicted first.
 const EARLY_BYTES: usize = 64 << 20;
 
-/// Blocks of heights to come.
+/// Buffer for blocks of future heights.
 #[derive(Debug, Default)]
 pub(super) struct EarlyBlocks(BTreeMap<Height, Vec<StreamedBlock>>);
 
@@ -77,60 +78,36 @@ impl EarlyBlocks {
         }
     }
 
-    /// The blocks of a height; those below it are dropped.
+    /// Removes and returns the blocks of a height, and drops the blocks of lower heights.
     pub(super) fn take(&mut self, height: Height) -> Vec<StreamedBlock> {
         self.0 = self.0.split_off(&height);
         self.0.remove(&height).unwrap_or_default()
     }
 }
 
-/// A block of the running height.
-pub(super) enum BlockStatus {
-    /// With the application. Holds the messages that brought it.
-    Validating(Vec<Init>),
-    /// Executed with equal results and stored.
-    Valid(Arc<Block>),
-    /// Wrong for ever.
-    Invalid,
-    /// Could not be judged; tried again when a round starts.
-    Undecided(Arc<Block>, Vec<Init>),
-}
-
-impl BlockStatus {
-    /// Whether it is of a round long past. While too few can vote each round brings another block. A valid one stays
-    /// with the application, and whoever proposes a block again sends it again.
-    pub(super) fn is_outdated(&self, start: &StartHeight, now: Round) -> bool {
-        let is_past = |round: Round| round.0.saturating_add(ROUND_WINDOW) < now.0;
-        match self {
-            Self::Valid(block) => is_past(start.round_of(block.header.skip)),
-            Self::Undecided(_, waiting) => waiting.iter().all(|init| is_past(init.round)),
-            Self::Validating(_) | Self::Invalid => false,
-        }
-    }
-}
-
 /// The height that the engine runs.
 pub(super) struct Running {
     pub start: StartHeight,
-    /// When it started here; the engine may be told later.
+    /// When the service started the height. Malachite may start it later.
     pub since: Instant,
-    /// The engine's timeouts, once it is told.
+    /// The timeouts given to Malachite, once it has started the height.
     pub timeouts: RoundTimeouts,
-    /// How many rounds get no block because we hand over.
+    /// Number of rounds that get no block because this node transfers leadership.
     pub handed_over: u32,
     pub round: Round,
-    /// Whether it was started for work of our own.
+    /// Whether the height started because this node had work.
     pub own_work: bool,
     pub blocks: HashMap<B256, BlockStatus>,
-    /// Blocks brought by a streamer in a round.
+    /// Number of blocks received per round and streamer.
     pub brought: HashMap<(Round, alloy_primitives::Address), usize>,
-    /// Proposals whose signatures were checked, so that others than the proposer may stream them.
+    /// Proposals with verified signatures. Any validator may stream their blocks.
     pub proposed: HashSet<(Round, B256)>,
-    /// Streams that wait for their proposal, or for the polka certificate of a block that is proposed again.
+    /// Streams that wait for their proposal, or for the polka certificate of a block that is
+    /// proposed again.
     pub unclaimed: Vec<StreamedBlock>,
-    /// Streams for rounds that have not begun here.
+    /// Streams for rounds that have not begun on this node.
     pub ahead: Vec<StreamedBlock>,
-    /// Decided and given to the application.
+    /// Whether the height is decided and its block was passed to the application.
     pub decided: bool,
 }
 
@@ -144,7 +121,7 @@ impl Running {
     }
 }
 
-/// A reply port that the next height goes to.
+/// The reply port on which Malachite waits for its next height.
 pub(super) enum StartPort {
     First(RpcReplyPort<(context::Height, HeightParams<Ctx>)>),
     Next(RpcReplyPort<Next<Ctx>>),
@@ -153,22 +130,22 @@ pub(super) enum StartPort {
 /// The height after the last committed one.
 pub(super) struct Upcoming {
     pub start: StartHeight,
-    /// Whether it may start, and if so whether for work of our own.
+    /// `Some` once the height may start, with true if this node itself has work.
     pub ready: Option<bool>,
 }
 
 pub(super) struct State {
-    /// None before the first height.
+    /// `None` before the first height.
     pub running: Option<Running>,
-    /// None while it is not known.
+    /// `None` until the validator set of the next height is known.
     pub upcoming: Option<Upcoming>,
-    /// Where the engine waits for the next height.
+    /// `Some` while Malachite waits for the next height.
     pub port: Option<StartPort>,
-    /// Highest height at which a member of its committee was seen at work.
+    /// Highest height at which a validator was seen to be active.
     pub active_height: watch::Sender<Height>,
     pub proposers: Proposers,
     pub leaders: Leaders,
-    /// Tips of peers by their own word.
+    /// The unverified chain tips that peers report.
     pub tips: HashMap<PeerId, Height>,
     /// Unverified certificates from sync responses, of heights that have not started here.
     pub synced: BTreeMap<Height, CommitCertificate<Ctx>>,
@@ -176,20 +153,20 @@ pub(super) struct State {
     pub certified: Option<Height>,
     /// Blocks of undecided heights that a quorum has prevoted for.
     pub polkas: HashSet<(Height, B256)>,
-    /// The last height at which a block was refused.
+    /// The last height at which this node rejected a block.
     pub refused_at: Height,
-    /// The last height for which [`Report::Unheard`] was ordered.
+    /// The last height for which a [`Report::Unheard`] was scheduled.
     pub called_for: Option<Height>,
     pub streams: Assembler,
     pub early: EarlyBlocks,
-    /// Of the highest height that is known.
+    /// Collector for the shares of the highest known height.
     pub shares: Option<Collector>,
     /// Shares that other nodes handed over before the validator set of their height was known.
     pub early_shares: Backlog<NodeId, (NodeId, Share)>,
-    /// Proposals of heights to come, as they came.
+    /// Proposals for future heights, in order of arrival.
     pub early_proposals: VecDeque<SignedMessage<Ctx, Proposal>>,
     pub late_votes: LateVotes,
-    /// Number of streams we have sent.
+    /// Counter that distinguishes this node's streams.
     pub nonce: u32,
 }
 
@@ -214,7 +191,8 @@ impl Default for State {
             early_shares: Backlog::default(),
             early_proposals: VecDeque::new(),
             late_votes: LateVotes::default(),
-            // Differs between runs, so that a stream after a restart is not taken for one before it.
+            // The nonce differs between runs, so that peers do not confuse streams from before and
+            // after a restart.
             nonce: now_ms() as u32,
         }
     }
@@ -228,19 +206,19 @@ impl State {
         upcoming.or_else(|| running.map(|running| &running.start))
     }
 
-    /// The running height, if it is this one and not decided.
+    /// Returns the running height if it equals `height` and is not decided.
     pub(super) fn open(&mut self, height: Height) -> Option<&mut Running> {
         self.running.as_mut().filter(|running| running.start.height == height && !running.decided)
     }
 
-    /// Whether a round of an undecided height is this validator's turn.
+    /// Whether this validator is the proposer of the current round of an undecided height.
     pub(super) fn is_proposing(&self, me: Address) -> bool {
         self.running
             .as_ref()
             .is_some_and(|running| !running.decided && running.start.proposer(running.round) == me)
     }
 
-    /// Lowest height whose blocks are still of use.
+    /// Lowest height whose blocks are still needed.
     pub(super) fn lowest(&self) -> Height {
         match &self.running {
             Some(running) if running.decided => running.start.height.next(),

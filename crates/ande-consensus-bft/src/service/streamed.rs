@@ -1,19 +1,22 @@
-//! What a block from the network must be before it is judged.
+//! Blocks received from the network: the checks before validation, and the validation status.
 //!
-//! A verdict is kept by the hash of the block. So nothing may lead to one that the hash does not cover: whoever brings a
-//! block could make the true one invalid for this node.
+//! Verdicts are cached by block hash, so a verdict must not depend on anything that the hash does
+//! not cover. Otherwise any streamer could make this node reject the genuine block.
 
 use std::sync::Arc;
 
 use alloy_primitives::Address;
-use ande_consensus::{BuiltIn, StartHeight};
+use ande_consensus_api::{BuiltIn, StartHeight};
 use ande_primitives::{Block, Canonical as _, Era, Round};
 
 use crate::wire::Init;
 
-/// Memory of a decoded transaction beside its bytes.
+/// Number of rounds ahead of the current round for which blocks are kept. Malachite looks equally
+/// far ahead.
+pub(super) const ROUND_WINDOW: u32 = 10;
+/// Memory overhead of a decoded transaction, in addition to its bytes.
 const TRANSACTION_BYTES: usize = 64;
-/// Memory for blocks that wait, and that others than their proposers have brought.
+/// Memory limit for waiting blocks that were streamed by validators other than their proposer.
 const WAITING_BYTES: usize = 64 << 20;
 
 /// A block from a stream.
@@ -25,20 +28,21 @@ pub(super) struct StreamedBlock {
     pub block: Arc<Block>,
 }
 
-/// Reads a block whose transactions are those of its headers.
+/// Decodes a block and checks that its transactions match its headers.
 pub(super) fn decode_whole(bytes: &[u8]) -> Result<Block, String> {
     let block = Block::from_canonical(bytes).map_err(|error| error.to_string())?;
-    ande_batch::check_transactions(&block).map_err(|error| error.to_string())?;
+    ande_batch_codec::check_transactions(&block).map_err(|error| error.to_string())?;
     Ok(block)
 }
 
-/// The rounds in which the streamer says that the block may have been built.
+/// The rounds in which the block may have been built, according to the stream header.
 pub(super) fn built_in(init: &Init) -> BuiltIn {
     init.pol_round.map_or(BuiltIn::Round(init.round), BuiltIn::UpTo)
 }
 
 impl StreamedBlock {
-    /// Checks that the bytes are the announced block, and that the block is not a replay from another era.
+    /// Checks that the bytes are the announced block, and that the block is not a replay from
+    /// another era.
     pub(super) fn decode(
         init: Init,
         streamer: Address,
@@ -55,23 +59,50 @@ impl StreamedBlock {
         Ok(Self { init, streamer, block: Arc::new(block) })
     }
 
-    /// Whether the header is right for another round than the streamer names.
+    /// Whether the block header is valid, but for another round than the stream header names.
     pub(super) fn is_of_another_round(&self, start: &StartHeight, l2_chain_id: u64) -> bool {
         let fits = |built| start.check_header(l2_chain_id, &self.block.header, built).is_ok();
         !fits(built_in(&self.init)) && fits(BuiltIn::UpTo(Round(u32::MAX)))
     }
 
-    /// Whether it may wait for its round or its proposal beside those that do. Proposers have few rounds; what all
-    /// other members bring shares one limit.
+    /// Whether this block may join the blocks that wait for their round or their proposal. A
+    /// proposer's own block always may, because a proposer has few rounds. The blocks from all
+    /// other streamers share one memory limit.
     pub(super) fn may_wait<'a>(&self, waiting: impl Iterator<Item = &'a Self>) -> bool {
         let is_of_another = |block: &Self| block.streamer != block.init.proposer;
         let held: usize = waiting.filter(|block| is_of_another(block)).map(Self::bytes).sum();
         !is_of_another(self) || held + self.bytes() <= WAITING_BYTES
     }
 
-    /// Memory that it takes.
+    /// Estimated memory use.
     pub(super) fn bytes(&self) -> usize {
         self.init.length as usize + TRANSACTION_BYTES * self.block.transactions.len()
+    }
+}
+
+/// Validation status of a block of the running height.
+pub(super) enum BlockStatus {
+    /// The application is validating the block. Holds the stream headers that delivered it.
+    Validating(Vec<Init>),
+    /// The block executed with matching results and is stored.
+    Valid(Arc<Block>),
+    /// The block is permanently invalid.
+    Invalid,
+    /// The block could not be validated yet. Validation is retried when a round starts.
+    Undecided(Arc<Block>, Vec<Init>),
+}
+
+impl BlockStatus {
+    /// Whether the block belongs to a round that is long past and can be evicted. While too few
+    /// validators vote, each round adds a block. Eviction is safe: the application keeps valid
+    /// blocks, and a validator that re-proposes a block streams it again.
+    pub(super) fn is_outdated(&self, start: &StartHeight, now: Round) -> bool {
+        let is_past = |round: Round| round.0.saturating_add(ROUND_WINDOW) < now.0;
+        match self {
+            Self::Valid(block) => is_past(start.round_of(block.header.skip)),
+            Self::Undecided(_, waiting) => waiting.iter().all(|init| is_past(init.round)),
+            Self::Validating(_) | Self::Invalid => false,
+        }
     }
 }
 
@@ -80,7 +111,7 @@ mod tests {
     use std::time::Instant;
 
     use alloy_primitives::Bytes;
-    use ande_consensus::{Application as _, Turn, conformance::MemoryChain};
+    use ande_consensus_api::{Application as _, Turn, conformance::MemoryChain};
     use ande_primitives::Signature;
 
     use super::*;
@@ -110,7 +141,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_true_headers_with_other_transactions_are_no_block() {
+    async fn valid_headers_with_forged_transactions_are_rejected() {
         let (_, init, block) = proposed().await;
         streamed(&init, &block).unwrap();
         for others in [Vec::new(), vec![Bytes::from_static(b"false")]] {
@@ -146,7 +177,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_block_of_a_round_long_past_is_outdated_unless_it_is_proposed_again() {
-        use crate::service::state::BlockStatus::{Undecided, Valid};
+        use BlockStatus::{Undecided, Valid};
 
         let (start, init, block) = proposed().await;
         let block = std::sync::Arc::new(block);
@@ -162,7 +193,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_wrong_round_is_the_fault_of_the_streamer_and_a_wrong_header_that_of_the_block() {
+    async fn a_wrong_round_drops_the_stream_but_a_wrong_header_goes_to_validation() {
         let (start, init, block) = proposed().await;
         let is_dropped = |round, pol_round: Option<u32>, chain| {
             let init =
@@ -175,6 +206,6 @@ mod tests {
                 && is_dropped(0, None, CHAIN)
                 && is_dropped(2, None, CHAIN)
         );
-        assert!(!is_dropped(1, None, CHAIN + 1), "it is judged, and invalid");
+        assert!(!is_dropped(1, None, CHAIN + 1), "it is validated and found invalid");
     }
 }

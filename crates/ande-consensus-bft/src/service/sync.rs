@@ -1,9 +1,9 @@
-//! Peers that catch up with us, and we with them.
+//! Value sync: serves decided blocks to peers that catch up, and validates those that peers serve.
 
 use std::ops::RangeInclusive;
 
 use alloy_primitives::Address;
-use ande_consensus::{AppError, BuiltIn, Candidate, StartHeight, Verdict};
+use ande_consensus_api::{AppError, BuiltIn, Candidate, StartHeight, Verdict};
 use ande_primitives::{Canonical as _, Commit, Height, Round};
 use bytes::Bytes;
 use malachitebft_core_types::{Round as EngineRound, Validity};
@@ -12,15 +12,16 @@ use malachitebft_sync::RawDecidedValue;
 use ractor::RpcReplyPort;
 use tracing::{error, warn};
 
-use super::{Service, Shared, state::Report, streamed::decode_whole};
+use super::{Service, shared::Shared, state::Report, streamed::decode_whole};
 use crate::{
     certificate::to_engine,
     context::{self, BlockHash, Ctx},
 };
 
-/// Bytes of blocks in one answer, at least one block. Five answers at the same time have to arrive
-/// within the time of a request, also over a line of 5 Mbit/s; blocks of 16 blobs take twice that.
-const MAX_ANSWER_BYTES: usize = 1 << 20;
+/// Maximum size of the blocks in one response, which always holds at least one block. Five
+/// concurrent responses must arrive within the request timeout, even at 5 Mbit/s. Blocks of 16
+/// blobs need twice that bandwidth.
+const MAX_RESPONSE_BYTES: usize = 1 << 20;
 
 impl Service {
     pub(super) fn on_oldest(&mut self, reply: RpcReplyPort<context::Height>) {
@@ -30,8 +31,9 @@ impl Service {
                 Ok(oldest) => {
                     let _ = reply.send(oldest.into());
                 }
-                // Without a reply the engine keeps the last one. It would never offer blocks below any that it got.
-                Err(error) => warn!(%error, "the oldest block is not known"),
+                // Without a reply Malachite keeps its previous value. A guess that is too high
+                // would stop it from ever offering the blocks below.
+                Err(error) => warn!(%error, "cannot determine the oldest stored block"),
             }
         });
     }
@@ -44,14 +46,14 @@ impl Service {
         let shared = self.shared.clone();
         self.spawn(async move {
             let (first, last) = range.into_inner();
-            let commits = shared.app.commits(first.into()..=last.into(), MAX_ANSWER_BYTES).await;
+            let commits = shared.app.commits(first.into()..=last.into(), MAX_RESPONSE_BYTES).await;
             let values = match commits {
                 Ok(commits) => {
                     let with_votes = |commit: &Commit| commit.certificate.has_votes();
                     commits.into_iter().take_while(with_votes).map(decided_value).collect()
                 }
                 Err(error) => {
-                    warn!(%error, "stored blocks cannot be read, a peer cannot catch up with us");
+                    warn!(%error, "cannot read stored blocks for a peer that is catching up");
                     Vec::new()
                 }
             };
@@ -59,7 +61,7 @@ impl Service {
         });
     }
 
-    /// A block with a certificate that the engine has verified.
+    /// Handles a synced block whose certificate Malachite has verified.
     pub(super) fn on_synced(
         &mut self,
         height: Height,
@@ -101,9 +103,9 @@ async fn validate_synced(
     let Ok(block) = decode_whole(bytes) else {
         return Ok(SyncedValueOutcome::PeerFault);
     };
-    // The certificate is good, so a block that breaks the rules is not the certified one.
+    // The certificate is valid, so a block with an invalid header is not the certified block.
     if let Err(error) = start.check_header(chain, &block.header, BuiltIn::UpTo(round)) {
-        warn!(height = height.0, %error, "a peer sent a wrong block to catch up with");
+        warn!(height = height.0, %error, "a peer sent an invalid block during catch-up");
         return Ok(SyncedValueOutcome::PeerFault);
     }
     let hash = block.hash();
@@ -113,16 +115,16 @@ async fn validate_synced(
         Verdict::Invalid(reason) => {
             error!(
                 height = height.0, %hash, reason,
-                "a block to catch up with is invalid here; if its certificate names it, this node \
-                 disagrees with the quorum"
+                "a block received during catch-up is invalid on this node; if it matches its certificate, \
+                 this node disagrees with the quorum"
             );
             Validity::Invalid
         }
         Verdict::Unknown(reason) => {
-            warn!(height = height.0, %hash, reason, "a block to catch up with cannot be judged yet");
+            warn!(height = height.0, %hash, reason, "cannot validate a block received during catch-up yet");
             return Ok(SyncedValueOutcome::LocalTransientError);
         }
-        // The engine would wait for a restart.
+        // Malachite would wait until a restart, so the node exits instead.
         Verdict::Damaged(reason) => {
             return Err(AppError::Fatal(format!("block {height} cannot be executed: {reason}")));
         }

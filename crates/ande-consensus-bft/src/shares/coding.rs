@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, ops::Range};
 
 use alloy_primitives::{Address, B256, Bytes};
-use ande_consensus::StartHeight;
-use ande_cores::on_all_cores;
+use ande_consensus_api::StartHeight;
+use ande_parallel::on_all_cores;
 use ande_primitives::{Height, inclusion_proofs};
 use reed_solomon_simd::{Error, ReedSolomonDecoder, ReedSolomonEncoder};
 use tokio::task::JoinHandle;

@@ -1,28 +1,28 @@
-//! The shares of one height as they come.
+//! Collects the shares of one height.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use alloy_primitives::{Address, Bytes};
-use ande_consensus::StartHeight;
+use ande_consensus_api::StartHeight;
 use ande_primitives::Round;
 
 use super::{Enough, Manifest, Share, plan::quota};
 use crate::signing::EngineVerifier;
 
-/// How a share came.
+/// How a share arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
-    /// From the proposer, to be passed on.
+    /// Directly from the proposer, for this node to publish.
     Handed,
     Published,
 }
 
-/// Why a share was not taken.
+/// Why a share was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum ShareError {
-    #[error("its manifest is not that of the height's proposer")]
+    #[error("the share's manifest does not come from the proposer of this height")]
     Manifest,
-    #[error("it is not in its manifest")]
+    #[error("the share does not match its manifest")]
     Proof,
 }
 
@@ -30,7 +30,7 @@ pub(crate) enum ShareError {
 #[derive(Debug, Default)]
 pub(crate) struct Taken {
     pub publish: bool,
-    /// Once for a height.
+    /// Set once per height, when enough shares have arrived.
     pub enough: Option<Enough>,
 }
 
@@ -40,7 +40,7 @@ pub(crate) struct Collector {
     pub start: StartHeight,
     me: Address,
     manifest: Option<Manifest>,
-    /// None when they were enough.
+    /// `None` once enough shares have arrived.
     shares: Option<BTreeMap<usize, Bytes>>,
     published: BTreeSet<usize>,
 }
@@ -56,7 +56,7 @@ impl Collector {
         }
     }
 
-    /// Takes a share that [is in bounds](Share::is_in_bounds).
+    /// Adds a share that [is in bounds](Share::is_in_bounds).
     pub(crate) fn take(
         &mut self,
         verifier: &EngineVerifier,

@@ -1,8 +1,9 @@
-//! A large block for many validators travels as erasure-coded shares.
+//! Erasure-coded broadcast: a large block for many validators travels as Reed-Solomon shares.
 //!
-//! The proposer hands each validator some shares, and that one publishes them. So the proposer sends about one and a
-//! half blocks in place of one for each peer, and the block takes two ways over a link in place of one. The shares of
-//! any two thirds of the weight give the block. Rounds after the first stream it whole.
+//! The proposer sends each validator some shares, and that validator publishes them. The proposer
+//! uploads about one and a half times the block size instead of one copy per peer, at the cost of a
+//! second network hop. The shares of any two thirds of the stake reconstruct the block. Rounds
+//! after the first stream the whole block.
 
 mod coding;
 mod collector;
@@ -21,32 +22,33 @@ pub(crate) use self::{
 };
 use crate::signing::SignedPart;
 
-/// Most bytes of a share: with manifest and proof it is no longer than another part.
+/// Maximum size of a share. With its manifest and proof, a share is no larger than any other part.
 const MAX_SHARE_BYTES: usize = 120 << 10;
-/// Most shares of a block.
+/// Maximum number of shares per block.
 const MAX_SHARES: usize = 1 << 10;
 
-/// The way of shares to single nodes, which the engine's own network does not have.
+/// Sends shares directly to single nodes, which the consensus network cannot do.
 #[async_trait]
 pub trait ShareLinks: Send + Sync + 'static {
-    /// Whether a node has said that it understands shares. The first release does not.
+    /// Whether a node has announced that it accepts shares. v0.1.0 does not.
     fn takes_shares(&self, node: NodeId) -> bool;
 
-    /// Brings a share to the engine of a node; false when that is not known to have it.
+    /// Sends a share to a node's engine. Returns false unless the node confirms receipt.
     async fn hand_over(&self, node: NodeId, share: bytes::Bytes) -> bool;
 }
 
-/// Which block the shares are of. Signed by the proposer of the first round.
+/// Describes the block that a set of shares encodes. Signed by the proposer of round 0.
 #[derive(Clone, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]
 pub(crate) struct Manifest {
     pub height: Height,
     pub block_hash: B256,
     /// Bytes of the block.
     pub length: u32,
-    /// Any so many shares give it.
+    /// Number of shares that reconstruct the block.
     pub needed: usize,
     pub total: usize,
-    /// The [inclusion root](ande_primitives::inclusion_root) of the [digests](digest) of all shares.
+    /// The [inclusion root](ande_primitives::inclusion_root) of the [digests](digest) of all
+    /// shares.
     pub root: B256,
     pub signature: Signature,
 }
@@ -74,7 +76,7 @@ impl SignedPart for Manifest {
     }
 }
 
-/// One share, which proves itself.
+/// One share, with its manifest and Merkle proof.
 #[derive(Clone, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]
 pub(crate) struct Share {
     pub manifest: Manifest,
@@ -84,7 +86,7 @@ pub(crate) struct Share {
 }
 
 impl Share {
-    /// Whether its numbers fit each other and the limits.
+    /// Whether the share's parameters are consistent and within the limits.
     pub(crate) fn is_in_bounds(&self) -> bool {
         let Manifest { length, needed, total, .. } = self.manifest;
         (1..=MAX_BLOCK_BYTES).contains(&(length as usize))
@@ -102,12 +104,13 @@ impl Share {
     }
 }
 
-/// BLAKE3: no share leaves the proposer before all are hashed.
+/// Hashes a share with BLAKE3. Speed matters, because all shares are hashed before the first is
+/// sent.
 fn digest(share: &[u8]) -> B256 {
     B256::new(blake3::hash(share).into())
 }
 
-/// Whether some shares may be missing, and all of them are at most two and a half blocks.
+/// Whether the code tolerates missing shares and expands the block at most 2.5 times.
 const fn is_code(needed: usize, total: usize) -> bool {
     needed < total && total <= MAX_SHARES && 2 * total <= 5 * needed
 }

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address, B256};
-use ande_consensus::{Parent, StartHeight, conformance::MemorySigner};
+use ande_consensus_api::{Parent, StartHeight, conformance::MemorySigner};
 use ande_primitives::{Committee, EpochSet, Era, Height, Member, QuorumFraction, Round};
 use proptest::{collection::vec, prelude::*};
 

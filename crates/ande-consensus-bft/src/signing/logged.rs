@@ -1,8 +1,8 @@
-//! Votes are signed only when what led to them is on disk.
+//! Syncs the consensus WAL before a vote is signed.
 //!
-//! The engine writes its log through when it publishes, and the sign guard has the vote before that. After a loss of
-//! power in between the engine would come to another vote, which the guard refuses. A round in which too many abstain so
-//! never ends.
+//! Malachite syncs its WAL when it publishes a vote, but slashing protection records the vote
+//! earlier. After a power failure in between, replay could lead to a different vote, which slashing
+//! protection rejects. A round in which too many validators abstain in this way never ends.
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -16,7 +16,7 @@ use crate::{
     scheme::EngineSignature,
 };
 
-/// See the module.
+/// A signer that syncs the WAL before it signs.
 pub(crate) struct LoggedSigner {
     pub signer: EngineSigner,
     pub log: WalRef<Ctx>,
@@ -30,7 +30,7 @@ impl Signer<Ctx> for LoggedSigner {
             Ok(Err(error)) => error.to_string(),
             Err(error) => error.to_string(),
         };
-        self.signer.fail(format!("the engine log cannot be written: {cause}"));
+        self.signer.fail(format!("the consensus WAL cannot be written: {cause}"));
         Ok(SignedMessage::new(vote, EngineSignature::withheld()))
     }
 

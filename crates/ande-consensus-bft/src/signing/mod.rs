@@ -57,7 +57,7 @@ mod tests {
     use std::sync::Arc;
 
     use alloy_primitives::B256;
-    use ande_consensus::conformance::MemorySigner;
+    use ande_consensus_api::conformance::MemorySigner;
     use ande_primitives::{Epoch, EpochSet, Era, Height, ValidatorKey};
     use malachitebft_core_types::{NilOrVal, ValidatorProof};
     use malachitebft_engine::wal::Msg as WalMsg;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alloy_primitives::B256;
-use ande_consensus::{ConsensusSigner, SignError};
+use ande_consensus_api::{ConsensusSigner, SignError};
 use ande_primitives::{Height, Round, Signature, Vote as ChainVote};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -23,10 +23,11 @@ use crate::{
     scheme::EngineSignature,
 };
 
-/// Signs through the node's guarded signer.
+/// Signs through the node's signer, which has slashing protection.
 ///
-/// A refusal yields a withheld signature: the engine verifies its own messages, drops this one,
-/// and goes on without it. A guard or key failure is reported as a fault, which stops the engine.
+/// A rejection yields a withheld signature: Malachite verifies its own messages, drops this one,
+/// and continues. A failure of the slashing protection file or the key is reported as a fault,
+/// which stops the engine.
 #[derive(Clone)]
 pub(crate) struct EngineSigner {
     signer: Arc<dyn ConsensusSigner>,
@@ -46,7 +47,7 @@ impl EngineSigner {
     fn on_error(&self, error: &SignError) {
         match error {
             SignError::Refused { .. } => {
-                warn!(%error, "the sign guard refused a signature, abstaining");
+                warn!(%error, "slashing protection rejected a signature, abstaining");
             }
             SignError::Guard(_) | SignError::Key(_) => self.fail(error.to_string()),
         }
@@ -69,8 +70,8 @@ impl EngineSigner {
         self.signer.sign_engine(tag, message).await.inspect_err(|error| self.on_error(error)).ok()
     }
 
-    /// Signs a part, ignoring the signature that the part carries. Returns none if signing fails or the validator set
-    /// of the part's height is unknown.
+    /// Signs a part, ignoring the signature that the part carries. Returns none if signing fails or
+    /// the validator set of the part's height is unknown.
     pub(crate) async fn sign_part(
         &self,
         part: &impl SignedPart,
@@ -81,8 +82,8 @@ impl EngineSigner {
         self.sign_engine(&tag, &message).await
     }
 
-    /// The proposal of a new block. It reserves the slot of its round before the block is shown to anybody. None if the
-    /// guard forbids it or the height was not started.
+    /// Signs the proposal of a new block, which reserves the round's slot before the block is sent
+    /// to anybody. Returns `None` if slashing protection forbids it or the height has not started.
     pub(crate) async fn propose(
         &self,
         height: Height,
@@ -99,7 +100,7 @@ impl EngineSigner {
         self.sign_proposal(proposal).await.ok().filter(|signed| !signed.signature.is_withheld())
     }
 
-    /// The proof that this validator's key stands behind a peer id.
+    /// Signs the proof that binds this validator's key to a peer id.
     pub(crate) async fn prove_peer(
         &self,
         peer_id: Vec<u8>,

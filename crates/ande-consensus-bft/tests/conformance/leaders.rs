@@ -9,7 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_consensus::{
+use ande_consensus_api::{
     AppError, Application, Candidate, EngineError, Evidence, OrderingEngine, Parent, StartHeight,
     Turn, Verdict, View,
     conformance::{Cluster, EngineFactory, Member, Options, SignerMode},

@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 
-use ande_consensus::{
+use ande_consensus_api::{
     OrderingEngine, PeerAddress,
     conformance::{Cluster, EngineFactory, Member, Options},
 };
@@ -85,7 +85,7 @@ impl EngineFactory for Swapped {
                 }
             });
         } else if member.index == 1 {
-            peers[0].address = format!("127.0.0.1:{}", ande_ports::reserve().unwrap());
+            peers[0].address = format!("127.0.0.1:{}", ande_test_ports::reserve().unwrap());
         }
         let (list, peers) = watch::channel(peers);
         self.0.lock().push(list);
@@ -118,7 +118,7 @@ impl EngineFactory for NoGoodbye {
                 peer.address = without_goodbye(peer.address.parse().unwrap()).to_string();
             }
         } else {
-            peers[VICTIM].address = format!("127.0.0.1:{}", ande_ports::reserve().unwrap());
+            peers[VICTIM].address = format!("127.0.0.1:{}", ande_test_ports::reserve().unwrap());
         }
         let (list, peers) = watch::channel(peers);
         lists.push(list);

@@ -1,7 +1,7 @@
-//! The engine against the seam's conformance suite.
+//! The engine against the consensus API's conformance suite.
 #![allow(clippy::unwrap_used)]
 
-mod hostile;
+mod byzantine_peers;
 mod leaders;
 mod links;
 mod shares;
@@ -10,7 +10,7 @@ mod twins;
 
 use std::{sync::Arc, time::Duration};
 
-use ande_consensus::{
+use ande_consensus_api::{
     OrderingEngine,
     conformance::{self, Cluster, EngineFactory, Member, Options},
 };
@@ -125,7 +125,8 @@ async fn a_height_goes_on_from_a_log_that_ends_with_zeros() {
     cluster.check();
 }
 
-/// As in a rolling restart: who has just caught up is ready before the block is due, and the proposer leaves before that.
+/// As in a rolling restart: who has just caught up is ready before the block is due, and the
+/// proposer leaves before that.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_that_has_just_caught_up_waits_for_nobody_who_leaves() {
     let (block_time, propose_timeout) = (Duration::from_secs(3), Duration::from_secs(40));
@@ -152,7 +153,8 @@ async fn a_node_that_has_just_caught_up_waits_for_nobody_who_leaves() {
     cluster.check();
 }
 
-/// Nobody could catch up with a block that was certified before the round in which it says that it was built.
+/// Nobody could catch up with a block that was certified before the round in which it says that it
+/// was built.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn the_block_of_a_later_round_is_not_certified_in_the_first() {
     ande_failpoint::arm("propose-later-round", "corrupt");

@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use ande_consensus::{
+use ande_consensus_api::{
     OrderingEngine,
     conformance::{Cluster, EngineFactory, Member, Options},
 };
@@ -35,7 +35,7 @@ enum Relay {
     /// Says that it has them, and passes none on.
     Withholds,
     Unreachable,
-    /// Runs the first release.
+    /// Runs v0.1.0.
     Old,
 }
 

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::Address;
-use ande_consensus::{
+use ande_consensus_api::{
     ConsensusSigner, OrderingEngine, SignError,
     conformance::{Cluster, EngineFactory, Member, Options},
 };

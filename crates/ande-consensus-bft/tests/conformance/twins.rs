@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeMap, ops::Range, sync::Arc, time::Duration};
 
-use ande_consensus::{
+use ande_consensus_api::{
     OrderingEngine,
     conformance::{Cluster, EngineFactory, Member, Options},
 };

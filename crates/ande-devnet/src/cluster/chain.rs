@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use alloy::primitives::Address;
-use ande_node::config::Mode;
+use ande_config::Mode;
 use eyre::{Context as _, Result, bail, ensure};
 
 use super::ClusterConfig;
@@ -17,7 +17,7 @@ use crate::{
     node::Node,
 };
 
-/// Makes the genesis and, where the chain settles, the settlement chain with contracts and validators.
+/// Makes the genesis and, where the chain settles, the L1 with contracts and validators.
 ///
 /// # Errors
 /// Names the step that failed.
@@ -55,8 +55,8 @@ pub(super) async fn new_chain(
             deployment.genesis_hash = add_gate(&config.dir, config.l1_chain_id)?;
         }
         anvil.forget_state()?;
-        say(&format!("starting the settlement chain on port {}", config.ports.settlement));
-        anvil.start().await.wrap_err("settlement chain")?;
+        say(&format!("starting the L1 (anvil) on port {}", config.ports.settlement));
+        anvil.start().await.wrap_err("cannot start the L1")?;
         say(&format!("deploying the contracts, registering {} validators", nodes.len()));
         settle(&mut deployment, config, anvil, nodes).await?;
     }
@@ -106,7 +106,7 @@ async fn settle(
     Ok(())
 }
 
-/// Starts the settlement chain of an earlier run again, where there is one.
+/// Starts the L1 of an earlier run again, where there is one.
 ///
 /// # Errors
 /// When its state is lost or older than the chain.
@@ -120,13 +120,13 @@ pub(super) async fn continue_chain(
     }
     ensure!(
         anvil.has_state(),
-        "the state of the settlement chain is missing; remove {} to start anew",
+        "the L1 state is missing; remove {} to start a new chain",
         dir.display()
     );
-    anvil.start().await.wrap_err("settlement chain")?;
+    anvil.start().await.wrap_err("cannot start the L1")?;
     existing(&Account::bank(&anvil.url())?).await.wrap_err_with(|| {
         format!(
-            "the state of the settlement chain is older than the chain; remove {} to start anew",
+            "the L1 state is older than the rollup's; remove {} to start a new chain",
             dir.display()
         )
     })?;
@@ -134,7 +134,7 @@ pub(super) async fn continue_chain(
 }
 
 fn shown(is_there: bool) -> String {
-    if is_there { "there" } else { "not there" }.to_owned()
+    if is_there { "present" } else { "absent" }.to_owned()
 }
 
 /// A chain cannot change its rules by being restarted.
@@ -146,7 +146,7 @@ pub(super) fn check_unchanged(stored: &Deployment, config: &ClusterConfig) -> Re
         }
     };
     compare("mode", stored.mode.name().into(), config.mode.name().into());
-    compare("the settlement chain", shown(stored.settles()), shown(config.settles));
+    compare("the L1", shown(stored.settles()), shown(config.settles));
     if let Some(chain_id) = stored.settles_on() {
         compare("L1 chain id", chain_id.to_string(), config.l1_chain_id.to_string());
     }
@@ -165,13 +165,14 @@ pub(super) fn check_unchanged(stored: &Deployment, config: &ClusterConfig) -> Re
         format!("{} ms", config.block_time.as_millis()),
     );
     if differences.is_empty() && stored.ports != config.ports {
-        differences.push("the ports are others (--port-offset)".to_owned());
+        differences.push("the ports differ (--port-offset)".to_owned());
     }
     if differences.is_empty() {
         return Ok(());
     }
     bail!(
-        "the chain in {dir} was made with other options: {}. Use those, choose another --dir, or remove {dir}",
+        "the chain in {dir} was created with different options: {}. Use the same options, choose \
+         another --dir, or remove {dir}",
         differences.join("; "),
         dir = config.dir.display(),
     )

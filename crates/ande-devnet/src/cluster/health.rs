@@ -11,12 +11,12 @@ use crate::{
     wait::wait_until,
 };
 
-/// Longest time until a node answers, and until it takes a transaction.
-const NODES_READY: Duration = Duration::from_secs(60);
-/// Longest time until a transaction is in a block of every node.
-const INCLUSION: Duration = Duration::from_secs(60);
-/// Longest time until the contract accepted a batch.
-const FIRST_BATCH: Duration = Duration::from_secs(60);
+/// Timeout for a node to respond, and to accept a transaction.
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
+/// Timeout for a transaction to be in a block on every node.
+const INCLUSION_TIMEOUT: Duration = Duration::from_secs(60);
+/// Timeout for the contract to accept the first batch.
+const FIRST_BATCH_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Cluster {
     /// Waits until the cluster works: a transaction sent to each node is in the same block of all
@@ -32,7 +32,7 @@ impl Cluster {
         let started = Instant::now();
         let rpcs = self.nodes.iter().map(Node::rpc).collect::<Result<Vec<_>>>()?;
         self.wait_answers(&rpcs).await?;
-        say("all nodes answer; sending a transaction to each");
+        say("all nodes respond; sending a transaction to each");
         let top = self.order_everywhere(&rpcs).await?;
         say(&format!(
             "certified blocks on all nodes (height {top}, {:.1} s)",
@@ -40,7 +40,7 @@ impl Cluster {
         ));
 
         let Some(accepted) = accepted else { return Ok(()) };
-        let tip = wait_until("the contract accepts a batch", FIRST_BATCH, async || {
+        let tip = wait_until("the contract accepts a batch", FIRST_BATCH_TIMEOUT, async || {
             self.check_alive()?;
             let tip = self.tip().await?;
             Ok((tip.batchIndex > accepted).then_some(tip))
@@ -57,8 +57,8 @@ impl Cluster {
 
     async fn wait_answers(&mut self, rpcs: &[Rpc]) -> Result<()> {
         for (index, rpc) in rpcs.iter().enumerate() {
-            let what = format!("{} answers", self.nodes[index].name());
-            wait_until(&what, NODES_READY, async || {
+            let what = format!("{} responds", self.nodes[index].name());
+            wait_until(&what, READY_TIMEOUT, async || {
                 self.check_alive()?;
                 Ok(rpc.height().await.ok())
             })
@@ -74,7 +74,7 @@ impl Cluster {
         let mut hashes = Vec::new();
         for rpc in rpcs {
             let signed = wallet.next_transfer()?;
-            wait_until("a node takes a transaction", NODES_READY, async || {
+            wait_until("a node accepts a transaction", READY_TIMEOUT, async || {
                 self.check_alive()?;
                 match rpc.send_raw(&signed.raw).await {
                     Ok(_) => Ok(Some(())),
@@ -89,8 +89,8 @@ impl Cluster {
         let mut top = 0;
         for hash in &hashes {
             for rpc in rpcs {
-                let what = "a transaction is in a block of every node";
-                let height = wait_until(what, INCLUSION, async || {
+                let what = "a transaction is in a block on every node";
+                let height = wait_until(what, INCLUSION_TIMEOUT, async || {
                     self.check_alive()?;
                     Ok(rpc.transaction_height(*hash).await.ok().flatten())
                 })

@@ -6,7 +6,7 @@ use std::{
 };
 
 use alloy::primitives::Address;
-use ande_node::config::Mode;
+use ande_config::Mode;
 use eyre::Result;
 use serde::{Deserialize, Serialize};
 
@@ -18,12 +18,12 @@ const MANIFEST_FILE: &str = "devnet.json";
 /// A healthy cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Manifest {
-    /// Who decides.
+    /// Consensus mode.
     pub(super) mode: Mode,
-    /// The settlement chain, in mode `contract`.
+    /// The L1, in mode `contract`.
     #[serde(flatten)]
     pub(super) settlement: Option<ManifestSettlement>,
-    /// Its bridge, if it has one.
+    /// The bridge contracts, if the chain has a bridge.
     #[serde(flatten)]
     pub(super) bridge: Option<BridgeContracts>,
     /// Chain id of the L2.
@@ -36,12 +36,12 @@ pub(super) struct Manifest {
     pub(super) validators: Vec<ManifestNode>,
 }
 
-/// The settlement chain of a cluster.
+/// The L1 of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ManifestSettlement {
-    /// Its JSON-RPC.
+    /// L1 JSON-RPC endpoint.
     pub(super) l1_rpc: String,
-    /// Its chain id.
+    /// L1 chain ID.
     pub(super) l1_chain_id: u64,
     /// Stake token.
     pub(super) token: Address,
@@ -56,7 +56,7 @@ pub(super) struct ManifestSettlement {
 pub(super) struct ManifestNode {
     /// Contract id of the validator.
     pub(super) id: u32,
-    /// Its address.
+    /// Address of the node's validator key.
     pub(super) address: Address,
     /// JSON-RPC.
     pub(super) rpc: String,

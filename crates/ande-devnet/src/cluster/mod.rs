@@ -1,7 +1,8 @@
-//! A local cluster: settlement chain, contracts, nodes, load balancer.
+//! A local cluster: L1, contracts, nodes and load balancer.
 //!
-//! Here are the processes; `start` brings them up, `chain` makes what they run, `health` waits until
-//! it works, and `manifest` and `welcome` tell scripts and people of it.
+//! This module owns the processes. `start` launches them, `chain` creates or continues the chain,
+//! `health` waits until the cluster works, and `manifest` and `welcome` describe the cluster to
+//! scripts and to people.
 
 mod chain;
 mod config;
@@ -41,8 +42,8 @@ use crate::{
 pub struct Cluster {
     config: ClusterConfig,
     deployment: Deployment,
-    /// Heights whose validators the contracts name, where there are some: the chain may have run before, and go on
-    /// without.
+    /// Heights whose validator set comes from the contracts. The chain may have run without
+    /// contracts before this range, and may continue without them after it.
     contract_heights: Range<u64>,
     anvil: Anvil,
     nodes: Vec<Node>,
@@ -76,7 +77,7 @@ impl Cluster {
         }
     }
 
-    /// Takes over contracts that the running chain got on its settlement chain.
+    /// Takes over contracts that the running chain got on its L1.
     ///
     /// # Errors
     /// When they are not there.
@@ -104,12 +105,12 @@ impl Cluster {
         &self.contract_heights
     }
 
-    /// The settlement chain.
+    /// The L1.
     pub const fn anvil(&mut self) -> &mut Anvil {
         &mut self.anvil
     }
 
-    /// JSON-RPC of the settlement chain.
+    /// JSON-RPC of the L1.
     #[must_use]
     pub fn l1_url(&self) -> String {
         self.anvil.url()
@@ -168,7 +169,8 @@ impl Cluster {
         self.node_mut(index)?.start(program, &env, on_orphan)
     }
 
-    /// Nodes that start from now on run `program`; without one the `ande-node` beside this program.
+    /// Sets the binary for nodes that start later; `None` selects the `ande-node` beside this
+    /// binary.
     pub fn use_program(&mut self, program: Option<std::path::PathBuf>) {
         self.config.nodes.program = program;
     }
@@ -186,8 +188,8 @@ impl Cluster {
         Ok(index)
     }
 
-    /// Adds a node without a vote, not started; it takes blocks from `sources`, or from the validators
-    /// when there are none. Returns its position.
+    /// Adds a node without a vote, not started; it takes blocks from `sources`, or from the
+    /// validators when there are none. Returns its position.
     ///
     /// # Errors
     /// When there are no free ports or files cannot be written.
@@ -212,24 +214,24 @@ impl Cluster {
         node.write_config(&self.deployment, &l1_url, &self.config.nodes)
     }
 
-    /// An L2 account that can pay for transactions and that nobody else got in this run.
+    /// Returns a funded L2 account that no other caller got in this run.
     ///
     /// # Errors
-    /// When no node says which nonce is next, or all accounts are taken.
+    /// No node returns the next nonce, or all accounts are in use.
     pub async fn wallet(&self) -> Result<Wallet> {
         let chain_id = self.deployment.l2_chain_id;
         if self.deployment.executor == Executor::None {
             return Ok(Wallet::random(chain_id));
         }
         let index = self.wallets.fetch_add(1, Ordering::Relaxed);
-        ensure!(index < FUNDED_ACCOUNTS, "all {FUNDED_ACCOUNTS} funded accounts are taken");
+        ensure!(index < FUNDED_ACCOUNTS, "all {FUNDED_ACCOUNTS} funded accounts are in use");
         let key = account_key(index)?;
         for node in &self.nodes {
             if let Ok(nonce) = node.rpc()?.next_nonce(key.address()).await {
                 return Ok(Wallet::new(key, chain_id, nonce));
             }
         }
-        bail!("no node says which nonce of {} is next", key.address())
+        bail!("no node returned the next nonce of {}", key.address())
     }
 
     /// Several of these accounts.
@@ -254,7 +256,7 @@ impl Cluster {
     /// Last accepted batch.
     ///
     /// # Errors
-    /// When the settlement chain does not answer.
+    /// When the L1 does not respond.
     pub async fn tip(&self) -> Result<AndeSequencerCoordinator::BatchTip> {
         let bank = Account::bank(&self.l1_url())?;
         let coordinator =
@@ -286,7 +288,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Stops everything in order: load balancer, nodes, settlement chain.
+    /// Stops everything in order: load balancer, nodes, L1.
     ///
     /// # Errors
     /// The first process that could not be stopped; all are tried.
@@ -307,6 +309,6 @@ impl Cluster {
     /// # Errors
     /// When it does not run.
     pub fn reload_load_balancer(&mut self) -> Result<()> {
-        self.haproxy.as_mut().wrap_err("HAProxy does not run")?.signal(Signal::USR2)
+        self.haproxy.as_mut().wrap_err("HAProxy is not running")?.signal(Signal::USR2)
     }
 }

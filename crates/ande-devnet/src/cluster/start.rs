@@ -131,7 +131,7 @@ fn lock(dir: &Path) -> Result<File> {
     match file.try_lock() {
         Ok(()) => Ok(file),
         Err(TryLockError::WouldBlock) => {
-            bail!("another devnet runs in {}; stop it or choose another --dir", dir.display())
+            bail!("another devnet is running in {}; stop it or choose another --dir", dir.display())
         }
         Err(TryLockError::Error(error)) => Err(error.into()),
     }

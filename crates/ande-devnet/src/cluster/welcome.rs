@@ -1,4 +1,4 @@
-//! What people are told of a cluster that works: what runs, how to use it, how to stop it.
+//! The summary that is printed once a cluster is healthy.
 
 use std::{fmt::Write as _, path::PathBuf};
 
@@ -13,11 +13,11 @@ use crate::{
     tools,
 };
 
-/// Who gets what the example sends.
+/// Recipient of the example transaction.
 const RECEIVER: &str = "0x000000000000000000000000000000000000dEaD";
 
 impl Cluster {
-    /// Everything on one screen, with commands that work as they are pasted into a shell.
+    /// Returns the endpoints and example commands that can be pasted into a shell.
     ///
     /// # Errors
     /// Never for a local chain.
@@ -25,20 +25,20 @@ impl Cluster {
         let rpc = self.public_endpoints().into_iter().next().unwrap_or_default();
         let front = if self.lb_rpc().is_some() { "load balancer" } else { "first node" };
         let nodes: Vec<String> = self.nodes.iter().map(Node::rpc_url).collect();
-        // Without Foundry the name says what is missing.
+        // Without Foundry, the bare name lets the shell report what is missing.
         let cast = tools::foundry_binary("cast").unwrap_or_else(|_| PathBuf::from("cast"));
         let cast = cast.display();
         let mut text = format!(
             "\n\
-             The network works. Ctrl-C stops it; the next start with the same --dir goes on with it.\n\
-             \n  \
-             transactions to   {rpc} ({front}, chain id {chain_id})\n  \
+             The network is ready. Ctrl-C stops it; the next start with the same --dir continues \
+             the chain.\n\n  \
+             JSON-RPC          {rpc} ({front}, chain id {chain_id})\n  \
              each node         {nodes}\n",
             chain_id = self.deployment.l2_chain_id,
             nodes = nodes.join(" "),
         );
         if self.config.settles {
-            let _ = writeln!(text, "  settlement chain  {}", self.l1_url());
+            let _ = writeln!(text, "  L1 (anvil)        {}", self.l1_url());
         }
         let _ = write!(
             text,
@@ -48,8 +48,10 @@ impl Cluster {
         );
         let _ = write!(
             text,
-            "\nLook at the chain, and use the addresses in devnet.json:\n\n  \
-             alias cast={cast}\n  cast block latest --rpc-url {rpc}\n",
+            "\n\
+             Inspect the chain (devnet.json lists all addresses):\n\n  \
+             alias cast={cast}\n  \
+             cast block latest --rpc-url {rpc}\n",
         );
         if self.config.settles {
             let Contracts { consensus, coordinator, .. } = self.contracts();
@@ -64,15 +66,15 @@ impl Cluster {
         Ok(text)
     }
 
-    /// Words of `cast send` for a transaction that the nodes take.
+    /// Returns the `cast send` arguments for a transaction that the nodes accept.
     fn send_words(&self, rpc: &str) -> Result<String> {
         Ok(match self.deployment.executor {
             Executor::Evm => {
-                // The last funded account: load and checks take the first ones.
+                // Use the last funded account, because load and health checks use the first ones.
                 let key = account_key(FUNDED_ACCOUNTS - 1)?.to_bytes();
                 format!("--rpc-url {rpc} --private-key {key} {RECEIVER} --value 1ether")
             }
-            // Nobody knows balances, nonces or fees there.
+            // Without an executor, `cast` cannot look up balances, nonces or fees.
             Executor::None => format!(
                 "--async --legacy --gas-limit 21000 --gas-price 2gwei --nonce 0 --chain {} \
                  --rpc-url {rpc} --private-key {} {RECEIVER} --value 1",

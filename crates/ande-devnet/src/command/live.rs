@@ -16,12 +16,12 @@ use crate::{
     observe::{ANSWER_LIMIT, Observation},
 };
 
-/// Where people are told what happens.
+/// The stream that progress is written to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Voice {
     /// Standard output.
     Output,
-    /// Standard error: standard output belongs to a program.
+    /// Standard error, when standard output is reserved for JSON.
     Error,
 }
 
@@ -47,15 +47,15 @@ pub(crate) struct LiveView {
     last_load: Option<(Instant, LoadCounts)>,
 }
 
-/// One look at a cluster.
+/// One sample of a cluster's state.
 struct Look {
     nodes: Vec<Option<Observation>>,
-    /// Last batch, if the settlement chain answers; none without one.
+    /// The last batch: `None` without an L1, `Some(None)` if L1 does not respond.
     tip: Option<Option<BatchTip>>,
 }
 
 impl LiveView {
-    /// A view that draws where it is a terminal.
+    /// Creates a view that redraws in place on a terminal.
     pub(crate) fn new(voice: Voice) -> Self {
         Self {
             http: reqwest::Client::builder().no_proxy().build().unwrap_or_default(),
@@ -68,7 +68,7 @@ impl LiveView {
         }
     }
 
-    /// Time between two looks.
+    /// Returns the refresh interval.
     pub(crate) const fn interval(&self) -> Duration {
         if self.terminal { Duration::from_millis(500) } else { Duration::from_secs(2) }
     }
@@ -79,7 +79,7 @@ impl LiveView {
         self.voice.line(line);
     }
 
-    /// Looks at the cluster and draws.
+    /// Samples the cluster and draws the view.
     pub(crate) async fn refresh(&mut self, cluster: &Cluster, load: Option<LoadCounts>) {
         let look = self.look(cluster).await;
         let rate = load.map(|now| self.load_text(now));
@@ -116,13 +116,16 @@ impl LiveView {
             (now.acknowledged - before.acknowledged) as f64 / seconds
         });
         self.last_load = Some((at, now));
-        format!("{rate:.0} tx/s acknowledged, {} in all, {} refused", now.acknowledged, now.refused)
+        format!(
+            "{rate:.0} tx/s acknowledged, {} in total, {} rejected",
+            now.acknowledged, now.refused
+        )
     }
 
     fn draw(&mut self, text: &str) {
         self.erase();
         print!("{text}");
-        // A terminal that cannot be written to shows nothing; the cluster goes on.
+        // A broken terminal must not stop the cluster.
         let _ = std::io::stdout().flush();
         self.drawn_lines = text.lines().count();
     }
@@ -140,7 +143,7 @@ impl Look {
         self.nodes.iter().flatten().map(Observation::height).max().unwrap_or(0)
     }
 
-    /// What the node with the highest block says.
+    /// Returns the status of the node with the highest block.
     fn best(&self) -> Option<&Observation> {
         self.nodes.iter().flatten().max_by_key(|node| node.height())
     }
@@ -160,8 +163,8 @@ impl Look {
 
     fn batches(&self) -> String {
         match &self.tip {
-            None => "none: no settlement chain".into(),
-            Some(None) => "settlement chain does not answer".into(),
+            None => "none: no L1".into(),
+            Some(None) => "L1 does not respond".into(),
             Some(Some(tip)) => format!(
                 "{} on L1, to height {} ({} behind)",
                 tip.batchIndex,
@@ -172,7 +175,8 @@ impl Look {
     }
 }
 
-/// Window of the height being decided and the place in it, from 1; none where the proposer does not rotate.
+/// Returns the window of the next height and the 1-based position in it, or `None` if the proposer
+/// does not rotate.
 fn window(cluster: &Cluster, latest: u64) -> Option<(u64, u64)> {
     let height = latest + 1;
     let rotation = u64::from(cluster.deployment().rotation.max(1));
@@ -222,10 +226,10 @@ fn block(cluster: &Cluster, look: &Look, load: Option<&str>, uptime: Duration) -
     for (node, observed) in cluster.nodes().iter().zip(&look.nodes) {
         let mark = if Some(u64::from(node.id())) == proposer { "*" } else { " " };
         let state = observed.as_ref().map_or_else(
-            || "no answer".into(),
+            || "no response".into(),
             |seen| {
                 format!(
-                    "height {}  peers {}  pool {}{}",
+                    "height {}  peers {}  mempool {}{}",
                     seen.height(),
                     seen.peers(),
                     seen.pooled(),

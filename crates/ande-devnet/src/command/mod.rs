@@ -21,16 +21,16 @@ use crate::{
     load::{LOAD_SENDERS, Load, LoadPlan},
 };
 
-const RESTART_AFTER: Duration = Duration::from_secs(3);
-/// Exit codes with which a node says that a restart cannot help: configuration and keys.
-const HOPELESS: [i32; 2] = [78, 77];
+const RESTART_DELAY: Duration = Duration::from_secs(3);
+/// Exit codes of a node after which a restart cannot help: configuration and key errors.
+const FATAL_EXIT_CODES: [i32; 2] = [78, 77];
 
-/// Runs the network that `options` describe until it is interrupted or its time is over, and stops
-/// it. What happens is told to people; with [`Voice::Error`] standard output gets nothing but
+/// Runs the network that `options` describe until an interrupt or `--exit-after`, then stops it.
+/// With [`Voice::Error`], progress goes to standard error, and standard output gets only
 /// `devnet.json`, once the network is healthy.
 ///
 /// # Errors
-/// When the network does not start or does not stay healthy.
+/// The network does not start or does not stay healthy.
 pub async fn operate(options: &Options, voice: Voice) -> Result<()> {
     let mut interrupts = Interrupts::new()?;
     let start = Instant::now();
@@ -99,7 +99,7 @@ async fn watch(
     if let Some(load) = load {
         let report = load.finish().await?;
         voice.line(&format!(
-            "load: {} acknowledged, {} refused, {} unanswered",
+            "load: {} acknowledged, {} rejected, {} without response",
             report.acknowledged.len(),
             report.refused.len(),
             report.unanswered.len()
@@ -108,7 +108,7 @@ async fn watch(
     Ok(())
 }
 
-/// Does what a service manager does: a node that ended is started again a little later.
+/// Restarts exited nodes after a delay, as a service manager would.
 fn restart_ended_nodes(
     cluster: &mut Cluster,
     view: &mut LiveView,
@@ -119,18 +119,18 @@ fn restart_ended_nodes(
         let name = node.name().to_owned();
         let Some(process) = node.process() else { continue };
         let Some(status) = process.try_wait() else { continue };
-        if status.code().is_some_and(|code| HOPELESS.contains(&code)) {
+        if status.code().is_some_and(|code| FATAL_EXIT_CODES.contains(&code)) {
             bail!("{name} ended with {status}:\n{}", process.log_tail(10));
         }
         let since = *down.entry(index).or_insert_with(|| {
-            view.say(&format!("{name} ended with {status}; restart in {RESTART_AFTER:?}"));
+            view.say(&format!("{name} ended with {status}; restart in {RESTART_DELAY:?}"));
             Instant::now()
         });
-        if since.elapsed() >= RESTART_AFTER {
+        if since.elapsed() >= RESTART_DELAY {
             cluster.start_node(index)?;
             down.remove(&index);
             cluster.write_manifest()?;
-            view.say(&format!("{name} started again"));
+            view.say(&format!("{name} restarted"));
         }
     }
     Ok(())

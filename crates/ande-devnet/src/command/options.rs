@@ -2,8 +2,8 @@
 
 use std::{path::PathBuf, time::Duration};
 
+use ande_config::Mode;
 use ande_forks::Fork;
-use ande_node::config::Mode;
 use clap::Args;
 use eyre::{Result, ensure};
 
@@ -23,63 +23,63 @@ use crate::{
 const DIR: &str = "devnet";
 const MAX_VALIDATORS: usize = 32;
 
-/// A local network: settlement chain, contracts, validators, load balancer.
+/// Options of a local network: L1, contracts, validators and load balancer.
 #[derive(Clone, Debug, Args)]
 pub struct Options {
-    /// Who decides, and who makes blocks. All but `contract` run without a settlement chain, unless
-    /// there is `--settle`. [default: contract]
+    /// Consensus mode, which determines the quorum and the proposer schedule. Modes other than
+    /// `contract` run without an L1 unless you pass `--settle`. [default: contract]
     #[arg(long, value_enum)]
     pub mode: Option<Mode>,
-    /// Post batches to a settlement chain in every mode: its contract has the nodes as validators of one
-    /// operator, who can open it to others later.
+    /// Post batches to L1 in any mode. The contract registers the nodes as validators of one
+    /// operator, who can open registration to others later.
     #[arg(long)]
     pub settle: bool,
-    /// Chain id of the settlement chain. Choose another for tests that run `cast call` or `forge script`
-    /// often: on 31337 these can, rarely, make anvil 1.7.1 hang. [default: 31337]
+    /// L1 chain ID. Choose another for tests that often run `cast call` or `forge script`: on 31337
+    /// these commands can occasionally make anvil 1.7.1 hang. [default: 31337]
     #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u32).range(1..))]
     pub l1_chain_id: Option<u32>,
-    /// Number of validators. Four survive the loss of one, three or fewer of none; where a majority
-    /// decides, three survive the loss of one. [default: 4 in mode contract, 1 in mode single with
-    /// --settle, else 3]
+    /// Number of validators. Tolerating one failure takes four validators in mode contract, and
+    /// three in the modes with a majority quorum. [default: 4 in mode contract, 1 in mode single
+    /// with --settle, otherwise 3]
     #[arg(long)]
     pub validators: Option<usize>,
-    /// Time between blocks under load, for example 200ms or 2s. [default: 1s]
+    /// Block time under load, for example 200ms or 2s. [default: 1s]
     #[arg(long, value_parser = parse_duration)]
     pub block_time: Option<Duration>,
-    /// Heights per window: the proposer changes after so many blocks. [default: 10]
+    /// Blocks per proposer window. [default: 10]
     #[arg(long)]
     pub rotation: Option<u32>,
-    /// Windows per epoch: the validator set changes after so many windows. [default: 6]
+    /// Windows per epoch; the validator set is fixed for an epoch. [default: 6]
     #[arg(long)]
     pub epoch_windows: Option<u32>,
-    /// What the nodes execute with. [default: evm]
+    /// Executor of the nodes. [default: evm]
     #[arg(long, value_enum)]
     pub executor: Option<Executor>,
-    /// The rules that a new chain begins with: cancun, prague or osaka. A chain that has begun gets later
-    /// ones by times in its genesis.json. [default: osaka]
+    /// Hard fork that a new chain starts with: cancun, prague or osaka. To activate a later fork on
+    /// an existing chain, set its timestamp in genesis.json. [default: osaka]
     #[arg(long, value_name = "NAME")]
     pub fork: Option<Fork>,
-    /// Directory of the network; a restart with the same one continues the same chain with the
-    /// options it was made with. [default: devnet in the checkout, else here]
+    /// Directory of the network. A restart with the same directory continues the chain with its
+    /// original options. [default: devnet in the checkout, or else in the current directory]
     #[arg(long)]
     pub dir: Option<PathBuf>,
-    /// Added to every port. [default: 0]
+    /// Offset added to every port. [default: 0]
     #[arg(long)]
     pub port_offset: Option<u16>,
-    /// Send this many transactions per second.
+    /// Generate a load of this many transactions per second.
     #[arg(long, value_name = "TPS")]
     pub load: Option<u32>,
-    /// Stop after this time of good health, for example 60s.
+    /// Stop once the network has been healthy for this long, for example 60s.
     #[arg(long, value_parser = parse_duration)]
     pub exit_after: Option<Duration>,
 }
 
 impl Options {
-    /// The cluster that these options describe. What is not given is as the chain in the
-    /// directory was made, or the default for a new chain.
+    /// Builds the cluster configuration. Omitted options come from the chain in the directory, or
+    /// are the defaults for a new chain.
     ///
     /// # Errors
-    /// Options that make no network; a damaged directory.
+    /// The options are invalid, or the directory is corrupt.
     pub fn cluster(&self) -> Result<ClusterConfig> {
         let dir = self.dir.clone();
         let dir = dir.unwrap_or_else(|| checkout().unwrap_or_default().join(DIR));
@@ -94,9 +94,9 @@ impl Options {
             l1_chain_id.or(stored.and_then(Deployment::settles_on)).unwrap_or(L1_CHAIN_ID);
         ensure!(
             l1_chain_id != L2_CHAIN_ID,
-            "--l1-chain-id {L2_CHAIN_ID} is the rollup's; choose another"
+            "--l1-chain-id {L2_CHAIN_ID} is the rollup's chain ID; choose another"
         );
-        // The contract has nobody who is registered and does not decide.
+        // The contract has no registered validators without a vote.
         let decides_alone = settles && mode == Mode::Single;
         let usual = if mode == Mode::Contract {
             4
@@ -113,7 +113,7 @@ impl Options {
         );
         ensure!(
             !decides_alone || validators == 1,
-            "mode single with --settle has one validator; leave --validators out"
+            "mode single with --settle has one validator; omit --validators"
         );
         let rotation = self.rotation.or(stored.map(|chain| chain.rotation)).unwrap_or(10);
         ensure!(rotation > 0, "--rotation must be at least 1");
@@ -162,14 +162,15 @@ impl Options {
     }
 }
 
-/// `200ms`, `60s`, `2m`. A bare number is refused: nobody can know what was meant.
+/// Parses `200ms`, `60s`, `2m` or `1h`. A number without a unit is ambiguous and is rejected.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// The text is not such a duration.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
     let split = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
     let (number, unit) = text.split_at(split);
-    let number: f64 = number.parse().map_err(|_| format!("{text:?} is no time such as 60s"))?;
+    let number: f64 =
+        number.parse().map_err(|_| format!("{text:?} is not a duration such as 60s"))?;
     let seconds = match unit.trim() {
         "ms" => number / 1000.0,
         "s" => number,

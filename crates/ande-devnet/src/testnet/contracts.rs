@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use alloy::primitives::Address;
+use ande_config::Mode;
 use ande_contracts::AndeConsensus;
-use ande_node::config::Mode;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
@@ -17,7 +17,7 @@ use crate::{
     keys::NodeKeys,
 };
 
-/// What is deployed.
+/// Addresses of the deployed contracts.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct TestnetContracts {
     /// Stake token.
@@ -33,12 +33,12 @@ pub struct TestnetContracts {
     pub was_there: bool,
 }
 
-/// Deploys the contracts of the testnet in `dir` and registers its validators. What an earlier, also
-/// an interrupted, run did is not done again.
+/// Deploys the contracts of the testnet in `dir` and registers its validators. Skips the steps that
+/// an earlier run completed.
 ///
 /// # Errors
-/// No testnet in the directory, a settlement chain that does not answer or was used for something
-/// else, a transaction that fails.
+/// The directory has no testnet, L1 does not respond or was used for something else, or a
+/// transaction fails.
 pub async fn launch_testnet(
     dir: &Path,
     l1_url: &str,
@@ -46,7 +46,7 @@ pub async fn launch_testnet(
 ) -> Result<TestnetContracts> {
     let testnet = Testnet::load(dir)?.wrap_err_with(|| {
         format!(
-            "there is no testnet in {dir}; first: ande init testnet --dir {dir}",
+            "there is no testnet in {dir}; first run: ande init testnet --dir {dir}",
             dir = dir.display()
         )
     })?;
@@ -54,7 +54,7 @@ pub async fn launch_testnet(
     let missing = missing(&testnet, &bank).await?;
     let was_there = missing.is_empty();
     let contracts = if was_there {
-        say("the contracts are there and the validators are registered");
+        say("the contracts are already deployed and the validators are registered");
         existing(&bank).await?
     } else {
         mine_instantly(l1_url).await?;
@@ -76,7 +76,7 @@ pub async fn launch_testnet(
 /// Positions of the validators that are not registered; all of them without contracts.
 async fn missing(testnet: &Testnet, bank: &Account) -> Result<Vec<usize>> {
     let all = (0..testnet.validators.len()).collect();
-    let steps = bank.nonce().await.wrap_err("the settlement chain does not answer")?;
+    let steps = bank.nonce().await.wrap_err("L1 does not respond")?;
     if steps < STEPS {
         return Ok(all);
     }
@@ -85,9 +85,8 @@ async fn missing(testnet: &Testnet, bank: &Account) -> Result<Vec<usize>> {
     for index in all {
         let validator: &super::TestnetValidator = &testnet.validators[index];
         let id = consensus.idOfSigner(validator.address).call().await;
-        let id = id.wrap_err_with(|| {
-            format!("the settlement chain has another contract at {}", testnet.consensus)
-        })?;
+        let id =
+            id.wrap_err_with(|| format!("L1 has a different contract at {}", testnet.consensus))?;
         if id == 0 {
             missing.push(index);
         }
@@ -96,8 +95,8 @@ async fn missing(testnet: &Testnet, bank: &Account) -> Result<Vec<usize>> {
     ensure!(
         missing.len() < testnet.validators.len()
             || consensus.getValidators(1, 1).call().await?.is_empty(),
-        "the settlement chain has the validators of another testnet: use that one's directory, or remove its chain with \
-         `docker compose down -v`"
+        "L1 has the validators of another testnet: use that testnet's directory, or remove its \
+         chain with `docker compose down -v`"
     );
     Ok(missing)
 }
@@ -129,7 +128,7 @@ async fn act(
         let keys = NodeKeys::load(&dir.join(SECRETS_DIR).join(&validator.name))?;
         ensure!(
             keys.address() == validator.address && keys.node_id() == validator.node_id,
-            "the keys of {} are not those that the testnet was made with",
+            "the keys of {} differ from those that the testnet was created with",
             validator.name
         );
         fund(bank, contracts.token, validator.address, testnet.stake).await?;

@@ -9,8 +9,8 @@ use alloy::{
     primitives::{Address, B256},
     signers::local::PrivateKeySigner,
 };
+use ande_config::Mode;
 use ande_haproxy::{TESTNET_NODES, TESTNET_RPC};
-use ande_node::config::Mode;
 use ande_primitives::NodeId;
 use eyre::{Context as _, Result, bail};
 use serde::{Deserialize, Serialize};
@@ -28,10 +28,10 @@ use crate::{
 };
 
 const FILE: &str = "testnet.json";
-/// Time between settlement blocks in seconds; the compose file starts anvil with it.
+/// Time between L1 blocks in seconds; the compose file starts anvil with it.
 pub const L1_BLOCK_TIME_SECS: u64 = 1;
 
-/// What a testnet may be asked to be.
+/// Options of `ande init testnet`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TestnetOptions {
     /// Time between blocks under load in milliseconds; 2000 unless given.
@@ -44,10 +44,10 @@ pub struct TestnetOptions {
     pub follower: bool,
 }
 
-/// What a testnet is: decided when its directory is made.
+/// The fixed parameters of a testnet, set when its directory is created.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Testnet {
-    /// Chain id of the settlement chain.
+    /// Chain id of the L1.
     pub l1_chain_id: u64,
     /// Chain id of the L2.
     pub l2_chain_id: u64,
@@ -129,14 +129,14 @@ impl Testnet {
         }
         let text = fs::read_to_string(&path)?;
         let testnet = serde_json::from_str(&text);
-        testnet.map(Some).wrap_err_with(|| format!("{} is damaged", path.display()))
+        testnet.map(Some).wrap_err_with(|| format!("{} is corrupt", path.display()))
     }
 
     fn save(&self, dir: &Path) -> Result<()> {
         write_json(&dir.join(FILE), self)
     }
 
-    /// What the configuration of its nodes says of the chain.
+    /// Returns the chain settings for the nodes' configuration.
     fn chain(&self) -> ChainConfig {
         ChainConfig {
             validators: Validators::Contract {
@@ -173,10 +173,11 @@ impl Testnet {
         compare("windows per epoch", text(before.windows_per_epoch), text(self.windows_per_epoch));
         compare("genesis", before.genesis_hash.to_string(), self.genesis_hash.to_string());
         if differences.is_empty() {
-            differences.push("keys or contracts are others".to_owned());
+            differences.push("the keys or contracts differ".to_owned());
         }
         bail!(
-            "the testnet in {dir} was made otherwise ({}). Ask for the same, or remove its chain with `docker compose down -v` and choose another directory",
+            "the testnet in {dir} was created with different settings ({}). Use the same options, \
+             or remove its chain with `docker compose down -v` and choose another directory",
             differences.join("; "),
             dir = dir.display()
         )
@@ -188,7 +189,7 @@ fn names() -> impl Iterator<Item = String> {
     (1..=TESTNET_NODES).map(|number| format!("node-{number}"))
 }
 
-/// What a node registers.
+/// Returns the endpoint that a node registers.
 fn endpoint(name: &str) -> String {
     format!("http://{name}:{TESTNET_RPC}")
 }

@@ -65,7 +65,7 @@ impl ExecutionClient {
         let attributes = WireAttributes::new(order.attributes, order.message_root);
         match &self.builder {
             BlockBuilder::Embedded => {
-                Err(ExecutionClientError::Setup("no dialect is set for building blocks".into()))
+                Err(ExecutionClientError::Setup("no block builder is configured".into()))
             }
             BlockBuilder::Eth { fill } => {
                 for batch in order.transactions.chunks(PER_BATCH) {
@@ -97,7 +97,11 @@ impl ExecutionClient {
         const SEND: &str = "eth_sendRawTransaction";
         let params = transactions.iter().map(|raw| (raw,));
         let refused = self.transport.tell(SEND, params, self.request_timeout).await?;
-        tracing::debug!(given = transactions.len(), refused, "client got transactions");
+        tracing::debug!(
+            given = transactions.len(),
+            refused,
+            "sent transactions to the execution client"
+        );
         Ok(())
     }
 

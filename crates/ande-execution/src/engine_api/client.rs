@@ -153,7 +153,7 @@ impl ExecutionClient {
     pub async fn head(&self) -> Result<ClientBlock, ExecutionClientError> {
         self.block_by("latest").await?.ok_or_else(|| ExecutionClientError::Malformed {
             method: BLOCK_BY_NUMBER,
-            problem: "there is no newest block".into(),
+            problem: "the client returned no latest block".into(),
         })
     }
 
@@ -166,7 +166,7 @@ impl ExecutionClient {
         match block {
             Some(block) if block.number != number => Err(ExecutionClientError::Malformed {
                 method: BLOCK_BY_NUMBER,
-                problem: format!("asked for block {number}, it is block {}", block.number),
+                problem: format!("requested block {number}, received block {}", block.number),
             }),
             block => Ok(block),
         }
@@ -198,7 +198,9 @@ fn verdict(
             Some(valid) if valid != hash => {
                 return Err(ExecutionClientError::Malformed {
                     method,
-                    problem: format!("asked about {hash}, it says that {valid} is valid"),
+                    problem: format!(
+                        "requested the status of {hash}, but the client reports {valid} as valid"
+                    ),
                 });
             }
             _ => ExecutionClientVerdict::Valid,

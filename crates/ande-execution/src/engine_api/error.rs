@@ -16,13 +16,13 @@ pub enum ExecutionClientError {
     #[error("the JWT secret is not 64 hexadecimal digits")]
     Secret,
     /// The connection cannot even be tried.
-    #[error("the execution client cannot be asked: {0}")]
+    #[error("cannot set up requests to the execution client: {0}")]
     Setup(String),
     /// No connection, or it broke.
     #[error("the execution client cannot be reached: {0}")]
     Unreachable(String),
     /// No answer in time.
-    #[error("the execution client did not answer {method} within {limit:?}")]
+    #[error("the execution client did not respond to {method} within {limit:?}")]
     Timeout {
         /// What was asked.
         method: &'static str,
@@ -31,16 +31,19 @@ pub enum ExecutionClientError {
     },
     /// The client refuses the token: another secret, or one of the two clocks is wrong.
     #[error(
-        "the execution client refuses the token; compare the JWT secrets and the clocks, and restart the node if its file has changed"
+        "the execution client rejects the JWT; compare the JWT secrets and the clocks, and \
+         restart the node if the secret file has changed"
     )]
     Unauthorized,
     /// geth says this of a host name that it does not expect, other clients of a token.
     #[error(
-        "the execution client answers with HTTP status 403: geth needs the host name of execution_client.url in --authrpc.vhosts; with other clients compare the JWT secrets and the clocks"
+        "the execution client responds with HTTP status 403: geth needs the host name of \
+         execution_client.url in --authrpc.vhosts; with other clients compare the JWT secrets and \
+         the clocks"
     )]
     Forbidden,
     /// An HTTP status that is no success.
-    #[error("the execution client answered {method} with HTTP status {status}")]
+    #[error("the execution client responded to {method} with HTTP status {status}")]
     Http {
         /// What was asked.
         method: &'static str,
@@ -48,7 +51,7 @@ pub enum ExecutionClientError {
         status: u16,
     },
     /// The answer is longer than any honest one.
-    #[error("the answer to {method} exceeds {limit} bytes")]
+    #[error("the response to {method} exceeds {limit} bytes")]
     TooLong {
         /// What was asked.
         method: &'static str,
@@ -56,7 +59,7 @@ pub enum ExecutionClientError {
         limit: usize,
     },
     /// The answer is not what the Engine API says.
-    #[error("the answer to {method} makes no sense: {problem}")]
+    #[error("the response to {method} is invalid: {problem}")]
     Malformed {
         /// What was asked.
         method: &'static str,
@@ -64,7 +67,7 @@ pub enum ExecutionClientError {
         problem: String,
     },
     /// A JSON-RPC error.
-    #[error("the execution client answered {method} with error {code}: {message}")]
+    #[error("the execution client responded to {method} with error {code}: {message}")]
     Rpc {
         /// What was asked.
         method: &'static str,
@@ -74,7 +77,7 @@ pub enum ExecutionClientError {
         message: String,
     },
     /// The client has another chain id.
-    #[error("the execution client has the chain id {theirs}, this chain {ours}")]
+    #[error("the execution client has the chain id {theirs}, but this chain has {ours}")]
     ChainId {
         /// Chain id here.
         ours: u64,
@@ -82,7 +85,7 @@ pub enum ExecutionClientError {
         theirs: u64,
     },
     /// The client runs another chain.
-    #[error("the execution client has the genesis {theirs}, this chain {ours}")]
+    #[error("the execution client has the genesis {theirs}, but this chain has {ours}")]
     Genesis {
         /// Block 0 here.
         ours: B256,
@@ -110,7 +113,7 @@ pub enum ExecutionClientError {
         hash: B256,
     },
     /// The client does not take a block that executes here.
-    #[error("the execution client judges block {number} {hash} invalid: {reason}")]
+    #[error("the execution client rejects block {number} {hash} as invalid: {reason}")]
     Disagrees {
         /// The block.
         number: u64,
@@ -119,10 +122,11 @@ pub enum ExecutionClientError {
         /// What the client says, shortened.
         reason: String,
     },
-    /// The client cannot judge a block although it got all before it.
+    /// The client cannot validate a block although it has received all earlier blocks.
     #[error(
-        "the execution client cannot judge block {number} {hash} yet: it answers {answer}. It has to \
-         execute every block: start geth with --syncmode full, and Besu with its peer-to-peer network"
+        "the execution client cannot validate block {number} {hash} yet and responds {answer}. \
+         The client has to execute every block: start geth with --syncmode full, and Besu with \
+         its peer-to-peer network"
     )]
     NotReady {
         /// The block.
@@ -133,13 +137,13 @@ pub enum ExecutionClientError {
         answer: &'static str,
     },
     /// The client was told to build a block and did not begin.
-    #[error("the execution client began no block")]
+    #[error("the execution client did not start building a block")]
     NoBlock,
     /// All questions together took too long.
-    #[error("the execution client was not done within {0:?}")]
+    #[error("the execution client timed out after {0:?}")]
     Slow(Duration),
     /// It failed and is being brought back.
-    #[error("the execution client failed and is being brought back to the chain")]
+    #[error("the execution client failed and is being synced with the chain again")]
     Returning,
     /// A committed block that the client needs is stored nowhere.
     #[error(
@@ -148,7 +152,8 @@ pub enum ExecutionClientError {
     NotStored(u64),
     /// The client lacks a block whose requests this node does not have.
     #[error(
-        "the execution client needs the requests of block {0}, whose receipts are not here: give it the data of another client of this chain, or remove [execution_client]"
+        "the execution client needs the requests of block {0}, whose receipts are not stored \
+         here: give it the data of another client of this chain, or remove [execution_client]"
     )]
     NoRequests(u64),
     /// The stored blocks cannot be read.

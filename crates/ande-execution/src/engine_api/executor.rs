@@ -35,9 +35,9 @@ use crate::{
 pub const MIN_CLIENT_BLOCK_TIME: Duration = Duration::from_secs(1);
 
 /// Most verdicts that are remembered.
-const MAX_JUDGED: NonZeroUsize = NonZeroUsize::new(64).unwrap();
+const MAX_VALIDATED: NonZeroUsize = NonZeroUsize::new(64).unwrap();
 
-/// Builds blocks with the embedded EVM, or has the client build them, and has every block judged by
+/// Builds blocks with the embedded EVM, or has the client build them. Every block is validated by
 /// an external client too.
 ///
 /// A block counts as valid here when both say so. When the client is down, slow, behind or of
@@ -58,7 +58,7 @@ struct Inner {
     /// One conversation at a time, bounded by [`ClientTimeouts`].
     client: tokio::sync::Mutex<SyncedClient>,
     /// Blocks that the client found valid.
-    judged: Mutex<LruCache<B256, ()>>,
+    validated: Mutex<LruCache<B256, ()>>,
     status: watch::Sender<ClientStatus>,
     /// Whether a client that failed is being brought back beside the chain.
     is_mending: AtomicBool,
@@ -92,7 +92,7 @@ impl ExecutionClientExecutor {
             timeouts,
             client_builds,
             client: tokio::sync::Mutex::new(client),
-            judged: Mutex::new(LruCache::new(MAX_JUDGED)),
+            validated: Mutex::new(LruCache::new(MAX_VALIDATED)),
             status: watch::Sender::new(ClientStatus::default()),
             is_mending: AtomicBool::new(false),
         };
@@ -132,7 +132,7 @@ impl Executor for ExecutionClientExecutor {
         check_second(&inner.embedded.head().await, &attributes)?;
         let payload = inner.embedded.propose_within(time, attributes, forced, transactions).await?;
         let header = payload.decode_header()?;
-        inner.judge(&header, &payload).await.map_err(unavailable)?;
+        inner.validate_with_client(&header, &payload).await.map_err(unavailable)?;
         Ok(payload)
     }
 
@@ -169,11 +169,11 @@ impl Executor for ExecutionClientExecutor {
         let head = inner.embedded.head().await;
         if head.hash == header.parent_hash && header.timestamp <= head.timestamp {
             return Ok(PayloadStatus::Syncing(format!(
-                "timestamp {} is not after the parent's, as external execution clients want",
+                "timestamp {} is not after the parent's, which external execution clients require",
                 header.timestamp
             )));
         }
-        Ok(match inner.judge(&header, payload).await {
+        Ok(match inner.validate_with_client(&header, payload).await {
             Ok(()) => PayloadStatus::Valid,
             // One client of another opinion does not make the block wrong for ever: the others
             // may certify it, and then this node follows.
@@ -206,7 +206,7 @@ impl Executor for ExecutionClientExecutor {
             Some(payload) => ClientBlock { number: payload.number()?, hash: payload.hash() },
             None => ClientBlock { number: 0, hash: inner.embedded.genesis().hash() },
         };
-        inner.judged.lock().clear();
+        inner.validated.lock().clear();
         let mut client = inner.client.lock().await;
         let result = loop {
             let before = client.fed();
@@ -217,7 +217,7 @@ impl Executor for ExecutionClientExecutor {
                     tracing::info!(
                         given = client.fed(),
                         to = tip.number,
-                        "client gets stored blocks"
+                        "sending stored blocks to the execution client"
                     );
                 }
                 _ => break result,
@@ -242,14 +242,18 @@ impl Executor for ExecutionClientExecutor {
 
 impl Inner {
     /// Asks the client about a block that the embedded EVM found valid.
-    async fn judge(&self, header: &Header, payload: &Payload) -> Result<(), ExecutionClientError> {
+    async fn validate_with_client(
+        &self,
+        header: &Header,
+        payload: &Payload,
+    ) -> Result<(), ExecutionClientError> {
         let hash = payload.hash();
-        if self.judged.lock().get(&hash).is_some() {
+        if self.validated.lock().get(&hash).is_some() {
             return Ok(());
         }
         let parent =
             ClientBlock { number: header.number.saturating_sub(1), hash: header.parent_hash };
-        let task = Task::Judge { parent, payload };
+        let task = Task::Validate { parent, payload };
         let deadline = Instant::now() + self.timeouts.verdict;
         let is_down = self.is_down();
         if is_down && self.is_mending.load(Ordering::Acquire) {
@@ -267,7 +271,7 @@ impl Inner {
         self.note(&client, &result);
         drop(client);
         result?;
-        self.judged.lock().put(hash, ());
+        self.validated.lock().put(hash, ());
         Ok(())
     }
 
@@ -337,7 +341,7 @@ impl Inner {
 
     async fn newest(&self) -> Task<'static> {
         let head = self.embedded.head().await;
-        let is_known = self.judged.lock().contains(&head.hash);
+        let is_known = self.validated.lock().contains(&head.hash);
         Task::Commit { block: ClientBlock { number: head.number, hash: head.hash }, is_known }
     }
 
@@ -362,7 +366,7 @@ impl Inner {
             (_, ClientHealth::Disagrees(error)) => {
                 tracing::error!(
                     error,
-                    "the execution client judges otherwise than the embedded EVM"
+                    "the execution client disagrees with the embedded EVM about a block"
                 );
             }
             (ClientHealth::Down(_) | ClientHealth::Disagrees(_), ClientHealth::Up) => {
@@ -391,7 +395,8 @@ fn check_second(head: &ExecHead, attributes: &Attributes) -> Result<(), Executio
         && attributes.timestamp_ms / 1000 <= head.timestamp
     {
         return Err(ExecutionError::Unavailable(format!(
-            "the second {} has a block already; external execution clients take one per second",
+            "the second {} has a block already; external execution clients accept one block per \
+             second",
             head.timestamp
         )));
     }

@@ -30,8 +30,8 @@ pub(super) enum Task<'a> {
     /// Be at this block of the chain, or further.
     Align(ClientBlock),
     /// Execute a block on `parent`, the node's head.
-    Judge { parent: ClientBlock, payload: &'a Payload },
-    /// Make a committed block the head. `is_known` when it was judged before.
+    Validate { parent: ClientBlock, payload: &'a Payload },
+    /// Make a committed block the head. `is_known` is set if the client has already validated it.
     Commit { block: ClientBlock, is_known: bool },
 }
 
@@ -158,7 +158,7 @@ impl SyncedClient {
     async fn once(&mut self, task: Task<'_>) -> Result<(), ExecutionClientError> {
         match task {
             Task::Align(tip) => self.align(tip).await,
-            Task::Judge { parent, payload } => {
+            Task::Validate { parent, payload } => {
                 self.align(parent).await?;
                 self.execute(payload).await
             }
@@ -267,7 +267,12 @@ impl SyncedClient {
                 });
             }
             first = block.number.saturating_sub(back).max(1);
-            tracing::warn!(number = block.number, answer, first, "execution client lost states");
+            tracing::warn!(
+                number = block.number,
+                answer,
+                first,
+                "the execution client lost state; sending it earlier blocks again"
+            );
             self.feed_again(first..block.number).await?;
             back = back.saturating_mul(4);
         }

@@ -158,7 +158,7 @@ fn read<T: DeserializeOwned>(
         return Err(ExecutionClientError::Rpc { method, code, message: quoted(&message) });
     }
     if answer.id.map(RawValue::get) != Some(id.to_string().as_str()) {
-        let problem = "it has the id of another question".into();
+        let problem = "it has the id of another request".into();
         return Err(ExecutionClientError::Malformed { method, problem });
     }
     let result = answer.result.map_or("null", RawValue::get);

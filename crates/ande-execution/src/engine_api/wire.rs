@@ -76,7 +76,11 @@ pub(super) fn payload_of(
         ..blank_header()
     };
     let payload = Payload::new(&header, transactions);
-    if payload.hash() == first.block_hash { Ok(payload) } else { Err("its hash is another one") }
+    if payload.hash() == first.block_hash {
+        Ok(payload)
+    } else {
+        Err("the block hash does not match the block")
+    }
 }
 
 /// `PayloadAttributesV3`, with what ev-reth takes besides.

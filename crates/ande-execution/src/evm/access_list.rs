@@ -6,7 +6,7 @@ use alloy_primitives::U256;
 use revm::context_interface::result::ExecutionResult;
 use revm_inspectors::access_list::AccessListInspector;
 
-use super::{CallError, CallRequest, EvmReader, call::Message, words};
+use super::{CallError, CallRequest, EvmReader, call::Message, geth_errors};
 
 /// Most runs. A list that still grows then belongs to code that looks at its own gas.
 const MAX_ROUNDS: usize = 16;
@@ -33,7 +33,7 @@ impl EvmReader {
             );
             let result = evm
                 .transact(tx.clone())
-                .map_err(|error| words::evm_error(error, &tx, &message.env.block_env))?
+                .map_err(|error| geth_errors::evm_error(error, &tx, &message.env.block_env))?
                 .result;
             let found = evm.into_inner().inspector.into_access_list();
             if found == list {
@@ -50,6 +50,6 @@ fn outcome(
     result: ExecutionResult,
 ) -> AccessListResult {
     let gas_used = U256::from(result.tx_gas_used());
-    let error = words::output(result).err().map(|error| error.to_string());
+    let error = geth_errors::output(result).err().map(|error| error.to_string());
     AccessListResult { access_list, gas_used, error }
 }

@@ -24,7 +24,7 @@ use super::{
     database::{DatabaseError, StateDatabase},
     plain_transfer::{self, TRANSFER_GAS},
     receipts::{WithoutBloom, log_bytes},
-    senders::Candidate,
+    senders::RecoveredTx,
     spec::{Spec, next_base_fee},
 };
 use crate::{
@@ -52,7 +52,7 @@ pub(crate) enum RunError {
     #[error("requests: {0}")]
     Requests(String),
     /// The caller had enough: nothing is said about the block.
-    #[error("the block was not run to its end")]
+    #[error("block execution did not finish")]
     Stopped,
     /// The state did not answer or the EVM failed: nothing is said about the block.
     #[error("{0}")]
@@ -97,7 +97,7 @@ pub(crate) fn run(
     database: &StateDatabase<StateView>,
     spec: Spec,
     header: &Header,
-    candidates: &[&Candidate],
+    candidates: &[&RecoveredTx],
     forced: usize,
     unfit: Unfit,
     goes_on: &dyn Fn(usize) -> bool,
@@ -156,7 +156,7 @@ pub(crate) fn run(
                 outcomes.push(outcome_of(&error));
             }
             Err(error) if index < forced && !is_of_the_state(&error) => {
-                tracing::warn!(hash = %candidate.hash, %error, "the EVM gave up on a transaction");
+                tracing::warn!(hash = %candidate.hash, %error, "the EVM failed to execute a transaction");
                 outcomes.push(ForcedOutcome::Refused);
             }
             Err(BlockExecutionError::Validation(_)) if unfit == Unfit::LeaveOut => {
@@ -167,7 +167,7 @@ pub(crate) fn run(
                 return Err(RunError::Transaction { index, hash: candidate.hash, reason });
             }
             Err(error) if unfit == Unfit::LeaveOut && !is_of_the_state(&error) => {
-                tracing::warn!(hash = %candidate.hash, %error, "the EVM gave up on a transaction");
+                tracing::warn!(hash = %candidate.hash, %error, "the EVM failed to execute a transaction");
                 passed.insert(candidate.tx.signer());
             }
             Err(error) => return Err(fault(error)),
@@ -195,7 +195,7 @@ pub(crate) fn run(
 
 /// Beneficiary, senders and recipients, each once and in their order. They are read ahead, which takes less than reading them
 /// one by one.
-fn named_accounts(header: &Header, candidates: &[&Candidate]) -> Vec<Address> {
+fn named_accounts(header: &Header, candidates: &[&RecoveredTx]) -> Vec<Address> {
     let mut named =
         AddressIndexSet::with_capacity_and_hasher(1 + 2 * candidates.len(), <_>::default());
     named.insert(header.beneficiary);

@@ -22,8 +22,8 @@ use super::{
     block::next_header,
     chain::{Chain, Tip},
     database::DatabaseError,
+    geth_errors,
     overlay::{Overlay, prepare_block},
-    words,
 };
 use crate::Attributes;
 
@@ -53,7 +53,7 @@ impl EvmReader {
             }
             error => error,
         })?;
-        words::output(result)
+        geth_errors::output(result)
     }
 }
 
@@ -129,7 +129,8 @@ impl Message {
 
     /// Runs a transaction on the state and forgets what it changed.
     pub(crate) fn run(&mut self, tx: TxEnv) -> Result<ExecutionResult, CallError> {
-        self.try_run(tx.clone()).map_err(|error| words::evm_error(error, &tx, &self.env.block_env))
+        self.try_run(tx.clone())
+            .map_err(|error| geth_errors::evm_error(error, &tx, &self.env.block_env))
     }
 
     /// As [`run`](Self::run), with the EVM's own error.

@@ -113,9 +113,9 @@ impl Chain {
     pub(crate) fn known_spec(&self, timestamp: u64) -> Result<Spec, String> {
         let forks = self.forks.lock().clone();
         match forks.first_unknown().filter(|(_, time)| *time <= timestamp) {
-            Some((fork, _)) => {
-                Err(format!("the block is of {fork}; install a program that knows it"))
-            }
+            Some((fork, _)) => Err(format!(
+                "the block belongs to the fork {fork}; upgrade to a version that supports it"
+            )),
             None => Ok(self.spec(timestamp)),
         }
     }

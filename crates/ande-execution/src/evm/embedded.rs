@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use alloy_consensus::Header;
 use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
 use alloy_primitives::{B256, Bytes};
-use ande_cores::with_parallel_time;
+use ande_parallel::with_parallel_time;
 use ande_primitives::Transactions;
 use async_trait::async_trait;
 use parking_lot::Mutex;
@@ -61,7 +61,10 @@ impl EmbeddedExecutor {
         if header.requests_hash.is_none_or(|hash| hash == EMPTY_REQUESTS_HASH) {
             return Some(Vec::new());
         }
-        self.blocking(move |processor| Ok(processor.rivals.requests(&header))).await.ok().flatten()
+        self.blocking(move |processor| Ok(processor.pending_blocks.requests(&header)))
+            .await
+            .ok()
+            .flatten()
     }
 
     async fn blocking<T: Send + 'static>(
@@ -133,11 +136,11 @@ impl Executor for EmbeddedExecutor {
     }
 
     async fn commit(&self, hash: B256) -> Result<(), ExecutionError> {
-        self.blocking(move |processor| processor.rivals.commit(hash)).await
+        self.blocking(move |processor| processor.pending_blocks.commit(hash)).await
     }
 
     async fn recover(&self, tip: Option<&Payload>) -> Result<Recovery, ExecutionError> {
-        self.processor.rivals.clear();
+        self.processor.pending_blocks.clear();
         let head = self.processor.chain.head();
         let (number, hash) = match tip {
             None => (0, self.processor.chain.genesis.hash()),

@@ -9,8 +9,8 @@ use revm::{
 use super::{
     CallError, CallRequest, EvmReader, ReadError,
     call::{Message, allowance, offer_max_fee},
+    geth_errors,
     plain_transfer::TRANSFER_GAS,
-    words,
 };
 
 /// Gas that a call with value hands to the callee for free.
@@ -112,7 +112,7 @@ impl Message {
             Ok(ExecutionResult::Halt { reason: HaltReason::OutOfGas(_), .. }) => {
                 Ok(Trial::TooLittle)
             }
-            Ok(result) => match words::output(result) {
+            Ok(result) => match geth_errors::output(result) {
                 Err(error) => Ok(Trial::Failed(error)),
                 Ok(_) => Ok(Trial::TooLittle),
             },
@@ -120,7 +120,7 @@ impl Message {
                 InvalidTransaction::CallGasCostMoreThanGasLimit { .. }
                 | InvalidTransaction::GasFloorMoreThanGasLimit { .. },
             )) => Ok(Trial::TooLittle),
-            Err(error) => match words::evm_error(error, &tx, &self.env.block_env) {
+            Err(error) => match geth_errors::evm_error(error, &tx, &self.env.block_env) {
                 CallError::Invalid(text) => {
                     Err(CallError::Invalid(format!("failed with {gas_limit} gas: {text}")))
                 }

@@ -1,40 +1,41 @@
-//! The forced entries of a block, opened for the EVM.
+//! Prepares the forced transactions of a block for the EVM, and records their outcomes.
 
 use alloy_primitives::Bytes;
 use ande_primitives::ForcedOutcome;
 
 use super::{
     SenderSource,
-    gate::{COURIER, Courier},
-    senders::Candidate,
-    senders::candidates,
+    bridge_deposits::{COURIER, DepositSigner},
+    senders::{RecoveredTx, decode_and_recover},
 };
 use crate::{ExecutionError, ForcedInput};
 
-/// Forced entries: those to execute, and what is known of the others.
+/// The forced transactions of a block: those to execute, and the reasons for skipping the others.
 #[derive(Debug)]
 pub(crate) struct Forced {
-    /// For each entry why it is not executed; none for a candidate.
-    judged: Vec<Option<ForcedOutcome>>,
-    pub(crate) candidates: Vec<Candidate>,
+    /// For each item of the queue, the reason for skipping it; `None` if it is in `transactions`.
+    skipped: Vec<Option<ForcedOutcome>>,
+    pub(crate) transactions: Vec<RecoveredTx>,
 }
 
 impl Forced {
     pub(super) fn new(
         inputs: Vec<ForcedInput>,
         senders: &dyn SenderSource,
-        mut courier: Option<Courier>,
+        mut deposit_signer: Option<DepositSigner>,
     ) -> Result<Self, ExecutionError> {
-        let mut judged = Vec::with_capacity(inputs.len());
+        let mut skipped = Vec::with_capacity(inputs.len());
         let mut opened = Vec::with_capacity(inputs.len());
         for input in inputs {
-            let candidate = match (input, &mut courier) {
+            let tx = match (input, &mut deposit_signer) {
                 (ForcedInput::Skipped(outcome), _) => Err(outcome),
-                (ForcedInput::Message(input), Some(courier)) => Ok(courier.sign(input)?),
+                (ForcedInput::Message(input), Some(deposit_signer)) => {
+                    Ok(deposit_signer.sign(input)?)
+                }
                 (ForcedInput::Message(_), None) => Err(ForcedOutcome::Malformed),
-                (ForcedInput::Transaction(raw), courier) => {
-                    match candidates(&vec![raw].into(), senders).iter().next() {
-                        Some(Ok(it)) if courier.is_some() && it.tx.signer() == COURIER => {
+                (ForcedInput::Transaction(raw), deposit_signer) => {
+                    match decode_and_recover(&vec![raw].into(), senders).iter().next() {
+                        Some(Ok(it)) if deposit_signer.is_some() && it.tx.signer() == COURIER => {
                             Err(ForcedOutcome::Refused)
                         }
                         Some(Ok(it)) => Ok(it.clone()),
@@ -42,29 +43,30 @@ impl Forced {
                     }
                 }
             };
-            judged.push(candidate.map(|candidate| opened.push(candidate)).err());
+            skipped.push(tx.map(|tx| opened.push(tx)).err());
         }
-        Ok(Self { judged, candidates: opened })
+        Ok(Self { skipped, transactions: opened })
     }
 
-    /// What became of each entry, when `executed` became of the candidates.
+    /// Encodes the outcome of each forced transaction, given the outcomes of those that were
+    /// executed.
     pub(crate) fn extra_data(&self, executed: &[ForcedOutcome]) -> Bytes {
         let mut executed = executed.iter();
-        self.judged
+        self.skipped
             .iter()
-            .filter_map(|judged| judged.or_else(|| executed.next().copied()))
+            .filter_map(|skipped| skipped.or_else(|| executed.next().copied()))
             .map(|outcome| outcome as u8)
             .collect()
     }
 
-    /// The transactions that a block with this extra data begins with.
+    /// Returns the transactions with which a block must begin, according to its extra data.
     pub(crate) fn claimed(&self, extra_data: &[u8]) -> Vec<&Bytes> {
-        let mut candidates = self.candidates.iter();
+        let mut transactions = self.transactions.iter();
         let mut claimed = Vec::new();
-        for (judged, outcome) in self.judged.iter().zip(extra_data) {
-            let candidate = if judged.is_none() { candidates.next() } else { None };
+        for (skipped, outcome) in self.skipped.iter().zip(extra_data) {
+            let tx = if skipped.is_none() { transactions.next() } else { None };
             if *outcome == ForcedOutcome::Included as u8 {
-                claimed.extend(candidate.map(|candidate| &candidate.raw));
+                claimed.extend(tx.map(|tx| &tx.raw));
             }
         }
         claimed

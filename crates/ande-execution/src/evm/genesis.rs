@@ -9,9 +9,9 @@ use alloy_trie::{KECCAK_EMPTY, TrieAccount};
 use ande_forks::{Fork, ForkSchedule};
 
 use super::{
+    bridge_deposits::{BridgeLink, COURIER, GATE, MIN_GAS_LIMIT},
     chain_config,
     database::delegation,
-    gate::{BridgeLink, COURIER, GATE, MIN_GAS_LIMIT},
     genesis_file,
 };
 use crate::{
@@ -36,10 +36,10 @@ const MAX_CODE_BYTES: usize = 24_576;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GenesisError {
     /// Too long to read.
-    #[error("the genesis has {0} bytes, allowed are {MAX_GENESIS_BYTES}")]
+    #[error("the genesis has {0} bytes, the maximum is {MAX_GENESIS_BYTES}")]
     TooLong(usize),
     /// No JSON of the right shape.
-    #[error("the genesis is no geth genesis: {0}")]
+    #[error("the genesis is not in geth's format: {0}")]
     Json(String),
     /// No chain id, or zero.
     #[error("config.chainId is missing or zero")]
@@ -50,7 +50,7 @@ pub enum GenesisError {
     )]
     ForkMissing(&'static str),
     /// A fork that this executor does not know.
-    #[error("config.{0}: this program does not know that fork; leave it out")]
+    #[error("config.{0}: this version does not support that fork; remove the key")]
     ForkUnknown(&'static str),
     /// A fork without the one that it builds on.
     #[error("config.{later} needs config.{earlier}, with the same time or an earlier one")]
@@ -69,7 +69,7 @@ pub enum GenesisError {
         right: String,
     },
     /// An account of which only one entry would count.
-    #[error("alloc has {0} twice; make one entry of them")]
+    #[error("alloc has {0} twice; merge the two entries")]
     NamedTwice(Address),
     /// A field of the header with a value that it cannot have.
     #[error("{field}: {problem}")]

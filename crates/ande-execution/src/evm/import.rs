@@ -4,7 +4,7 @@ use alloy_consensus::{Header, Transaction as _};
 use alloy_primitives::Bytes;
 use ande_primitives::Transactions;
 
-use super::{EvmGenesis, ExecutedReceipt, NoSenders, record::Record, senders::candidates};
+use super::{EvmGenesis, ExecutedReceipt, NoSenders, record::Record, senders::decode_and_recover};
 use crate::state::{BlockMeta, StateError, StateImport};
 
 /// Why a copy did not become a state.
@@ -42,7 +42,7 @@ pub fn finish_import(
     let wrong = ImportError::Wrong;
     let receipts = Record::decode(&record).map_err(|error| wrong(error.to_string()))?;
     if headers.last() != Some(&*receipts.header) {
-        return Err(wrong("its receipts are those of another block".to_owned()));
+        return Err(wrong("its receipts belong to another block".to_owned()));
     }
     if !name_true_accounts(&receipts.receipts.receipts, transactions) {
         return Err(wrong("its receipts name other senders".to_owned()));
@@ -53,7 +53,7 @@ pub fn finish_import(
 
 /// The header covers neither senders nor addresses of new contracts.
 fn name_true_accounts(receipts: &[ExecutedReceipt], transactions: &Transactions) -> bool {
-    let signed = candidates(transactions, &NoSenders);
+    let signed = decode_and_recover(transactions, &NoSenders);
     signed.count() == receipts.len()
         && signed.iter().zip(receipts).all(|(signed, receipt)| {
             signed.as_ref().is_ok_and(|signed| {

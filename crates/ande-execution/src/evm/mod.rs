@@ -1,13 +1,15 @@
-//! The embedded EVM: Cancun, Prague and Osaka, Ethereum's blocks to the bit.
+//! The embedded EVM (revm). It produces bit-exact Ethereum blocks under Cancun, Prague and Osaka.
 //!
-//! A block is run on an immutable view of the state ([`block`]); what it changed becomes a new trie
-//! beside the others ([`block_state`]), and its header and receipts a record ([`record`]).
-//! [`EmbeddedExecutor`] keeps the candidates of one number until one is committed ([`rivals`]); [`EvmReader`]
-//! answers questions on any state that is still kept.
+//! A block runs on an immutable view of the state ([`block`]). Its changes become a new trie root
+//! ([`block_state`]), and its header and receipts become a [`record`]. [`EmbeddedExecutor`] keeps
+//! the results of competing blocks until one is committed ([`pending_blocks`]). [`EvmReader`]
+//! serves calls, gas estimates and traces on every state that is not pruned. Deposits from L1
+//! become transactions in [`bridge_deposits`].
 
 mod access_list;
 mod block;
 mod block_state;
+mod bridge_deposits;
 mod call;
 mod chain;
 mod chain_config;
@@ -15,35 +17,34 @@ mod database;
 mod embedded;
 mod error;
 mod estimate;
+mod ether_transfer_logs;
 mod forced;
 mod forks;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
-mod gate;
 mod genesis;
 mod genesis_file;
+mod geth_errors;
 mod import;
 mod overlay;
+mod pending_blocks;
 mod plain_transfer;
 mod processor;
 mod reader;
 mod receipts;
 mod record;
 mod request;
-mod rivals;
 mod senders;
 mod simulate;
 mod spec;
 mod trace;
 mod trace_budget;
-mod transfers;
-mod words;
 
+pub use bridge_deposits::{BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS, GATE};
 pub use chain::EvmConfig;
 pub use embedded::EmbeddedExecutor;
 pub use error::{CallError, ReadError, SimulationError};
 pub use forks::system_contracts;
-pub use gate::{BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS, GATE};
 pub use genesis::{EvmGenesis, GenesisError, MAX_GENESIS_BYTES};
 pub use import::{ImportError, finish_import};
 pub use reader::EvmReader;

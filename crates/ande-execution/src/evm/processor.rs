@@ -13,18 +13,18 @@ use ande_primitives::Transactions;
 use super::{
     ReadError, SenderSource,
     block::{Outcome, RunError, Unfit, next_header, run},
+    bridge_deposits::{COURIER, DepositSigner},
     chain::{Chain, Tip, fault},
     database::StateDatabase,
     forced::Forced,
-    gate::{COURIER, Courier},
-    rivals::Rivals,
-    senders::{Candidate, all_of, candidates},
+    pending_blocks::PendingBlocks,
+    senders::{RecoveredTx, all_of, decode_and_recover},
     spec::Spec,
 };
 use crate::{
     Attributes, ExecutionError, ForcedInput, Payload, PayloadStatus, forced_included,
     header::{
-        before_parent, check_clock, difference, is_on, moved, not_judged, not_on_head,
+        before_parent, cannot_validate, check_clock, difference, is_on, moved, not_on_head,
         requests_hash,
     },
     state::{BlockChanges, BlockMeta, Prepared, StateView},
@@ -41,13 +41,13 @@ const MAX_LOGGED_ACCOUNTS: usize = 64;
 pub(super) struct BlockProcessor {
     pub(super) chain: Arc<Chain>,
     senders: Arc<dyn SenderSource>,
-    pub(super) rivals: Rivals,
+    pub(super) pending_blocks: PendingBlocks,
 }
 
 /// A block to execute.
 struct Block {
     spec: Spec,
-    courier: Option<Courier>,
+    deposit_signer: Option<DepositSigner>,
     header: Header,
     transactions: Transactions,
 }
@@ -60,14 +60,15 @@ impl std::fmt::Debug for BlockProcessor {
 
 impl BlockProcessor {
     pub(super) fn new(chain: Arc<Chain>, senders: Arc<dyn SenderSource>) -> Self {
-        Self { rivals: Rivals::on(chain.clone()), chain, senders }
+        Self { pending_blocks: PendingBlocks::on(chain.clone()), chain, senders }
     }
 
     /// The head, with what the bridge gives the next block.
-    fn tip(&self) -> Result<(Tip, B256, Option<Courier>), ReadError> {
+    fn tip(&self) -> Result<(Tip, B256, Option<DepositSigner>), ReadError> {
         let tip = self.chain.at_head()?;
-        let (root, courier) = (self.chain.message_root(&tip.database)?, self.chain.courier(&tip)?);
-        Ok((tip, root, courier))
+        let (root, deposit_signer) =
+            (self.chain.message_root(&tip.database)?, self.chain.deposit_signer(&tip)?);
+        Ok((tip, root, deposit_signer))
     }
 
     /// See [`Executor::propose_within`](crate::Executor::propose_within).
@@ -78,16 +79,16 @@ impl BlockProcessor {
         forced: Vec<ForcedInput>,
         offered: Transactions,
     ) -> Result<Payload, ExecutionError> {
-        let (database, spec, courier, mut header) = self.begin(attributes)?;
+        let (database, spec, deposit_signer, mut header) = self.begin(attributes)?;
         let given = offered.len();
         let mut seen = B256Set::with_capacity_and_hasher(given, <_>::default());
-        let forced = Forced::new(forced, &*self.senders, courier)?;
-        seen.extend(forced.candidates.iter().map(|it| it.hash));
-        let decoded = candidates(&offered, &*self.senders);
-        let is_couriers = |it: &Candidate| courier.is_some() && it.tx.signer() == COURIER;
-        let fit = decoded.iter().flatten().filter(|it| !is_couriers(it) && seen.insert(it.hash));
-        let fit: Vec<&Candidate> = forced.candidates.iter().chain(fit).collect();
-        let first = forced.candidates.len();
+        let forced = Forced::new(forced, &*self.senders, deposit_signer)?;
+        seen.extend(forced.transactions.iter().map(|it| it.hash));
+        let decoded = decode_and_recover(&offered, &*self.senders);
+        let is_deposit = |it: &RecoveredTx| deposit_signer.is_some() && it.tx.signer() == COURIER;
+        let fit = decoded.iter().flatten().filter(|it| !is_deposit(it) && seen.insert(it.hash));
+        let fit: Vec<&RecoveredTx> = forced.transactions.iter().chain(fit).collect();
+        let first = forced.transactions.len();
         // Mostly the block is what was offered: then hashes and root are ready.
         let outcome = rayon::in_place_scope(|scope| {
             scope.spawn(|_| _ = offered.root());
@@ -121,16 +122,18 @@ impl BlockProcessor {
         outcomes: Bytes,
         transactions: Transactions,
     ) -> Result<Payload, ExecutionError> {
-        let (database, spec, courier, mut header) = self.begin(attributes)?;
+        let (database, spec, deposit_signer, mut header) = self.begin(attributes)?;
         let refused = |reason: String| {
             ExecutionError::State(format!("block {}: {reason}", attributes.number))
         };
-        let decoded = candidates(&transactions, &*self.senders);
+        let decoded = decode_and_recover(&transactions, &*self.senders);
         let all = all_of(&decoded).map_err(refused)?;
         let outcome = run(&database, spec, &header, &all, 0, Unfit::Refuse, &|_| true)
             .map_err(|error| refused(error.to_string()))?;
-        if let Some(courier) = courier {
-            courier.check(&all, forced_included(&outcomes), &outcome.changes).map_err(refused)?;
+        if let Some(deposit_signer) = deposit_signer {
+            deposit_signer
+                .check(&all, forced_included(&outcomes), &outcome.changes)
+                .map_err(refused)?;
         }
         header.extra_data = outcomes;
         self.seal(attributes, header, outcome, transactions)
@@ -140,8 +143,9 @@ impl BlockProcessor {
     fn begin(
         &self,
         attributes: &Attributes,
-    ) -> Result<(StateDatabase<StateView>, Spec, Option<Courier>, Header), ExecutionError> {
-        let (Tip { head, header: parent, database }, root, courier) =
+    ) -> Result<(StateDatabase<StateView>, Spec, Option<DepositSigner>, Header), ExecutionError>
+    {
+        let (Tip { head, header: parent, database }, root, deposit_signer) =
             self.tip().map_err(read_fault)?;
         if !is_on(&head.into(), attributes) {
             return Err(not_on_head(&head.into(), attributes));
@@ -150,7 +154,7 @@ impl BlockProcessor {
         let spec = spec.map_err(ExecutionError::Unavailable)?;
         let header = next_header(spec, &parent, root, attributes);
         check_clock(parent.timestamp, &header)?;
-        Ok((database, spec, courier, header))
+        Ok((database, spec, deposit_signer, header))
     }
 
     /// Puts the results into the header of a new block, and keeps it.
@@ -168,7 +172,7 @@ impl BlockProcessor {
         })?;
         header.transactions_root = transactions.root();
         let payload = Payload::new(&header, transactions);
-        if self.rivals.keep(header, outcome.receipts, prepared) {
+        if self.pending_blocks.insert(header, outcome.receipts, prepared) {
             Ok(payload)
         } else {
             Err(not_on_head(&self.chain.head().into(), attributes))
@@ -187,10 +191,10 @@ impl BlockProcessor {
             Ok(header) => header,
             Err(error) => return Ok(PayloadStatus::Invalid(error.to_string())),
         };
-        let (Tip { head, header: parent, database }, root, courier) =
+        let (Tip { head, header: parent, database }, root, deposit_signer) =
             self.tip().map_err(read_fault)?;
         if !is_on(&head.into(), attributes) {
-            return Ok(not_judged(&head.into(), attributes));
+            return Ok(cannot_validate(&head.into(), attributes));
         }
         let spec = match self.chain.known_spec(attributes.timestamp_ms / 1000) {
             Ok(spec) => spec,
@@ -204,7 +208,7 @@ impl BlockProcessor {
         };
         if expected.requests_hash.is_some() != header.requests_hash.is_some() {
             return Ok(PayloadStatus::Invalid(format!(
-                "the header is not one of {}: its proposer has another pragueTime",
+                "the header does not have the format of {}: its proposer has another pragueTime",
                 spec.fork
             )));
         }
@@ -223,12 +227,12 @@ impl BlockProcessor {
         if let Some(reason) = before_parent(parent.timestamp, &header) {
             return Ok(PayloadStatus::Invalid(reason));
         }
-        if self.rivals.has(&payload.hash()) {
+        if self.pending_blocks.has(&payload.hash()) {
             return Ok(PayloadStatus::Valid);
         }
         let forced =
-            forced.map(|forced| Forced::new(forced, &*self.senders, courier)).transpose()?;
-        let block = Block { spec, courier, header, transactions: payload.transactions };
+            forced.map(|forced| Forced::new(forced, &*self.senders, deposit_signer)).transpose()?;
+        let block = Block { spec, deposit_signer, header, transactions: payload.transactions };
         self.execute(&head, &database, expected, forced, block)
     }
 
@@ -240,7 +244,7 @@ impl BlockProcessor {
         database: &StateDatabase<StateView>,
         mut expected: Header,
         forced: Option<Forced>,
-        Block { spec, courier, header, mut transactions }: Block,
+        Block { spec, deposit_signer, header, mut transactions }: Block,
     ) -> Result<PayloadStatus, ExecutionError> {
         if let Some(forced) = &forced {
             // The block has those that were executed; here all are tried.
@@ -254,12 +258,12 @@ impl BlockProcessor {
                 transactions = rest.iter().cloned().collect();
             }
         }
-        let decoded = candidates(&transactions, &*self.senders);
+        let decoded = decode_and_recover(&transactions, &*self.senders);
         let mut all = match all_of(&decoded) {
             Ok(all) => all,
             Err(reason) => return Ok(PayloadStatus::Invalid(reason)),
         };
-        let tried = forced.as_ref().map_or(&[][..], |forced| &forced.candidates);
+        let tried = forced.as_ref().map_or(&[][..], |forced| &forced.transactions);
         let first = tried.len();
         all.splice(..0, tried);
         // Else a proposer could keep the cores of all busy with slow blocks that it never has decided.
@@ -271,7 +275,8 @@ impl BlockProcessor {
             Ok(outcome) => outcome,
             Err(RunError::Stopped) if has_moved() => return Ok(moved()),
             Err(RunError::Stopped) => {
-                let reason = format!("the block goes on after {MAX_LOG_BYTES} bytes of logs");
+                let reason =
+                    format!("the block has more transactions after {MAX_LOG_BYTES} bytes of logs");
                 return Ok(PayloadStatus::Syncing(reason));
             }
             Err(error @ (RunError::Transaction { .. } | RunError::Requests(_))) => {
@@ -281,14 +286,15 @@ impl BlockProcessor {
         };
         failpoint_blocking("execute-after-run");
         let ahead = first.max(forced_included(&header.extra_data));
-        if let Some(Err(reason)) = courier.map(|it| it.check(&all, ahead, &outcome.changes)) {
+        if let Some(Err(reason)) = deposit_signer.map(|it| it.check(&all, ahead, &outcome.changes))
+        {
             return Ok(PayloadStatus::Invalid(reason));
         }
         if let Some(forced) = &forced {
             expected.extra_data = forced.extra_data(&outcome.forced);
             if expected.extra_data != header.extra_data {
                 return Ok(PayloadStatus::Invalid(format!(
-                    "the forced transactions end as {} in the header and as {} here",
+                    "the outcomes of the forced transactions are {} in the header and {} here",
                     header.extra_data, expected.extra_data
                 )));
             }
@@ -313,11 +319,11 @@ impl BlockProcessor {
                 fork = %spec.fork,
                 difference,
                 accounts = again.map(|again| changed_accounts(&again.changes)).unwrap_or_default(),
-                "executing a block gave another result than its header says"
+                "the result of executing a block differs from its header"
             );
             return Ok(PayloadStatus::Invalid(difference));
         }
-        if self.rivals.keep(header, outcome.receipts, prepared) {
+        if self.pending_blocks.insert(header, outcome.receipts, prepared) {
             Ok(PayloadStatus::Valid)
         } else {
             Ok(moved())

@@ -23,7 +23,7 @@ pub(crate) enum RecordError {
     Rlp(#[from] alloy_rlp::Error),
     #[error("receipt {index}: {problem}")]
     Receipt { index: usize, problem: &'static str },
-    #[error("{0} of the header is not that of the receipts")]
+    #[error("{0} of the header does not match the receipts")]
     Header(&'static str),
 }
 
@@ -123,7 +123,7 @@ impl StoredReceipt {
         let gas_used = self
             .cumulative_gas_used
             .checked_sub(gas_before)
-            .ok_or("the gas of the block shrinks")?;
+            .ok_or("the cumulative gas decreases")?;
         let contract_address = match self.contract.len() {
             0 => None,
             20 => Some(Address::from_slice(&self.contract)),

@@ -1,15 +1,16 @@
-//! Who signed a transaction: from the pool's memory, else recovered here on all cores.
+//! Decodes the transactions of a block and finds their senders: from the mempool's cache, or else
+//! by signature recovery on all cores.
 
 use alloy_consensus::{TxEnvelope, transaction::Recovered};
 use alloy_eips::eip2718::{Decodable2718 as _, Encodable2718 as _};
 use alloy_primitives::{Address, B256, Bytes};
-use ande_cores::{Pieces, on_all_cores};
 use ande_ecdsa::{AT_ONCE, Signed, recover_all};
+use ande_parallel::{Pieces, on_all_cores};
 use ande_primitives::Transactions;
 
 use crate::payload::is_allowed_length;
 
-const NO_SIGNER: &str = "its signature has no signer";
+const NO_SIGNER: &str = "no sender can be recovered from its signature";
 
 /// Knows the senders of transactions whose encodings and signatures were checked before, at admission to the
 /// pool or when they came by gossip.
@@ -18,7 +19,7 @@ pub trait SenderSource: Send + Sync + 'static {
     fn senders(&self, hashes: &[B256]) -> Vec<Option<Address>>;
 }
 
-/// Knows nobody: every signature is recovered.
+/// A source without any senders, so that every signature is recovered.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoSenders;
 
@@ -30,17 +31,17 @@ impl SenderSource for NoSenders {
 
 /// A decoded transaction with its signer.
 #[derive(Clone, Debug)]
-pub(crate) struct Candidate {
+pub(crate) struct RecoveredTx {
     pub(crate) hash: B256,
     pub(crate) raw: Bytes,
     pub(crate) tx: Recovered<TxEnvelope>,
 }
 
 /// A transaction, or its hash with the reason why it cannot be in any block of the chain.
-type Decoded = Result<Candidate, (B256, String)>;
+type Decoded = Result<RecoveredTx, (B256, String)>;
 
 /// Decodes transactions and finds their signers.
-pub(crate) fn candidates(
+pub(crate) fn decode_and_recover(
     transactions: &Transactions,
     source: &dyn SenderSource,
 ) -> Pieces<Decoded> {
@@ -60,7 +61,7 @@ fn decode_list(raws: &[Bytes], hashes: &[B256], senders: &[Option<Address>]) -> 
             Some(sender) => decode(raw).map(|tx| Recovered::new_unchecked(tx, *sender)),
             None => recovered.next().unwrap_or_else(|| Err(NO_SIGNER.into())),
         };
-        Ok(Candidate { hash, raw: raw.clone(), tx: tx.map_err(|reason| (hash, reason))? })
+        Ok(RecoveredTx { hash, raw: raw.clone(), tx: tx.map_err(|reason| (hash, reason))? })
     });
     all.collect()
 }
@@ -80,8 +81,8 @@ pub(super) fn recover<'a>(
     recovered.collect()
 }
 
-/// All of these, unless one cannot be in a block: then which, and why.
-pub(crate) fn all_of(decoded: &Pieces<Decoded>) -> Result<Vec<&Candidate>, String> {
+/// Returns all transactions, or an error that names the first one that no block may include.
+pub(crate) fn all_of(decoded: &Pieces<Decoded>) -> Result<Vec<&RecoveredTx>, String> {
     let all: Result<_, _> = decoded.iter().map(Result::as_ref).collect();
     all.map_err(|(hash, reason)| format!("transaction {hash}: {reason}"))
 }

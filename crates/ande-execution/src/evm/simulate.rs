@@ -24,12 +24,12 @@ use super::{
     CallError, EvmReader, ReadError, SimulationError,
     block::next_header,
     call::{check_overrides, offer_max_fee},
+    ether_transfer_logs::LogsWithTransfers,
+    geth_errors,
     overlay::{Overlay, commit, prepare_block},
     receipts::root_and_bloom,
     spec::Spec,
     system_contracts,
-    transfers::LogsWithTransfers,
-    words,
 };
 use crate::Attributes;
 
@@ -373,13 +373,13 @@ fn outcome(result: ExecutionResult, capped: bool) -> SimCallResult {
     let (return_data, error) = match result {
         ExecutionResult::Success { output, .. } => (output.into_data(), None),
         ExecutionResult::Revert { output, .. } => {
-            let reason = words::revert_reason(&output);
+            let reason = geth_errors::revert_reason(&output);
             let message = CallError::Reverted { output: output.clone(), reason }.to_string();
             let code = SimulateError::EXECUTION_REVERTED_CODE;
             (Bytes::new(), Some(SimulateError { code, message, data: Some(output) }))
         }
         ExecutionResult::Halt { reason, .. } => {
-            let mut message = words::halt(&reason).to_owned();
+            let mut message = geth_errors::halt(&reason).to_owned();
             if capped {
                 message.push_str(" (gas limit was capped by the RPC server's global gas cap)");
             }
@@ -405,7 +405,7 @@ fn invalid(
 ) -> SimulationError {
     use InvalidTransaction as Invalid;
     let EVMError::Transaction(reason) = &error else {
-        return unread(words::evm_error(error, tx, &env.block_env));
+        return unread(geth_errors::evm_error(error, tx, &env.block_env));
     };
     let code = match reason {
         Invalid::NonceTooLow { .. } => code::NONCE_TOO_LOW,
@@ -420,7 +420,7 @@ fn invalid(
         Invalid::CreateInitCodeSizeLimit => code::INITCODE_TOO_LARGE,
         _ => INVALID,
     };
-    refused(code, words::invalid(reason, tx, &env.block_env))
+    refused(code, geth_errors::invalid(reason, tx, &env.block_env))
 }
 
 fn refused(code: i32, message: impl Into<String>) -> SimulationError {

@@ -10,10 +10,10 @@ use revm_inspectors::tracing::{DebugInspector, TraceLimits, TransactionContext};
 use super::{
     CallError, CallRequest, EvmReader,
     call::Message,
+    geth_errors,
     overlay::{Overlay, commit, prepare_block},
     senders::recover,
     trace_budget::{Budget, MAX_TRACE_BYTES},
-    words,
 };
 
 impl EvmReader {
@@ -66,12 +66,12 @@ impl EvmReader {
         let recovered = recover(transactions[..last].iter());
         for (index, (raw, tx)) in transactions.iter().zip(recovered).enumerate() {
             let hash = keccak256(raw);
-            let tx = tx.map_err(|reason| words::not_repeatable(&hash, &reason))?;
+            let tx = tx.map_err(|reason| geth_errors::not_repeatable(&hash, &reason))?;
             let tx: TxEnv = (&tx).into_tx_env();
             if only.is_some_and(|only| only != index) {
                 let mut evm = EthEvmFactory::default().create_evm(&mut database, env.clone());
                 let done = evm.transact(tx);
-                let done = done.map_err(|error| words::not_repeatable(&hash, &error))?;
+                let done = done.map_err(|error| geth_errors::not_repeatable(&hash, &error))?;
                 commit(evm.db_mut(), done.state);
                 continue;
             }
@@ -114,7 +114,7 @@ impl Tracer {
             EthEvmFactory::default().create_evm_with_inspector(&mut *database, env, inspector);
         let done = evm.transact(tx.clone());
         let (mut inspector, budget) = evm.into_inner().inspector;
-        let done = done.map_err(|error| words::evm_error(error, &tx, &block))?;
+        let done = done.map_err(|error| geth_errors::evm_error(error, &tx, &block))?;
         // The library gives the first call the whole limit of gas, and would leave the rest out of what it used.
         if let DebugInspector::FlatCallTracer(calls) = &mut inspector {
             calls.set_transaction_gas_used(done.result.tx_gas_used());

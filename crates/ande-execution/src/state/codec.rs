@@ -1,29 +1,29 @@
-//! What stands in the tables.
+//! The keys and value encodings of the state database.
 //!
-//! Every value ends in a checksum over its table, its key and its content, so that a changed bit
-//! and a value in the wrong place are noticed.
+//! Every value ends in a CRC-32 checksum over its keyspace name, its key and its content. The
+//! checksum detects both flipped bits and a value that is stored under the wrong key.
 
 use alloy_primitives::{B256, KECCAK256_EMPTY, U256};
 use alloy_rlp::{Decodable, Encodable, Header};
-use ande_cores::Pieces;
+use ande_parallel::Pieces;
 
 use super::{
     Account, BlockMeta, Damage,
     delta::AccountDelta,
-    node::Reference,
-    parts::{Part, Place},
+    node::{Reference, Subtrie},
+    subtries::Prefix,
 };
 
-/// The tables.
+/// The keyspaces of the state database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Table {
     /// Hash of the address → account with the root of its storage, at the newest durable block.
     Accounts,
     /// Hash of the address, hash of the slot → value.
     Storage,
-    /// Place in the trie of accounts → hash of the part there.
+    /// Prefix in the account trie → hash of the subtrie there.
     AccountParts,
-    /// Hash of the address, place in its storage → hash of the part there.
+    /// Hash of the address, prefix in its storage trie → hash of the subtrie there.
     StorageParts,
     /// Hash → code. Never removed.
     Code,
@@ -72,13 +72,13 @@ impl Table {
         }
     }
 
-    /// What is done when its entries are read in order.
+    /// Describes a range read of this keyspace, for error messages.
     pub(super) const fn reading(self) -> &'static str {
         match self {
             Self::Accounts => "read the accounts",
             Self::Storage => "read the storage",
-            Self::AccountHistory | Self::StorageHistory => "read a history",
-            _ => "read a table",
+            Self::AccountHistory | Self::StorageHistory => "read the state history",
+            _ => "read a keyspace",
         }
     }
 
@@ -86,7 +86,7 @@ impl Table {
         Damage::Entry { table: self.name(), key: key.to_vec().into(), reason }
     }
 
-    /// What the checksum is over, in this order.
+    /// Returns the inputs of the checksum, in order.
     const fn covered<'a>(self, key: &'a [u8], content: &'a [u8]) -> [&'a [u8]; 4] {
         [self.name().as_bytes(), &[0], key, content]
     }
@@ -97,7 +97,8 @@ impl Table {
         hasher.finalize().to_be_bytes()
     }
 
-    /// The content with its checksum, in place of what `out` had. Short pieces are summed faster when they are joined.
+    /// Overwrites `out` and returns the content followed by its checksum. The inputs are joined
+    /// first, because one checksum pass is faster than several short ones.
     pub(super) fn seal<'a>(self, key: &[u8], content: &[u8], out: &'a mut Vec<u8>) -> &'a [u8] {
         out.clear();
         self.covered(key, content).iter().for_each(|piece| out.extend_from_slice(piece));
@@ -131,12 +132,12 @@ impl Table {
 
 const SUM_BYTES: usize = 4;
 
-/// In a history: empty if there was no account.
+/// Encodes an account for the history; empty if the account did not exist.
 pub(super) fn put_old_account(account: Option<&Account>) -> Vec<u8> {
     account.map(|account| put_account(account, None)).unwrap_or_default()
 }
 
-/// The inner none: there was no account.
+/// Decodes an account of the history. `Some(None)` means that the account did not exist.
 pub(super) fn get_old_account(content: &[u8]) -> Option<Option<Account>> {
     if content.is_empty() {
         return Some(None);
@@ -145,10 +146,10 @@ pub(super) fn get_old_account(content: &[u8]) -> Option<Option<Account>> {
     storage.is_none().then_some(Some(account))
 }
 
-/// An account, with its storage as a part unless it has none.
-pub(super) fn put_account(account: &Account, storage: Option<Part>) -> Vec<u8> {
+/// Encodes an account, with the root subtrie of its storage if it has storage.
+pub(super) fn put_account(account: &Account, storage: Option<Subtrie>) -> Vec<u8> {
     let code: &[u8] = if account.has_code() { account.code_hash.as_slice() } else { &[] };
-    let storage = storage.map(put_part).unwrap_or_default();
+    let storage = storage.map(put_subtrie).unwrap_or_default();
     let mut payload_length = account.nonce.length() + account.balance.length() + code.length();
     if !storage.is_empty() {
         payload_length += storage.as_slice().length();
@@ -164,7 +165,7 @@ pub(super) fn put_account(account: &Account, storage: Option<Part>) -> Vec<u8> {
     out
 }
 
-pub(super) fn get_account(content: &[u8]) -> Option<(Account, Option<Part>)> {
+pub(super) fn get_account(content: &[u8]) -> Option<(Account, Option<Subtrie>)> {
     let mut content = content;
     let mut fields = Header::decode_bytes(&mut content, true).ok()?;
     let nonce = u64::decode(&mut fields).ok()?;
@@ -176,20 +177,20 @@ pub(super) fn get_account(content: &[u8]) -> Option<(Account, Option<Part>)> {
     };
     let storage = match fields {
         [] => None,
-        _ => Some(get_part(Header::decode_bytes(&mut fields, false).ok()?)?),
+        _ => Some(get_subtrie(Header::decode_bytes(&mut fields, false).ok()?)?),
     };
     let account = Account { nonce, balance, code_hash };
     (content.is_empty() && fields.is_empty()).then_some((account, storage))
 }
 
-pub(super) fn put_part(part: Part) -> Vec<u8> {
-    [&part.leaves.to_be_bytes(), part.reference.as_slice()].concat()
+pub(super) fn put_subtrie(subtrie: Subtrie) -> Vec<u8> {
+    [&subtrie.leaves.to_be_bytes(), subtrie.reference.as_slice()].concat()
 }
 
-pub(super) fn get_part(content: &[u8]) -> Option<Part> {
+pub(super) fn get_subtrie(content: &[u8]) -> Option<Subtrie> {
     let (leaves, reference) = content.split_first_chunk::<4>()?;
     let (leaves, reference) = (u32::from_be_bytes(*leaves), Reference::from_slice(reference)?);
-    (leaves > 0).then_some(Part { leaves, reference })
+    (leaves > 0).then_some(Subtrie { leaves, reference })
 }
 
 pub(super) fn put_slot(value: U256) -> Vec<u8> {
@@ -226,7 +227,7 @@ pub(super) fn get_u64(content: &[u8]) -> Option<u64> {
     content.try_into().ok().map(u64::from_be_bytes)
 }
 
-/// The entries of the histories that a block wrote.
+/// The keys of the history entries that a block wrote.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct ChangedKeys {
     pub(super) accounts: Vec<B256>,
@@ -276,11 +277,11 @@ pub(super) fn slot_key(account: &B256, slot: &B256) -> Vec<u8> {
     [account.as_slice(), slot.as_slice()].concat()
 }
 
-/// Key of a part in the trie of accounts, or after the hash of its address in that of an account.
-/// The parts of one depth are in the order of their keys.
-pub(super) fn part_key(owner: &[u8], place: Place) -> Vec<u8> {
-    let (first, _) = place.keys();
-    [owner, &[place.depth as u8], &first[..place.depth.div_ceil(2)]].concat()
+/// Returns the key of a subtrie. `owner` is empty for the account trie, and the hash of the address
+/// for a storage trie. Subtries of equal depth sort by prefix.
+pub(super) fn subtrie_key(owner: &[u8], prefix: Prefix) -> Vec<u8> {
+    let (first, _) = prefix.keys();
+    [owner, &[prefix.depth as u8], &first[..prefix.depth.div_ceil(2)]].concat()
 }
 
 /// Key in a history.
@@ -307,7 +308,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_put_is_got(account in account(), number in any::<u64>(), time in any::<u64>()) {
+        fn values_round_trip(account in account(), number in any::<u64>(), time in any::<u64>()) {
             prop_assert_eq!(get_old_account(&put_old_account(Some(&account))), Some(Some(account)));
             prop_assert_eq!(get_slot(&put_slot(account.balance)), Some(account.balance));
             let (hash, state_root) = (account.code_hash, B256::from(account.balance));
@@ -317,9 +318,9 @@ mod tests {
                 0 => Reference::of_hash(hash),
                 _ => Reference::from_slice(&short).unwrap(),
             };
-            let part = Part { leaves: (time as u32).max(1), reference };
-            let row = put_account(&account, Some(part));
-            prop_assert_eq!(get_account(&row), Some((account, Some(part))));
+            let subtrie = Subtrie { leaves: (time as u32).max(1), reference };
+            let row = put_account(&account, Some(subtrie));
+            prop_assert_eq!(get_account(&row), Some((account, Some(subtrie))));
             prop_assert_eq!(get_old_account(&row), None);
             let meta = BlockMeta { number, hash, state_root, timestamp: time };
             prop_assert_eq!(get_block(&put_block(&meta)), Some(meta));
@@ -331,16 +332,16 @@ mod tests {
         }
 
         #[test]
-        fn no_content_is_got_from_two_encodings(bytes in proptest::collection::vec(any::<u8>(), 0..90)) {
-            // Whatever decodes is what would have been put.
+        fn decoders_accept_only_canonical_encodings(bytes in proptest::collection::vec(any::<u8>(), 0..90)) {
+            // Every input that decodes must be the canonical encoding.
             if let Some(account) = get_old_account(&bytes) {
                 prop_assert_eq!(put_old_account(account.as_ref()), bytes.clone());
             }
             if let Some((account, storage)) = get_account(&bytes) {
                 prop_assert_eq!(put_account(&account, storage), bytes.clone());
             }
-            if let Some(part) = get_part(&bytes) {
-                prop_assert_eq!(put_part(part), bytes.clone());
+            if let Some(subtrie) = get_subtrie(&bytes) {
+                prop_assert_eq!(put_subtrie(subtrie), bytes.clone());
             }
             if let Some(slot) = get_slot(&bytes) {
                 prop_assert_eq!(put_slot(slot), bytes.clone());
@@ -352,7 +353,7 @@ mod tests {
                 prop_assert_eq!(keys.put(), bytes.clone());
             }
             prop_assert!(get_u64(&bytes).is_none_or(|_| bytes.len() == 8));
-            // Checksums belong to their place.
+            // A checksum is valid only for its own keyspace and key.
             let sealed = Table::Accounts.seal(b"key", &bytes, &mut vec![7]).to_vec();
             prop_assert_eq!(Table::Accounts.unseal(b"key", &sealed), Ok(bytes.as_slice()));
             prop_assert!(Table::Accounts.unseal(b"kez", &sealed).is_err());

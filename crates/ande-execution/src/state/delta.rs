@@ -1,15 +1,8 @@
-//! What is different after a block.
+//! The changes that a block makes to accounts and slots, with their old and new values.
 
-use std::collections::BTreeMap;
+use alloy_primitives::{B256, U256};
 
-use alloy_primitives::{B256, Bytes, U256};
-use ande_cores::Pieces;
-
-use super::{
-    Account, BlockMeta,
-    trie::Trie,
-    world::{Slot, World},
-};
+use super::{Account, leaves::Slot, trie::Trie};
 
 /// One account before and after a block.
 #[derive(Clone, Debug)]
@@ -21,7 +14,7 @@ pub(super) struct AccountDelta {
     /// Changed slots in the order of their keys.
     pub(super) slots: Vec<SlotDelta>,
     pub(super) storage_before: Trie<Slot>,
-    /// After the block.
+    /// The storage trie after the block.
     pub(super) storage: Trie<Slot>,
 }
 
@@ -32,29 +25,4 @@ pub(super) struct SlotDelta {
     pub(super) key: B256,
     pub(super) before: U256,
     pub(super) after: U256,
-}
-
-/// The state after a candidate block. It becomes the head by
-/// [`StateStore::apply`](super::StateStore::apply), or is dropped.
-#[derive(Clone, Debug)]
-pub struct Prepared {
-    pub(super) base: BlockMeta,
-    pub(super) world: World,
-    pub(super) root: B256,
-    pub(super) deltas: Pieces<AccountDelta>,
-    pub(super) codes: BTreeMap<B256, Bytes>,
-}
-
-impl Prepared {
-    /// The root of the state after the block.
-    #[must_use]
-    pub const fn root(&self) -> B256 {
-        self.root
-    }
-
-    /// The block this was prepared on.
-    #[must_use]
-    pub const fn base(&self) -> BlockMeta {
-        self.base
-    }
 }

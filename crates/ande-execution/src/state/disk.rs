@@ -1,4 +1,4 @@
-//! The tables on disk.
+//! The fjall database of the state: opening it, atomic write batches and snapshots.
 
 use std::{
     fmt,
@@ -16,27 +16,28 @@ use parking_lot::{Mutex, RwLock};
 
 use super::{
     BlockMeta, Damage, StateError,
-    codec::{Table, get_block, get_part, get_u64, history_key, part_key},
-    parts::{Part, Place},
+    codec::{Table, get_block, get_subtrie, get_u64, history_key, subtrie_key},
+    node::Subtrie,
+    subtries::Prefix,
 };
 
-/// Entries held in memory per table before they are sorted to disk; read again at the start.
+/// Memtable size of each keyspace. Unflushed entries are replayed at startup.
 const MEMTABLE_BYTES: u64 = 8 << 20;
-/// What is replayed at most at the start.
+/// Maximum size of fjall's journal, which bounds the replay at startup.
 const JOURNAL_BYTES: u64 = 128 << 20;
-/// About what an entry takes in memory beside its key and value.
+/// Approximate memory overhead of an entry, beyond its key and value.
 const ENTRY_BYTES: usize = 128;
-/// Version 2 has the hashes of parts.
+/// The current format, which stores subtrie hashes.
 const FORMAT: u32 = 2;
-/// Without them; [`build`](super::build) makes them.
-const FORMAT_WITHOUT_PARTS: u32 = 1;
+/// The format without subtrie hashes. [`build`](super::build) adds them.
+const FORMAT_WITHOUT_SUBTRIES: u32 = 1;
 
 /// Keys of [`Table::Meta`].
 pub(super) const HEAD: &[u8] = b"head";
 pub(super) const GENESIS: &[u8] = b"genesis";
 pub(super) const OLDEST: &[u8] = b"oldest";
 pub(super) const OLDEST_RECEIPTS: &[u8] = b"oldest receipts";
-/// There while the hashes of parts are being made.
+/// Present while the subtrie hashes are being computed.
 const UNFINISHED: &[u8] = b"unfinished";
 const FORMAT_KEY: &[u8] = b"format";
 
@@ -47,7 +48,8 @@ pub(super) struct Disk {
     sizes: Sizes,
     /// Held while a batch is written.
     writing: Mutex<()>,
-    /// What readers get meanwhile. The database may show a part of the batch, and the writer may be slow.
+    /// The snapshot that readers get while a batch is written. A fresh snapshot could show half of
+    /// the batch, and waiting for the writer could take long.
     before_batch: RwLock<Option<Snapshot>>,
     /// Bytes of all batches since the start.
     written: AtomicU64,
@@ -59,7 +61,7 @@ impl std::fmt::Debug for Disk {
     }
 }
 
-/// Whether the files are to blame, and not what they are stored on or who uses them.
+/// Whether the error means corrupt files, rather than an I/O failure or a lock conflict.
 const fn is_damage(error: &fjall::Error) -> bool {
     use fjall::{Error, LsmError};
     !matches!(
@@ -89,13 +91,13 @@ fn unreadable(table: Table, key: &[u8]) -> impl Fn(fjall::Error) -> StateError {
 impl Disk {
     pub(super) fn open(dir: &Path, cache_bytes: u64) -> Result<Arc<Self>, StateError> {
         let sizes = Sizes { cache: cache_bytes, memtable: MEMTABLE_BYTES, journal: JOURNAL_BYTES };
-        let parts = [Table::AccountParts, Table::StorageParts].map(Table::name);
+        let subtries = [Table::AccountParts, Table::StorageParts].map(Table::name);
         let tables = Table::ALL.map(|table| match table {
             Table::AccountHistory | Table::StorageHistory => (table.name(), Reads::FewRanges),
             Table::AccountParts | Table::StorageParts => (table.name(), Reads::Ranges),
             _ => (table.name(), Reads::Many),
         });
-        let opened = ande_kv::open(dir, sizes, &tables, &parts);
+        let opened = ande_kv::open(dir, sizes, &tables, &subtries);
         let (database, tables) = opened.map_err(|error| match error {
             OpenError::InUse(path) => StateError::InUse { path },
             OpenError::Occupied(path) => StateError::Occupied { path },
@@ -114,7 +116,7 @@ impl Disk {
         });
         let view = disk.view();
         match view.format()? {
-            Some(FORMAT | FORMAT_WITHOUT_PARTS) => Ok(disk),
+            Some(FORMAT | FORMAT_WITHOUT_SUBTRIES) => Ok(disk),
             Some(found) => Err(StateError::Format { found, known: FORMAT }),
             None if view.genesis()?.is_some() => {
                 Err(Table::Meta.damage(FORMAT_KEY, "it is missing").into())
@@ -127,7 +129,7 @@ impl Disk {
         &self.tables[table as usize]
     }
 
-    /// What is stored now, whatever is written later.
+    /// Returns a snapshot, which later writes do not affect.
     pub(super) fn view(self: &Arc<Self>) -> DiskView {
         let before_batch = self.before_batch.read();
         let snapshot = before_batch.clone().unwrap_or_else(|| self.database.snapshot());
@@ -135,7 +137,7 @@ impl Disk {
         DiskView { disk: Arc::clone(self), snapshot, written }
     }
 
-    /// Writes so many bytes, of which views show nothing until all are written.
+    /// Runs a write of `bytes` bytes. Views show none of the write until it is complete.
     fn write(&self, bytes: usize, write: impl FnOnce() -> fjall::Result<()>) -> fjall::Result<()> {
         let _writing = self.writing.lock();
         *self.before_batch.write() = Some(self.database.snapshot());
@@ -145,21 +147,21 @@ impl Disk {
         Ok(())
     }
 
-    /// Changes that are made together or not at all.
+    /// Starts an atomic write batch.
     pub(super) fn batch(&self) -> Batch<'_> {
         self.batch_for(0)
     }
 
-    /// With room for so many.
+    /// Starts an atomic write batch with capacity for `entries` entries.
     pub(super) fn batch_for(&self, entries: usize) -> Batch<'_> {
         let batch = OwnedWriteBatch::with_capacity(self.database.clone(), entries);
         let batch = batch.durability(Some(PersistMode::Buffer));
         Batch { disk: self, batch, bytes: 0, scratch: Vec::new() }
     }
 
-    /// Gives the room of what was pruned back. All batches must be durable.
+    /// Deletes the SST files that hold only pruned blocks. All batches must be durable.
     pub(super) fn free_pruned(self: &Arc<Self>) -> Result<(), StateError> {
-        // It would wait for the merge. Next time, then.
+        // Deleting files would block on the running compaction, so leave it to the next call.
         if self.database.active_compactions() > 0 {
             return Ok(());
         }
@@ -170,7 +172,7 @@ impl Disk {
         {
             if end > 1 {
                 ande_kv::free(self.keyspace(table), 1..end)
-                    .map_err(failed("free what was pruned"))?;
+                    .map_err(failed("delete pruned files"))?;
             }
         }
         Ok(())
@@ -205,7 +207,7 @@ impl Batch<'_> {
         self.put(Table::Meta, FORMAT_KEY, FORMAT.to_be_bytes());
     }
 
-    /// Whether hashes of parts are still missing after this.
+    /// Records whether subtrie hashes are still missing after this batch.
     pub(super) fn put_unfinished(&mut self, unfinished: bool) {
         if unfinished {
             self.put(Table::Meta, UNFINISHED, []);
@@ -225,7 +227,7 @@ impl Batch<'_> {
     }
 }
 
-/// All tables at one moment.
+/// A consistent snapshot of all keyspaces.
 pub(super) struct DiskView {
     disk: Arc<Disk>,
     snapshot: Snapshot,
@@ -242,7 +244,8 @@ impl fmt::Debug for DiskView {
 type Entry = (Vec<u8>, Vec<u8>);
 
 impl DiskView {
-    /// Bytes that were written since. The database keeps them in memory until the view is dropped.
+    /// Returns the bytes written since the snapshot was taken. fjall keeps them in memory until the
+    /// view is dropped.
     pub(super) fn held_bytes(&self) -> u64 {
         self.disk.written.load(Ordering::Relaxed).saturating_sub(self.written)
     }
@@ -296,15 +299,15 @@ impl DiskView {
         self.read(Table::Meta, FORMAT_KEY, decode)
     }
 
-    /// Whether the hashes of parts have to be made.
-    pub(super) fn is_without_parts(&self) -> Result<bool, StateError> {
-        Ok(self.format()? == Some(FORMAT_WITHOUT_PARTS)
+    /// Whether the subtrie hashes still have to be computed.
+    pub(super) fn lacks_subtrie_hashes(&self) -> Result<bool, StateError> {
+        Ok(self.format()? == Some(FORMAT_WITHOUT_SUBTRIES)
             || self.contains(Table::Meta, UNFINISHED)?)
     }
 
-    /// The whole trie of accounts; none for an empty one.
-    pub(super) fn root(&self) -> Result<Option<Part>, StateError> {
-        self.read(Table::AccountParts, &part_key(&[], Place::ROOT), get_part)
+    /// Returns the root of the account trie, or `None` if the trie is empty.
+    pub(super) fn root(&self) -> Result<Option<Subtrie>, StateError> {
+        self.read(Table::AccountParts, &subtrie_key(&[], Prefix::ROOT), get_subtrie)
     }
 
     pub(super) fn head(&self) -> Result<Option<BlockMeta>, StateError> {
@@ -323,7 +326,7 @@ impl DiskView {
 
     /// The oldest block after the genesis whose receipts can be read.
     pub(super) fn oldest_receipts(&self) -> Result<u64, StateError> {
-        // Written by the first removal.
+        // The key is absent until receipts are pruned for the first time.
         Ok(self.read(Table::Meta, OLDEST_RECEIPTS, get_u64)?.unwrap_or(1))
     }
 
@@ -333,7 +336,7 @@ impl DiskView {
         if meta.number == number {
             Ok(Some(meta))
         } else {
-            Err(Table::Blocks.damage(&key, "it is another block").into())
+            Err(Table::Blocks.damage(&key, "it holds another block").into())
         }
     }
 }
@@ -375,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn files_of_pruned_blocks_go_and_no_others() {
+    fn only_files_of_pruned_blocks_are_deleted() {
         let dir = tempfile::tempdir().unwrap();
         let disk = Disk::open(dir.path(), 1 << 20).unwrap();
         for (table, mark) in [(Table::Changes, OLDEST), (Table::Receipts, OLDEST_RECEIPTS)] {
@@ -387,7 +390,7 @@ mod tests {
                 disk.keyspace(table).rotate_memtable_and_wait().unwrap();
             }
         }
-        // The worker looks for a merge after each file, and may just be at it.
+        // fjall's worker checks for a compaction after each flush, and may still be busy.
         let is_freed = |table| !disk.view().contains(table, &1_u64.to_be_bytes()).unwrap();
         let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
         while !(is_freed(Table::Changes) && is_freed(Table::Receipts)) {

@@ -1,10 +1,10 @@
-//! What can go wrong with the state.
+//! Errors of the state database.
 
 use std::{path::PathBuf, sync::Arc};
 
 use alloy_primitives::{Address, B256, Bytes};
 
-use super::{BadChunk, BlockMeta};
+use super::BlockMeta;
 
 /// Why the state was not read or not changed.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -16,7 +16,7 @@ pub enum StateError {
         path: PathBuf,
     },
     /// The directory holds something else.
-    #[error("the state directory {path} holds files that are no database: use another one")]
+    #[error("the state directory {path} holds files that are not a database: use another one")]
     Occupied {
         /// The directory.
         path: PathBuf,
@@ -33,15 +33,15 @@ pub enum StateError {
     #[error("the thread that writes the state cannot be started: {0}")]
     Thread(String),
     /// An earlier write failed: what is on disk is behind and stays so.
-    #[error("the state is no longer written since an error: {0}")]
+    #[error("the state database stopped writing after an error: {0}")]
     Failed(String),
     /// The database holds something this software did not write.
     #[error(
-        "the state database is damaged: {0}. `ande-node resync` makes it again from the blocks"
+        "the state database is damaged: {0}. Run `ande-node resync` to rebuild it from the blocks"
     )]
     Damaged(Damage),
     /// Written by a newer version of this software.
-    #[error("the state database has format {found}, this software reads {known}")]
+    #[error("the state database has format {found}, this version reads format {known}")]
     Format {
         /// Format in the database.
         found: u32,
@@ -59,7 +59,7 @@ pub enum StateError {
         /// Genesis asked for.
         given: Box<BlockMeta>,
     },
-    /// A change that contradicts itself.
+    /// The change of an account is inconsistent.
     #[error("the change of account {address} is wrong: {reason}")]
     BadChange {
         /// The account.
@@ -67,7 +67,7 @@ pub enum StateError {
         /// What is wrong.
         reason: &'static str,
     },
-    /// New code under a hash that it does not have.
+    /// New code does not match the hash under which it was given.
     #[error("the code given as {given} has hash {found}")]
     BadCode {
         /// Hash it was given under.
@@ -105,7 +105,7 @@ pub enum StateError {
         /// Root after the changes.
         found: B256,
     },
-    /// Above the head, or below the genesis.
+    /// The block is above the head or below the genesis.
     #[error("block {number} is not known, the head is {head}")]
     Unknown {
         /// Block asked for.
@@ -113,7 +113,7 @@ pub enum StateError {
         /// Newest block.
         head: u64,
     },
-    /// Below the kept history.
+    /// The block is older than the retained history.
     #[error("the state of block {number} is pruned, the oldest kept is {oldest}")]
     Pruned {
         /// Block asked for.
@@ -139,7 +139,7 @@ pub enum StateError {
         /// Oldest block with receipts.
         oldest: u64,
     },
-    /// A piece of a state that comes from elsewhere is wrong.
+    /// A state sync chunk is invalid.
     #[error(transparent)]
     Chunk(#[from] BadChunk),
     /// No code has this hash.
@@ -147,29 +147,30 @@ pub enum StateError {
     NoCode(B256),
 }
 
-/// What is damaged.
+/// The location and kind of corruption in the state database.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Damage {
-    /// An entry of a table.
-    #[error("key {key} of table {table}: {reason}")]
+    /// An entry of a keyspace.
+    #[error("key {key} of keyspace {table}: {reason}")]
     Entry {
-        /// The table.
+        /// The name of the keyspace.
         table: &'static str,
-        /// The key; of accounts and slots their hashes, then the block number in a history.
+        /// The key. Accounts and slots are keyed by their hashes, followed by the block number in
+        /// the history keyspaces.
         key: Bytes,
         /// What is wrong.
         reason: &'static str,
     },
-    /// The files behind the tables.
+    /// The database's files.
     #[error("its files (noticed while trying to {doing}): {reason}")]
     Files {
         /// What was tried.
         doing: &'static str,
-        /// What the storage library says.
+        /// The error that fjall reported.
         reason: String,
     },
-    /// The accounts and slots are not those of the head.
-    #[error("the accounts and slots of block {number} have root {found}, expected is {expected}")]
+    /// The stored accounts and slots do not have the state root of the head.
+    #[error("the accounts and slots of block {number} have root {found}, expected {expected}")]
     Root {
         /// The newest durable block.
         number: u64,
@@ -185,3 +186,8 @@ impl From<Damage> for StateError {
         Self::Damaged(damage)
     }
 }
+
+/// The reason why a state sync chunk was rejected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("a state sync chunk does not match the request: {0}")]
+pub struct BadChunk(pub(super) &'static str);

@@ -1,4 +1,4 @@
-//! The state after one block, for copying it to another node while this one goes on.
+//! The serving side of state sync: reads chunks from a snapshot while the chain advances.
 
 use std::sync::Arc;
 
@@ -8,17 +8,17 @@ use super::{
     BlockMeta, StateChunk, StateError, StateWant,
     codec::{Table, get_account, get_slot},
     disk::{DiskView, missing},
-    parts::Place,
-    stored::{account_range, parts, slot_range},
-    transfer::{CHUNK_LEAVES, ChunkAccount, ChunkSlot, WantedPart},
+    stored::{account_range, slot_range, subtries},
+    subtries::Prefix,
+    sync::{CHUNK_LEAVES, ChunkAccount, ChunkSlot, WantedPart},
 };
 
-/// Slots of one account that come with it, at most.
+/// Maximum number of slots that are sent inline with their account.
 const INLINE_SLOTS: u32 = 512;
-/// Slots that come with the accounts of one piece, at most.
+/// Maximum number of inline slots in one chunk of accounts.
 const ALL_INLINE_SLOTS: u32 = 8 * CHUNK_LEAVES;
 
-/// The state after one block. It stays whole while it is held, whatever the node does.
+/// A snapshot of the state after one block. Later blocks and pruning do not affect it.
 #[derive(Clone, Debug)]
 pub struct StateExport {
     block: BlockMeta,
@@ -36,24 +36,26 @@ impl StateExport {
         self.block
     }
 
-    /// About the memory that it costs to hold this state. It grows with each block.
+    /// Returns the approximate memory that holding this snapshot costs. The cost grows with each
+    /// block.
     #[must_use]
     pub fn held_bytes(&self) -> u64 {
         self.view.held_bytes()
     }
 
-    /// How many accounts there are.
+    /// Returns the number of accounts.
     ///
     /// # Errors
-    /// The tables cannot be read.
+    /// The database cannot be read.
     pub fn accounts(&self) -> Result<u32, StateError> {
-        Ok(self.view.root()?.map_or(0, |part| part.leaves))
+        Ok(self.view.root()?.map_or(0, |subtrie| subtrie.leaves))
     }
 
-    /// What was given with the block to [`StateStore::apply`](super::StateStore::apply).
+    /// Returns the receipts that [`StateStore::apply`](super::StateStore::apply) stored with the
+    /// block.
     ///
     /// # Errors
-    /// The tables cannot be read.
+    /// The database cannot be read.
     pub fn receipts(&self) -> Result<Bytes, StateError> {
         let key = self.block.number.to_be_bytes();
         let read = |receipts: &[u8]| Some(Bytes::copy_from_slice(receipts));
@@ -61,10 +63,10 @@ impl StateExport {
         found.ok_or_else(|| missing(Table::Receipts, &key).into())
     }
 
-    /// A piece; none when this state has no such piece.
+    /// Reads the requested chunk. Returns `None` if this state has no such chunk.
     ///
     /// # Errors
-    /// The tables cannot be read.
+    /// The database cannot be read.
     pub fn read(&self, want: &StateWant) -> Result<Option<StateChunk>, StateError> {
         let wanted = match want {
             StateWant::Code(hash) => {
@@ -74,41 +76,42 @@ impl StateExport {
             }
             StateWant::Part(wanted) => wanted,
         };
-        let Some(part) = wanted.part().filter(|_| matches!(wanted.owner.len(), 0 | 32)) else {
+        let Some(subtrie) = wanted.subtrie().filter(|_| matches!(wanted.owner.len(), 0 | 32))
+        else {
             return Ok(None);
         };
-        let (owner, place) = (&wanted.owner[..], wanted.place());
-        if part.leaves > CHUNK_LEAVES {
+        let (owner, prefix) = (&wanted.owner[..], wanted.prefix());
+        if subtrie.leaves > CHUNK_LEAVES {
             let table = if owner.is_empty() { Table::AccountParts } else { Table::StorageParts };
-            let below = parts(&self.view, table, owner, place)?.into_iter();
-            let below = below.map(|(place, part)| WantedPart::new(owner, place, part));
+            let below = subtries(&self.view, table, owner, prefix)?.into_iter();
+            let below = below.map(|(prefix, subtrie)| WantedPart::new(owner, prefix, subtrie));
             return Ok(Some(StateChunk::Parts(below.collect())));
         }
         read_entries(&self.view, wanted, ALL_INLINE_SLOTS)
     }
 }
 
-/// The accounts or slots of a part, of accounts with as many slots as are allowed in all; none if there are
-/// too many for one piece.
+/// Reads the accounts or slots of a subtrie. Accounts carry at most `inline_slots` slots in total.
+/// Returns `None` if the subtrie is too large for one chunk.
 pub(super) fn read_entries(
     view: &DiskView,
     wanted: &WantedPart,
     inline_slots: u32,
 ) -> Result<Option<StateChunk>, StateError> {
-    let place = wanted.place();
+    let prefix = wanted.prefix();
     Ok(match B256::try_from(&wanted.owner[..]) {
-        Ok(owner) => read_slots(view, &owner, place, CHUNK_LEAVES)?.map(StateChunk::Slots),
-        Err(_) => read_accounts(view, place, inline_slots)?.map(StateChunk::Accounts),
+        Ok(owner) => read_slots(view, &owner, prefix, CHUNK_LEAVES)?.map(StateChunk::Slots),
+        Err(_) => read_accounts(view, prefix, inline_slots)?.map(StateChunk::Accounts),
     })
 }
 
 fn read_accounts(
     view: &DiskView,
-    place: Place,
+    prefix: Prefix,
     mut inline_slots: u32,
 ) -> Result<Option<Vec<ChunkAccount>>, StateError> {
     let mut accounts = Vec::new();
-    for entry in view.entries(Table::Accounts, account_range(place)) {
+    for entry in view.entries(Table::Accounts, account_range(prefix)) {
         if accounts.len() == CHUNK_LEAVES as usize {
             return Ok(None);
         }
@@ -117,25 +120,26 @@ fn read_accounts(
         let row = Bytes::copy_from_slice(Table::Accounts.unseal(&key, &value)?);
         let key = B256::from_slice(&key);
         let mut slots = None;
-        if let Some(storage) = storage.filter(|part| part.leaves <= inline_slots.min(INLINE_SLOTS))
+        if let Some(storage) =
+            storage.filter(|subtrie| subtrie.leaves <= inline_slots.min(INLINE_SLOTS))
         {
             inline_slots -= storage.leaves;
-            slots = read_slots(view, &key, Place::ROOT, storage.leaves)?;
+            slots = read_slots(view, &key, Prefix::ROOT, storage.leaves)?;
         }
         accounts.push(ChunkAccount { key, row, slots: slots.unwrap_or_default() });
     }
     Ok(Some(accounts))
 }
 
-/// The slots of a part; none if there are more.
+/// Reads the slots of a subtrie. Returns `None` if there are more than `limit`.
 fn read_slots(
     view: &DiskView,
     owner: &B256,
-    place: Place,
+    prefix: Prefix,
     limit: u32,
 ) -> Result<Option<Vec<ChunkSlot>>, StateError> {
     let mut slots = Vec::new();
-    for entry in view.entries(Table::Storage, slot_range(owner, place)) {
+    for entry in view.entries(Table::Storage, slot_range(owner, prefix)) {
         if slots.len() == limit as usize {
             return Ok(None);
         }

@@ -1,4 +1,4 @@
-//! A state that comes in pieces from other nodes or a file.
+//! The receiving side of state sync: stores verified chunks from other nodes or a snapshot file.
 
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
@@ -11,29 +11,30 @@ use super::{
     disk::{Disk, GENESIS, HEAD, OLDEST, OLDEST_RECEIPTS},
     export::read_entries,
     stored::{account_range, slot_range},
-    transfer::{CHUNK_LEAVES, ChunkSlot, check},
+    sync::{CHUNK_LEAVES, ChunkSlot, check},
 };
 
-/// Tables that are being filled with the state after one block. Each piece is durable before long and
-/// need not come again when the copy is interrupted.
+/// A database that is being filled with the state after one block. Chunks that have reached the
+/// disk need not be downloaded again after an interruption.
 #[derive(Debug)]
 pub struct StateImport {
     disk: Arc<Disk>,
 }
 
 impl StateImport {
-    /// Opens or makes the tables in a directory that has nothing but them.
+    /// Opens or creates the database in a directory of its own.
     ///
     /// # Errors
-    /// As [`StateStore::open`](super::StateStore::open).
+    /// Fails like [`StateStore::open`](super::StateStore::open).
     pub fn open(dir: &Path, options: &StateOptions) -> Result<Self, StateError> {
         Ok(Self { disk: Disk::open(dir, options.cache_bytes)? })
     }
 
-    /// What is missing below a piece that came before an interruption; none when it has to come.
+    /// Looks for a chunk that was stored before an interruption. Returns the requests for the
+    /// chunks below it, or `None` if the chunk has to be downloaded.
     ///
     /// # Errors
-    /// The tables cannot be read.
+    /// The database cannot be read.
     pub fn resume(&self, want: &StateWant) -> Result<Option<BTreeSet<StateWant>>, StateError> {
         let view = self.disk.view();
         let wanted = match want {
@@ -43,17 +44,18 @@ impl StateImport {
             }
             StateWant::Part(wanted) => wanted,
         };
-        if wanted.part().is_none_or(|part| part.leaves > CHUNK_LEAVES) {
+        if wanted.subtrie().is_none_or(|subtrie| subtrie.leaves > CHUNK_LEAVES) {
             return Ok(None);
         }
         let chunk = read_entries(&view, wanted, 0)?;
         Ok(chunk.and_then(|chunk| check(want, &chunk).ok()))
     }
 
-    /// Takes a piece if it is what was asked for. Returns what is missing below it.
+    /// Verifies and stores a chunk. Returns the requests for the chunks below it.
     ///
     /// # Errors
-    /// [`StateError::Chunk`] if it is something else; the tables cannot be written.
+    /// [`StateError::Chunk`] if the chunk does not match the request. Also fails if the database
+    /// cannot be written.
     pub fn put(
         &self,
         want: &StateWant,
@@ -64,11 +66,11 @@ impl StateImport {
         if let (StateWant::Part(wanted), StateChunk::Accounts(_) | StateChunk::Slots(_)) =
             (want, chunk)
         {
-            // What an interrupted copy left there and is no part of this state.
-            let place = wanted.place();
+            // Remove the entries that an interrupted sync of another state left in this range.
+            let prefix = wanted.prefix();
             let (table, range) = match B256::try_from(&wanted.owner[..]) {
-                Ok(owner) => (Table::Storage, slot_range(&owner, place)),
-                Err(_) => (Table::Accounts, account_range(place)),
+                Ok(owner) => (Table::Storage, slot_range(&owner, prefix)),
+                Err(_) => (Table::Accounts, account_range(prefix)),
             };
             for entry in self.disk.view().entries(table, range) {
                 batch.remove(table, &entry?.0);
@@ -99,11 +101,11 @@ impl StateImport {
         Ok(missing)
     }
 
-    /// Makes the tables those of a state store, when nothing is missing. `blocks` are the newest ones in
-    /// order, the last of them that of the state; `receipts` are its own.
+    /// Turns the database into a state store, once all chunks are stored. `blocks` are the newest
+    /// blocks in order and end with the block of the state. `receipts` belong to that last block.
     ///
     /// # Errors
-    /// The tables have not the state of the block, or cannot be written.
+    /// The stored entries do not have the block's state root, or the database cannot be written.
     pub fn finish(
         self,
         genesis: BlockMeta,
@@ -121,7 +123,7 @@ impl StateImport {
         batch.put(Table::Meta, OLDEST_RECEIPTS, number);
         batch.commit()?;
         build(&self.disk, &head)?;
-        // With these the tables are a store.
+        // Writing the genesis and the head marks the import as complete.
         let mut batch = self.disk.batch();
         batch.put(Table::Meta, GENESIS, put_block(&genesis));
         batch.put(Table::Meta, HEAD, put_block(&head));

@@ -1,18 +1,28 @@
-//! The state of the chain: flat tables on disk, and in memory the part of the trie that is in use.
+//! The state database: flat state on disk, and the hot nodes of the state trie in memory.
 //!
 //! A state is a persistent (copy-on-write) Merkle Patricia trie whose leaves hold the accounts and
-//! their storage tries. Rival candidates and the last blocks are just other roots that share all
-//! unchanged nodes. On disk are flat tables: the accounts and slots of the newest durable block,
-//! what every block replaced (so that old blocks can be read), code, receipts and block numbers.
+//! their storage tries. Competing proposals and recent blocks are further roots that share all
+//! unchanged nodes. The database (fjall, an LSM tree) stores no trie nodes. It has flat keyspaces,
+//! which the code calls tables: the accounts and slots of the newest durable block, the values that
+//! each block replaced (for historical reads and rewinds), code, receipts and block metadata.
 //!
-//! Beside the entries the tables have hashes of [`parts`] of the tries. A change reads the nodes it
-//! needs from both and compares their hash. So nothing has to be in memory, and [`StateStore::open`]
-//! reads one hash. When the nodes in memory are too many, those that are on disk are
-//! [forgotten](release). A state holds the tables as they were before newer blocks, and reads there
-//! what it has forgotten.
+//! The database also stores the hashes of subtries (`subtries.rs`). To change a key that is not in
+//! memory, the trie rebuilds the nodes on its path from the flat entries and the subtrie hashes,
+//! and verifies them against the hash in their parent. No node has to be in memory, so
+//! [`StateStore::open`] reads only the root hash. When memory holds too many nodes, persisted nodes
+//! are evicted (`eviction.rs`). Each state keeps a database snapshot from before any newer block,
+//! and reloads evicted nodes from that snapshot.
 //!
-//! The disk follows a few blocks behind; a crash loses only blocks that the chain can replay.
-//! Keys on disk are the hashed keys of the trie, every value carries a checksum.
+//! A writer thread persists each block in one atomic batch, a few blocks behind the head, and
+//! prunes old history and receipts (`writer.rs`). A crash loses only blocks that the node can
+//! replay. Keys on disk are the hashed keys of the trie, and every value carries a CRC-32 checksum.
+//!
+//! For state sync, [`StateExport`] serves a state in chunks and [`StateImport`] verifies and stores
+//! the chunks (`sync.rs`).
+//!
+//! The files of this module import each other without cycles. From the bottom up, the layers are:
+//! types and errors; trie nodes and the trie; leaves, encodings and the database; `World`, which is
+//! one whole state; the writer; and [`StateStore`] with its views.
 
 mod build;
 mod codec;
@@ -20,22 +30,26 @@ mod codes;
 mod delta;
 mod disk;
 mod error;
+mod eviction;
 mod export;
 mod import;
+mod leaves;
 mod nibbles;
 mod node;
 mod options;
 mod parallel;
-mod parts;
 mod prefetch;
+mod prepared;
 mod proof;
-mod release;
 mod rewind;
 mod shared;
 mod store;
 mod stored;
-mod transfer;
+mod subtrie_diff;
+mod subtries;
+mod sync;
 mod trie;
+mod trie_eviction;
 #[cfg(test)]
 mod trie_tests;
 mod types;
@@ -45,15 +59,14 @@ mod world;
 mod world_tests;
 mod writer;
 
-pub use delta::Prepared;
-pub use error::{Damage, StateError};
+pub use error::{BadChunk, Damage, StateError};
 pub use export::StateExport;
 pub use import::StateImport;
 pub use options::StateOptions;
+pub use prepared::Prepared;
 pub use proof::{AccountProof, StorageProof};
 pub use store::StateStore;
-pub use transfer::{BadChunk, ChunkAccount, ChunkSlot, StateChunk, StateWant, WantedPart};
-pub use types::{
-    Account, AccountChange, BLOCK_HASHES, BlockChanges, BlockMeta, StateRead, state_root,
-};
-pub use view::StateView;
+pub use sync::{ChunkAccount, ChunkSlot, StateChunk, StateWant, WantedPart};
+pub use types::{Account, AccountChange, BLOCK_HASHES, BlockChanges, BlockMeta};
+pub use view::{StateRead, StateView};
+pub use world::state_root;

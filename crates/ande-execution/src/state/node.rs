@@ -1,36 +1,36 @@
 //! Nodes of a trie and how their parents refer to them.
 
-use std::sync::{Arc, OnceLock};
+use std::{
+    hint::black_box,
+    sync::{Arc, OnceLock},
+};
 
 use alloy_primitives::{B256, keccak256};
 use ande_keccak::hash_encoded;
 
-use super::{
-    nibbles::{NIBBLES, put_path},
-    parts::Part,
-};
+use super::nibbles::{NIBBLES, put_path};
 
-/// What a leaf holds.
+/// A value that a trie can store.
 pub(super) trait Leaf: Clone + Send + Sync {
     /// Appends the value as the trie stores it (RLP of the account or of the slot).
     fn encode(&self, out: &mut Vec<u8>);
 
-    /// Nodes in memory that belong to the value.
+    /// Counts the in-memory nodes that the value owns, such as an account's storage trie.
     fn nodes(&self) -> usize {
         0
     }
 
-    /// Gives up those that the value on disk has as well.
-    fn release(&mut self, _durable: &Self) {}
+    /// Evicts the nodes that the value shares with its persisted version.
+    fn evict(&mut self, _durable: &Self) {}
 }
 
 pub(super) type Link<V> = Arc<Node<V>>;
 
-/// A node and, once asked for, its reference. The reference depends on the depth of the node, which
+/// A node with its lazily computed reference. The reference depends on the depth of the node, which
 /// never changes while the node is shared.
 ///
-/// The fields stay in this order. Then all that a changed branch needs of its other children, the counter of the link
-/// and the reference, is in at most two lines of the processor's cache.
+/// Keep the field order. A changed branch needs only the reference count and the reference of each
+/// unchanged child, and in this order they span at most two CPU cache lines.
 #[derive(Debug)]
 #[repr(C)]
 pub(super) struct Node<V> {
@@ -71,10 +71,10 @@ pub(super) enum Kind<V> {
         leaves: u32,
         children: [Option<Link<V>>; 16],
     },
-    /// A part that is on disk. Never the child of an extension.
+    /// A subtrie that is only on disk. Never the child of an extension.
     Stored {
         leaves: u32,
-        /// The same node, once a change needed it.
+        /// The node, once it has been loaded.
         read: OnceLock<Link<V>>,
     },
 }
@@ -102,7 +102,7 @@ impl Reference {
         Self { len: 33, bytes }
     }
 
-    /// What [`Reference::as_slice`] gave: a hash, or a short list.
+    /// Decodes the output of [`Reference::as_slice`]: a hash, or a short RLP list.
     pub(super) fn from_slice(slice: &[u8]) -> Option<Self> {
         let is_one = match slice {
             [0xa0, hash @ ..] => hash.len() == 32,
@@ -118,7 +118,7 @@ impl Reference {
         &self.bytes[..usize::from(self.len)]
     }
 
-    /// A fixed number of bytes is copied without a call.
+    /// Copies all 33 bytes and truncates, because a fixed-size copy needs no call to `memcpy`.
     fn append_to(&self, out: &mut Vec<u8>) {
         let end = out.len() + usize::from(self.len);
         out.extend_from_slice(&self.bytes);
@@ -131,15 +131,22 @@ impl Reference {
     }
 }
 
-/// Room for the header of an RLP list of at most 65,535 bytes.
+/// The summary of a subtrie on disk: its leaf count and the reference to its top node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Subtrie {
+    pub(super) leaves: u32,
+    pub(super) reference: Reference,
+}
+
+/// Bytes reserved for the header of an RLP list of at most 65,535 bytes.
 const HEADER: usize = 3;
 /// Bytes of a full branch.
-const LONGEST: usize = HEADER + 16 * 33 + 1;
+const MAX_NODE_BYTES: usize = HEADER + 16 * 33 + 1;
 
 /// Puts the list header before the payload that starts at byte [`HEADER`]; returns the list.
 fn close_list(out: &mut [u8]) -> &[u8] {
     let len = out.len() - HEADER;
-    debug_assert!(len <= usize::from(u16::MAX), "no node is that long");
+    debug_assert!(len <= usize::from(u16::MAX), "a trie node is at most 65,535 bytes long");
     let start = match len {
         0..56 => {
             out[2] = 0xc0 + len as u8;
@@ -167,10 +174,20 @@ impl<V> Node<V> {
         Arc::new(Self { reference: OnceLock::new(), kind })
     }
 
-    /// A part that is on disk.
-    pub(super) fn stored(part: Part) -> Link<V> {
-        let kind = Kind::Stored { leaves: part.leaves, read: OnceLock::new() };
-        Arc::new(Self { reference: OnceLock::from(part.reference), kind })
+    /// Creates a placeholder for a subtrie on disk.
+    pub(super) fn stored(subtrie: Subtrie) -> Link<V> {
+        let kind = Kind::Stored { leaves: subtrie.leaves, read: OnceLock::new() };
+        Arc::new(Self { reference: OnceLock::from(subtrie.reference), kind })
+    }
+
+    /// Prefetches the reference counts of the children and their references, which may end in the
+    /// next cache line. See [`prefetch`](super::prefetch).
+    fn prefetch_children(&self) {
+        if let Kind::Branch { children, .. } = &self.kind {
+            for child in children.iter().flatten() {
+                black_box((Arc::strong_count(child), std::mem::discriminant(&child.kind)));
+            }
+        }
     }
 
     /// Leaves at and below the node.
@@ -192,33 +209,35 @@ impl<V> Node<V> {
 }
 
 impl<V: Leaf> Node<V> {
-    /// The node for changing or for moving to another depth: copied if others share it, and with
-    /// its reference forgotten.
+    /// Returns the node for a change or a move to another depth. Copies the node if it is shared,
+    /// and clears its cached reference.
     pub(super) fn edit(link: &mut Link<V>) -> &mut Kind<V> {
         let node = Arc::make_mut(link);
         node.reference = OnceLock::new();
         &mut node.kind
     }
 
-    /// The node for replacing nodes below by equal ones: its reference stays.
+    /// Returns the node for an edit that keeps its hash, such as evicting a child. The cached
+    /// reference stays.
     pub(super) fn edit_equal(link: &mut Link<V>) -> &mut Kind<V> {
         &mut Arc::make_mut(link).kind
     }
 
-    pub(super) fn part(&self, depth: usize) -> Part {
-        Part { leaves: self.leaves(), reference: *self.reference(depth) }
+    pub(super) fn subtrie(&self, depth: usize) -> Subtrie {
+        Subtrie { leaves: self.leaves(), reference: *self.reference(depth) }
     }
 
-    /// The reference; hashes what changed below.
+    /// Returns the reference, after hashing the changed nodes below.
     pub(super) fn reference(&self, depth: usize) -> &Reference {
         self.reference.get_or_init(|| {
-            let mut scratch = Vec::with_capacity(LONGEST);
+            let mut scratch = Vec::with_capacity(MAX_NODE_BYTES);
             let rlp = self.encode(depth, &mut scratch);
             Reference::of(rlp, || keccak256(rlp))
         })
     }
 
-    /// Does the work of [`reference`](Self::reference) level by level, so that many nodes are hashed at once.
+    /// Computes the same as [`reference`](Self::reference) level by level, so that SIMD Keccak
+    /// hashes many nodes at once.
     pub(super) fn hash_by_levels(&self, depth: usize) {
         if self.reference.get().is_none() {
             Self::hash_level(&[(self, depth)]);
@@ -244,7 +263,7 @@ impl<V: Leaf> Node<V> {
         if !below.is_empty() {
             Self::hash_level(&below);
         }
-        let mut scratch = Vec::with_capacity(LONGEST);
+        let mut scratch = Vec::with_capacity(MAX_NODE_BYTES);
         hash_encoded(
             level,
             |(node, depth), out| out.extend_from_slice(node.encode(*depth, &mut scratch)),
@@ -254,10 +273,10 @@ impl<V: Leaf> Node<V> {
 
     /// The RLP of the node.
     pub(super) fn rlp(&self, depth: usize) -> Vec<u8> {
-        self.encode(depth, &mut Vec::with_capacity(LONGEST)).to_vec()
+        self.encode(depth, &mut Vec::with_capacity(MAX_NODE_BYTES)).to_vec()
     }
 
-    /// The RLP of the node, in place of what `out` had.
+    /// Overwrites `out` and returns the RLP of the node.
     fn encode<'a>(&self, depth: usize, out: &'a mut Vec<u8>) -> &'a [u8] {
         out.clear();
         out.extend_from_slice(&[0; HEADER]);
@@ -282,7 +301,8 @@ impl<V: Leaf> Node<V> {
                 }
                 out.push(alloy_rlp::EMPTY_STRING_CODE);
             }
-            // Made with its reference, and read before it is proven.
+            // A placeholder is created with its reference, and is loaded before it goes into a
+            // proof.
             Kind::Stored { .. } => {}
         }
         close_list(out)

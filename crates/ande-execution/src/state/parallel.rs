@@ -1,6 +1,7 @@
-//! Large changes of a trie on all cores: the children of its root have nothing in common.
+//! Parallel updates of a trie. The 16 children of the root are disjoint, so each can be changed and
+//! hashed on its own core.
 
-use ande_cores::on_all_cores;
+use ande_parallel::on_all_cores;
 
 use super::{
     node::{Kind, Leaf, Link, Node},
@@ -8,32 +9,33 @@ use super::{
 };
 
 impl<V: Leaf> Trie<V> {
-    /// Does the work of [`Trie::root`] with all processors and their vectors: for a trie of which much is new.
+    /// Hashes the changed nodes on all cores with SIMD, so that [`Trie::root`] finds them cached.
+    /// Worthwhile after many changes.
     pub(super) fn hash_in_parallel(&self) {
         on_all_cores(0..16, |first| self.hash_child(first));
     }
 
-    /// Hashes what is new of the keys with this first nibble, if the root is a branch.
+    /// Hashes the changed nodes under the root's child `first`, if the root is a branch.
     pub(super) fn hash_child(&self, first: usize) {
         if let Some(child) = self.children().and_then(|children| children[first].as_deref()) {
             child.hash_by_levels(1);
         }
     }
 
-    /// Whether [`joined`](Self::joined) has a chance with copies of it.
+    /// Whether the root is a branch, which [`joined`](Self::joined) requires.
     pub(super) fn can_be_divided(&self) -> bool {
         self.children().is_some()
     }
 
-    /// The trie that has of each of 16 tries the keys whose first nibble is its place. None unless all of them, and
-    /// that one, have a branch as root.
+    /// Joins 16 tries, taking child `i` of the root from trie `i`. Returns `None` unless all of
+    /// them and the result have a branch as root.
     pub(super) fn joined<'a>(tries: impl Iterator<Item = &'a Self>) -> Option<Self>
     where
         V: 'a,
     {
         let mut children = [const { None }; 16];
-        for (place, trie) in tries.enumerate() {
-            children[place].clone_from(&trie.children()?[place]);
+        for (index, trie) in tries.enumerate() {
+            children[index].clone_from(&trie.children()?[index]);
         }
         let below = children.iter().flatten();
         let leaves = below.clone().fold(0, |sum: u32, child| sum.saturating_add(child.leaves()));

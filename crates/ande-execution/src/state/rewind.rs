@@ -1,4 +1,4 @@
-//! Back to an older state, from the history of what blocks replaced.
+//! Rolls the state back to an earlier block, using the history of replaced values.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -14,16 +14,16 @@ use super::{
     writer::{put_changes, remove_history},
 };
 
-/// Blocks that are taken back together.
-const AT_ONCE: u64 = 64;
+/// Number of blocks that one atomic batch rolls back.
+const BLOCKS_PER_STEP: u64 = 64;
 
-/// Takes the state back to the one after a block.
+/// Rolls the database back to the state after block `to`.
 pub(super) fn rewind(disk: &Arc<Disk>, to: u64) -> Result<(), StateError> {
     let Some(head) = disk.view().head()? else { return Ok(()) };
-    if disk.view().is_without_parts()? {
+    if disk.view().lacks_subtrie_hashes()? {
         build(disk, &head)?;
     }
-    // Before anything is taken back.
+    // Check the history before the first change.
     if head.number > to {
         let oldest = disk.view().oldest()?;
         if to < oldest {
@@ -31,7 +31,7 @@ pub(super) fn rewind(disk: &Arc<Disk>, to: u64) -> Result<(), StateError> {
         }
     }
     while let Some(head) = disk.view().head()?.filter(|head| head.number > to) {
-        step(disk, head.number, to.max(head.number.saturating_sub(AT_ONCE)))?;
+        step(disk, head.number, to.max(head.number.saturating_sub(BLOCKS_PER_STEP)))?;
     }
     disk.sync()
 }

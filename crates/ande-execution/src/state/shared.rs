@@ -1,8 +1,9 @@
-//! What the store and its views share: the newest blocks in memory, and the way to older ones.
+//! Data that the store and its views share: the recent blocks in memory, and the database for older
+//! blocks.
 
 use std::{
     collections::VecDeque,
-    sync::{Arc, OnceLock, atomic::AtomicU64},
+    sync::{Arc, atomic::AtomicU64},
 };
 
 use alloy_primitives::{B256, Bytes, KECCAK256_EMPTY, keccak256};
@@ -13,17 +14,17 @@ use super::{
     build::build,
     codec::Table,
     codes::Codes,
-    disk::{Disk, DiskView, GENESIS, HEAD, OLDEST, OLDEST_RECEIPTS, missing},
-    release::Release,
+    disk::{Disk, GENESIS, HEAD, OLDEST, OLDEST_RECEIPTS, missing},
+    eviction::Eviction,
     world::World,
-    writer::Queue,
+    writer::{Queue, Written},
 };
 
-/// What views need of the store.
+/// The part of the store that views keep alive.
 pub(super) struct Shared {
     pub(super) disk: Arc<Disk>,
     pub(super) codes: Codes,
-    /// States and receipts from this block on are not removed.
+    /// Pruning keeps the states and receipts from this block on.
     pub(super) kept_from: AtomicU64,
     pub(super) queue: Queue,
     pub(super) chain: RwLock<Chain>,
@@ -33,7 +34,7 @@ pub(super) struct Shared {
 #[derive(Default)]
 pub(super) struct Chain {
     pub(super) genesis: Option<BlockMeta>,
-    /// Consecutive, the head last.
+    /// Consecutive blocks, ending with the head.
     pub(super) recent: VecDeque<Recent>,
 }
 
@@ -41,16 +42,13 @@ pub(super) struct Chain {
 pub(super) struct Recent {
     pub(super) meta: BlockMeta,
     pub(super) world: World,
-    /// Keys that the block changed; none when their nodes are no longer in memory.
+    /// The number of keys that the block changed; `None` once their nodes have been evicted.
     pub(super) changed: Option<usize>,
     pub(super) written: Written,
 }
 
-/// The tables right after a block was written, once it was.
-pub(super) type Written = Arc<OnceLock<Arc<DiskView>>>;
-
 impl Chain {
-    /// The newest durable block, with its state.
+    /// Loads the newest durable block and its state.
     pub(super) fn read(disk: &Arc<Disk>) -> Result<Self, StateError> {
         let view = disk.view();
         let (genesis, head) = match (view.genesis()?, view.head()?) {
@@ -77,16 +75,16 @@ impl Chain {
                 return Err(wrong(Table::Blocks, &key).into());
             }
         }
-        let is_without_parts = view.is_without_parts()?;
-        // What is written while it is open takes memory.
+        let lacks_subtrie_hashes = view.lacks_subtrie_hashes()?;
+        // Drop the snapshot, because writes stay in memory while it is open.
         drop(view);
-        if is_without_parts {
+        if lacks_subtrie_hashes {
             build(disk, &head)?;
         }
         let view = disk.view();
-        let part = view.root()?;
+        let subtrie = view.root()?;
         let view = Arc::new(view);
-        let world = World::stored(part, Arc::clone(&view).into());
+        let world = World::stored(subtrie, Arc::clone(&view).into());
         let found = world.root();
         if found != head.state_root {
             let (number, expected) = (head.number, head.state_root);
@@ -96,24 +94,25 @@ impl Chain {
         Ok(Self { genesis: Some(genesis), recent: VecDeque::from([recent]) })
     }
 
-    /// Leaves to the tables the oldest states that are written, if all together hold more nodes than
-    /// the limit. Returns what to free.
-    pub(super) fn release(&mut self, durable: u64, limit: usize) -> Vec<World> {
-        let (mut nodes, mut released) = (0, Vec::new());
+    /// Replaces the oldest persisted states by views of the database, if all states together hold
+    /// more than `limit` nodes. Returns the replaced states for the caller to free.
+    pub(super) fn evict(&mut self, durable: u64, limit: usize) -> Vec<World> {
+        let (mut nodes, mut evicted) = (0, Vec::new());
         for recent in self.recent.iter_mut().rev() {
-            nodes += Release::nodes_of(recent.changed.unwrap_or_default());
-            // The newest durable one says what the head may forget.
+            nodes += Eviction::nodes_of(recent.changed.unwrap_or_default());
+            // Keep the newest durable state: eviction compares the head with it.
             if nodes > limit
                 && recent.meta.number < durable
                 && recent.changed.is_some()
                 && let Some(view) = recent.written.get()
             {
-                let stored = World::stored(recent.world.accounts().part(), Arc::clone(view).into());
-                released.push(std::mem::replace(&mut recent.world, stored));
+                let stored =
+                    World::stored(recent.world.accounts().subtrie(), Arc::clone(view).into());
+                evicted.push(std::mem::replace(&mut recent.world, stored));
                 recent.changed = None;
             }
         }
-        released
+        evicted
     }
 
     pub(super) fn recent(&self, number: u64) -> Option<&Recent> {
@@ -130,7 +129,7 @@ impl Shared {
         if let Some(code) = self.codes.get(hash) {
             return Ok(code);
         }
-        // The queue first: what leaves it is on disk.
+        // Search the queue first: a block that has left the queue is on disk.
         let code = match self.queue.find(|job| job.codes.get(hash).cloned()) {
             Some(code) => code,
             None => {
@@ -139,7 +138,7 @@ impl Shared {
                 let code = self.disk.view().read(Table::Code, key, read)?;
                 let code = code.ok_or(StateError::NoCode(*hash))?;
                 if keccak256(&code) != *hash {
-                    return Err(Table::Code.damage(key, "it is other code").into());
+                    return Err(Table::Code.damage(key, "the code does not match its hash").into());
                 }
                 code
             }
@@ -163,7 +162,7 @@ impl Shared {
         self.disk.view().block(number)
     }
 
-    /// A block that must be stored.
+    /// Reads a block whose absence means corruption.
     pub(super) fn stored_block(&self, number: u64) -> Result<BlockMeta, StateError> {
         let key = number.to_be_bytes();
         self.block(number)?.ok_or_else(|| missing(Table::Blocks, &key).into())

@@ -1,4 +1,4 @@
-//! The state of the chain.
+//! [`StateStore`], the entry point of the state database.
 
 use std::{
     path::Path,
@@ -10,7 +10,7 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256, Bytes, keccak256};
-use ande_cores::Pieces;
+use ande_parallel::Pieces;
 use parking_lot::{Mutex, RwLock};
 
 use super::{
@@ -20,20 +20,20 @@ use super::{
     codes::Codes,
     delta::AccountDelta,
     disk::{Disk, GENESIS, HEAD, OLDEST, missing},
+    eviction::Eviction,
     proof::prove,
-    release::Release,
     rewind::rewind,
-    shared::{Chain, Recent, Shared, Written},
+    shared::{Chain, Recent, Shared},
     world::World,
-    writer::{Job, Queue, put_state, write_blocks},
+    writer::{Job, Queue, Written, put_state, write_blocks},
 };
 
-/// The state of the chain: all of it on disk, a few blocks behind, and in memory what was changed
-/// lately.
+/// The state of the chain. All of it is on disk, a few blocks behind the head, and recently changed
+/// nodes are in memory.
 ///
-/// Copies are the same store. When the last one is dropped, what was applied is written first; a
-/// [`StateView`] may live longer. All methods may wait for the disk: call them from threads that
-/// may.
+/// Clones share one store. Dropping the last clone writes all applied blocks first; a [`StateView`]
+/// may outlive the store. Every method may block on the disk, so call it from a thread that may
+/// block.
 #[derive(Clone)]
 pub struct StateStore {
     inner: Arc<Inner>,
@@ -42,8 +42,8 @@ pub struct StateStore {
 struct Inner {
     shared: Arc<Shared>,
     keep: usize,
-    /// Held while the head moves.
-    turn: Mutex<Release>,
+    /// Also serves as the lock that is held while the head moves.
+    eviction: Mutex<Eviction>,
     writer: Option<JoinHandle<()>>,
 }
 
@@ -54,8 +54,8 @@ impl std::fmt::Debug for StateStore {
 }
 
 impl StateStore {
-    /// Opens or creates the store in a directory of its own, at the newest durable block. Tables of
-    /// version 1 get the hashes that they lack first.
+    /// Opens or creates the store in a directory of its own, at the newest durable block. A
+    /// database of format 1 gets its subtrie hashes first.
     ///
     /// # Errors
     /// Another process has the directory, or its content is damaged: [`StateError::Damaged`] names
@@ -82,14 +82,14 @@ impl StateStore {
         let inner = Inner {
             shared,
             keep: options.recent.max(1),
-            turn: Mutex::new(Release::new(options.state_bytes)),
+            eviction: Mutex::new(Eviction::new(options.state_bytes)),
             writer: Some(writer),
         };
         Ok(Self { inner: Arc::new(inner) })
     }
 
-    /// Takes the state in a directory back to a block, from the history that it keeps. A state that is
-    /// not beyond the block stays as it is. Interrupted, it is at a block between.
+    /// Rolls the state in a directory back to block `to`, using its history. Does nothing if the
+    /// head is not above `to`. An interruption leaves the state at a block in between.
     ///
     /// # Errors
     /// [`StateError::Pruned`] if the history does not reach back so far; the tables are damaged or in
@@ -101,9 +101,9 @@ impl StateStore {
     /// Stores the genesis and its state, durably. Does nothing if it is stored already.
     ///
     /// # Errors
-    /// Another genesis is stored, or the state has not the root of the block.
+    /// Another genesis is stored, or the state does not have the block's state root.
     pub fn initialise(&self, genesis: BlockMeta, state: BlockChanges) -> Result<(), StateError> {
-        let _turn = self.inner.turn.lock();
+        let _head_lock = self.inner.eviction.lock();
         let shared = &self.inner.shared;
         if let Some(stored) = self.genesis() {
             if stored == genesis {
@@ -165,8 +165,8 @@ impl StateStore {
         self.inner.shared.queue.durable()
     }
 
-    /// The state after a candidate on the head. Any number of rivals may be prepared; nothing is
-    /// stored before [`StateStore::apply`].
+    /// Computes the state after a proposed block on the head. Any number of competing blocks may be
+    /// prepared; nothing is stored before [`StateStore::apply`].
     ///
     /// # Errors
     /// There is no genesis yet, the changes contradict themselves, or refer to code that is not
@@ -193,7 +193,7 @@ impl StateStore {
         prepared: Prepared,
         receipts: Bytes,
     ) -> Result<(), StateError> {
-        let mut release = self.inner.turn.lock();
+        let mut eviction = self.inner.eviction.lock();
         let shared = &self.inner.shared;
         let Recent { meta: head, world: before, .. } = self.newest()?;
         let Prepared { base, mut world, root, deltas, codes } = prepared;
@@ -212,23 +212,24 @@ impl StateStore {
             let (number, expected) = (meta.number, meta.state_root);
             return Err(StateError::WrongRoot { number, expected, found: root });
         }
-        shared.queue.wait_for_room()?;
+        shared.queue.wait_for_capacity()?;
         let after = world.clone();
         let changed = deltas.iter().map(|delta| 1 + delta.slots.len()).sum();
         let durable = shared.queue.durable();
         let on_disk = shared.chain.read().recent(durable).map(|recent| recent.world.clone());
         if let Some(on_disk) = on_disk {
-            release.pass(&mut world, &on_disk, changed);
+            eviction.pass(&mut world, &on_disk, changed);
         }
-        // Before the block itself is written: what the state has on disk only is there unchanged.
+        // Take the snapshot before this block is written. The subtries that the state has only on
+        // disk are unchanged in that snapshot.
         world.refer_to(Arc::new(shared.disk.view()).into());
         let written = Written::default();
         let recent = Recent { meta, world, changed: Some(changed), written: written.clone() };
         let mut chain = shared.chain.write();
         chain.recent.push_back(recent);
-        let mut retired = chain.release(durable, release.limit());
-        // What is not on disk is read from memory only, and the newest that is says what the next block
-        // may release.
+        let mut retired = chain.evict(durable, eviction.limit());
+        // Keep every state that is not durable yet, because only memory has it. Also keep the
+        // newest durable state, against which the next block evicts.
         while chain.recent.len() > self.inner.keep
             && chain.recent.front().is_some_and(|oldest| oldest.meta.number < durable)
         {
@@ -271,7 +272,7 @@ impl StateStore {
         if number < oldest {
             return Err(StateError::Pruned { number, oldest });
         }
-        // Older than what is in memory, so it was written before.
+        // The block is older than every block in memory, so it has been written.
         let durable = view.head()?.ok_or_else(|| missing(Table::Meta, HEAD))?;
         if number > durable.number {
             return Err(StateError::Unknown { number, head });
@@ -321,13 +322,14 @@ impl StateStore {
     pub fn receipts(&self, number: u64) -> Result<Option<Bytes>, StateError> {
         let shared = &self.inner.shared;
         let queued = |job: &Arc<Job>| (job.meta.number == number).then(|| job.receipts.clone());
-        // The queue first: what leaves it is on disk.
+        // Search the queue first: a block that has left the queue is on disk.
         if let Some(receipts) = shared.queue.find(queued) {
             return Ok(Some(receipts));
         }
         let read = |receipts: &[u8]| Some(Bytes::copy_from_slice(receipts));
         let view = shared.disk.view();
-        // Below `oldest`, freeing files can bring removed receipts back, also those of void blocks.
+        // Below `oldest`, deleting SST files can drop tombstones and bring removed receipts back,
+        // including the receipts of reorged blocks.
         let oldest = view.oldest_receipts()?;
         if number != 0 && number < oldest {
             return Err(StateError::NoReceipts { number, oldest });
@@ -338,7 +340,7 @@ impl StateStore {
         }
     }
 
-    /// The newest state that is written, for another node; none before the genesis.
+    /// Returns the newest written state for state sync, or `None` before the genesis is stored.
     #[must_use]
     pub fn export(&self) -> Option<StateExport> {
         self.inner.shared.chain.read().recent.iter().rev().find_map(|recent| {
@@ -346,7 +348,7 @@ impl StateStore {
         })
     }
 
-    /// Has the states and receipts from a block on kept, however few the options say.
+    /// Keeps the states and receipts from block `number` on, even if the options would prune them.
     pub fn keep_from(&self, number: u64) {
         self.inner.shared.kept_from.store(number, Ordering::Relaxed);
     }
@@ -366,7 +368,7 @@ impl StateStore {
         self.inner.shared.chain.read().recent.back().cloned().ok_or(StateError::NoGenesis)
     }
 
-    /// New code has the hash it is given under, and accounts have code that is known.
+    /// Checks that new code matches its hash, and that the code of every changed account is known.
     fn check_codes(
         &self,
         deltas: &Pieces<AccountDelta>,

@@ -1,4 +1,4 @@
-//! What tries read from the tables.
+//! Loads the subtries of the account trie and of storage tries from the database.
 
 use std::{ops::RangeInclusive, sync::Arc};
 
@@ -6,15 +6,16 @@ use alloy_primitives::B256;
 
 use super::{
     StateError,
-    codec::{Table, get_account, get_part, get_slot, part_key, slot_key},
+    codec::{Table, get_account, get_slot, get_subtrie, slot_key, subtrie_key},
     disk::DiskView,
+    leaves::{AccountLeaf, Slot},
     nibbles::NIBBLES,
-    parts::{Part, Place, Source},
+    node::Subtrie,
+    subtries::{Prefix, Source},
     trie::Trie,
-    world::{AccountLeaf, Slot},
 };
 
-/// The tables behind a state; none while all of it is in memory.
+/// The database snapshot behind a state; `None` while the whole state is in memory.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Stored(Option<Arc<DiskView>>);
 
@@ -35,25 +36,25 @@ impl Stored {
 }
 
 impl Source<AccountLeaf> for Stored {
-    fn entries(&self, place: Place) -> Result<Vec<(B256, AccountLeaf)>, StateError> {
-        let entries = self.view()?.entries(Table::Accounts, account_range(place));
+    fn entries(&self, prefix: Prefix) -> Result<Vec<(B256, AccountLeaf)>, StateError> {
+        let entries = self.view()?.entries(Table::Accounts, account_range(prefix));
         entries.map(|entry| account(entry?)).collect()
     }
 
-    fn parts(&self, place: Place) -> Result<Vec<(Place, Part)>, StateError> {
-        parts(self.view()?, Table::AccountParts, &[], place)
+    fn subtries(&self, prefix: Prefix) -> Result<Vec<(Prefix, Subtrie)>, StateError> {
+        subtries(self.view()?, Table::AccountParts, &[], prefix)
     }
 
-    fn damage(&self, place: Place) -> StateError {
-        damage(Table::AccountParts, &[], place)
+    fn damage(&self, prefix: Prefix) -> StateError {
+        damage(Table::AccountParts, &[], prefix)
     }
 }
 
-/// An account as the trie has it.
+/// Decodes a database entry into a leaf of the account trie.
 pub(super) fn account((key, value): (Vec<u8>, Vec<u8>)) -> Result<(B256, AccountLeaf), StateError> {
     let (account, storage) = Table::Accounts.read(&key, &value, get_account)?;
     let hashed = B256::try_from(key.as_slice())
-        .map_err(|_| Table::Accounts.damage(&key, "it is no account"))?;
+        .map_err(|_| Table::Accounts.damage(&key, "the key is not an account key"))?;
     Ok((hashed, AccountLeaf { account, storage: Trie::stored(storage) }))
 }
 
@@ -65,60 +66,60 @@ pub(super) struct StoredSlots<'a> {
 }
 
 impl Source<Slot> for StoredSlots<'_> {
-    fn entries(&self, place: Place) -> Result<Vec<(B256, Slot)>, StateError> {
-        let range = slot_range(self.account, place);
+    fn entries(&self, prefix: Prefix) -> Result<Vec<(B256, Slot)>, StateError> {
+        let range = slot_range(self.account, prefix);
         let entries = self.stored.view()?.entries(Table::Storage, range);
         entries.map(|entry| slot(entry?).map(|(_, key, value)| (key, value))).collect()
     }
 
-    fn parts(&self, place: Place) -> Result<Vec<(Place, Part)>, StateError> {
-        parts(self.stored.view()?, Table::StorageParts, self.account.as_slice(), place)
+    fn subtries(&self, prefix: Prefix) -> Result<Vec<(Prefix, Subtrie)>, StateError> {
+        subtries(self.stored.view()?, Table::StorageParts, self.account.as_slice(), prefix)
     }
 
-    fn damage(&self, place: Place) -> StateError {
-        damage(Table::StorageParts, self.account.as_slice(), place)
+    fn damage(&self, prefix: Prefix) -> StateError {
+        damage(Table::StorageParts, self.account.as_slice(), prefix)
     }
 }
 
-/// Keys of the accounts of a part.
-pub(super) fn account_range(place: Place) -> RangeInclusive<Vec<u8>> {
-    let (first, last) = place.keys();
+/// Returns the key range of the accounts in a subtrie.
+pub(super) fn account_range(prefix: Prefix) -> RangeInclusive<Vec<u8>> {
+    let (first, last) = prefix.keys();
     first.to_vec()..=last.to_vec()
 }
 
-/// Keys of the slots of a part.
-pub(super) fn slot_range(account: &B256, place: Place) -> RangeInclusive<Vec<u8>> {
-    let (first, last) = place.keys();
+/// Returns the key range of the slots in a subtrie.
+pub(super) fn slot_range(account: &B256, prefix: Prefix) -> RangeInclusive<Vec<u8>> {
+    let (first, last) = prefix.keys();
     slot_key(account, &first)..=slot_key(account, &last)
 }
 
-/// Account, slot and value.
+/// Decodes a database entry into account hash, slot hash and value.
 pub(super) fn slot((key, value): (Vec<u8>, Vec<u8>)) -> Result<(B256, B256, Slot), StateError> {
     let content = Table::Storage.read(&key, &value, get_slot)?;
     let keys = key.split_first_chunk::<32>();
     let keys = keys.and_then(|(account, slot)| Some((account, B256::try_from(slot).ok()?)));
     match keys {
         Some((account, slot)) if !content.is_zero() => Ok((account.into(), slot, Slot(content))),
-        _ => Err(Table::Storage.damage(&key, "it is no slot").into()),
+        _ => Err(Table::Storage.damage(&key, "it is not a valid storage slot").into()),
     }
 }
 
-pub(super) fn parts(
+pub(super) fn subtries(
     view: &DiskView,
     table: Table,
     owner: &[u8],
-    place: Place,
-) -> Result<Vec<(Place, Part)>, StateError> {
-    let (first, last) = place.keys();
-    // All keys may go on together for some nibbles; then the first branch is further down.
-    for depth in place.depth + 1..=NIBBLES {
-        let [first, last] = [first, last].map(|path| part_key(owner, Place { depth, path }));
+    prefix: Prefix,
+) -> Result<Vec<(Prefix, Subtrie)>, StateError> {
+    let (first, last) = prefix.keys();
+    // An extension node may follow the prefix, so the first branch can be further down.
+    for depth in prefix.depth + 1..=NIBBLES {
+        let [first, last] = [first, last].map(|path| subtrie_key(owner, Prefix { depth, path }));
         let found = view.entries(table, first..=last).map(|entry| {
             let (key, value) = entry?;
             let mut path = B256::ZERO;
             let nibbles = &key[owner.len() + 1..];
             path.0[..nibbles.len()].copy_from_slice(nibbles);
-            Ok((Place { depth, path }, table.read(&key, &value, get_part)?))
+            Ok((Prefix { depth, path }, table.read(&key, &value, get_subtrie)?))
         });
         let found = found.collect::<Result<Vec<_>, StateError>>()?;
         if !found.is_empty() {
@@ -128,6 +129,8 @@ pub(super) fn parts(
     Ok(Vec::new())
 }
 
-fn damage(table: Table, owner: &[u8], place: Place) -> StateError {
-    table.damage(&part_key(owner, place), "what is below it has another hash").into()
+fn damage(table: Table, owner: &[u8], prefix: Prefix) -> StateError {
+    table
+        .damage(&subtrie_key(owner, prefix), "the contents of the subtrie do not match its hash")
+        .into()
 }

@@ -1,9 +1,9 @@
 //! A persistent Merkle Patricia trie over hashed keys.
 //!
-//! Copies share all nodes: a change copies the nodes from the root to the leaf, unless nobody else
-//! has them. [Parts](super::parts) of the trie may be on disk only; a change reads what it needs of
-//! them, which may fail and then leaves the trie useless. Paths have 64 nibbles, so every recursion,
-//! dropping included, is at most 128 deep.
+//! Clones share all nodes (copy-on-write): a change copies the shared nodes on the path from the
+//! root to the leaf. [Subtries](super::subtries) may be only on disk, and a change loads those that
+//! it needs. If loading fails, the trie must be discarded. Paths have 64 nibbles, so every
+//! recursion, dropping included, is at most 128 deep.
 
 use alloy_primitives::{B256, Bytes, keccak256};
 use alloy_trie::EMPTY_ROOT_HASH;
@@ -11,8 +11,8 @@ use alloy_trie::EMPTY_ROOT_HASH;
 use super::{
     StateError,
     nibbles::{NIBBLES, common, nibble},
-    node::{Kind, Leaf, Link, Node},
-    parts::{Part, Place, Source, read},
+    node::{Kind, Leaf, Link, Node, Subtrie},
+    subtries::{Prefix, SUBTRIE_LEAVES, Source, node_of_subtries},
 };
 
 #[derive(Clone, Debug)]
@@ -26,30 +26,30 @@ impl<V> Default for Trie<V> {
     }
 }
 
-/// The entry is not in memory, if there is one.
+/// The path of the key leads into a subtrie that is not in memory.
 #[derive(Debug)]
 pub(super) struct OnDisk;
 
 impl<V: Leaf> Trie<V> {
-    /// A trie of which everything is on disk; none for an empty one.
-    pub(super) fn stored(part: Option<Part>) -> Self {
-        Self { root: part.map(Node::stored) }
+    /// Creates a trie that is entirely on disk. `None` gives an empty trie.
+    pub(super) fn stored(subtrie: Option<Subtrie>) -> Self {
+        Self { root: subtrie.map(Node::stored) }
     }
 
     pub(super) const fn is_empty(&self) -> bool {
         self.root.is_none()
     }
 
-    /// The value, from disk if it must be. What was read stays in memory.
+    /// Returns the value, loading subtries as needed. Loaded nodes stay in memory.
     pub(super) fn get(
         &self,
         source: &impl Source<V>,
         key: &B256,
     ) -> Result<Option<&V>, StateError> {
-        self.walk(key, |link, depth| Ok(&**opened(link, source, Place { depth, path: *key })?))
+        self.walk(key, |link, depth| Ok(&**opened(link, source, Prefix { depth, path: *key })?))
     }
 
-    /// The value, if the memory has the answer.
+    /// Returns the value without reading from disk.
     pub(super) fn find(&self, key: &B256) -> Result<Option<&V>, OnDisk> {
         self.walk(key, |link, _| link.in_memory().ok_or(OnDisk))
     }
@@ -98,7 +98,7 @@ impl<V: Leaf> Trie<V> {
         source: &impl Source<V>,
         key: &B256,
     ) -> Result<bool, StateError> {
-        // Asked first, so that nothing is copied in vain.
+        // Look the key up first, so that a miss copies no nodes.
         if self.get(source, key)?.is_none() {
             return Ok(false);
         }
@@ -110,16 +110,16 @@ impl<V: Leaf> Trie<V> {
         Ok(true)
     }
 
-    /// The root hash; hashes what changed since it was last asked for.
+    /// Returns the root hash, after hashing the nodes that changed since the last call.
     pub(super) fn root(&self) -> B256 {
         let Some(root) = &self.root else { return EMPTY_ROOT_HASH };
         let reference = root.reference(0);
         reference.hash().unwrap_or_else(|| keccak256(reference.as_slice()))
     }
 
-    /// The whole trie as a part; none for an empty one.
-    pub(super) fn part(&self) -> Option<Part> {
-        self.root.as_ref().map(|root| root.part(0))
+    /// Returns the summary of the whole trie, or `None` if the trie is empty.
+    pub(super) fn subtrie(&self) -> Option<Subtrie> {
+        self.root.as_ref().map(|root| root.subtrie(0))
     }
 
     /// Calls `visit` with all entries in key order. They stay in memory.
@@ -131,19 +131,19 @@ impl<V: Leaf> Trie<V> {
         fn walk<V: Leaf>(
             link: &Link<V>,
             source: &impl Source<V>,
-            place: Place,
+            prefix: Prefix,
             visit: &mut impl FnMut(&B256, &V),
         ) -> Result<(), StateError> {
-            match &opened(link, source, place)?.kind {
+            match &opened(link, source, prefix)?.kind {
                 Kind::Leaf { key, value } => visit(key, value),
                 Kind::Extension { key, len, child } => {
-                    let depth = place.depth + usize::from(*len);
-                    walk(child, source, Place { depth, path: *key }, visit)?;
+                    let depth = prefix.depth + usize::from(*len);
+                    walk(child, source, Prefix { depth, path: *key }, visit)?;
                 }
                 Kind::Branch { children, .. } => {
                     for (index, child) in children.iter().enumerate() {
                         if let Some(child) = child {
-                            walk(child, source, place.child(index), visit)?;
+                            walk(child, source, prefix.child(index), visit)?;
                         }
                     }
                 }
@@ -151,12 +151,12 @@ impl<V: Leaf> Trie<V> {
             }
             Ok(())
         }
-        self.root.as_ref().map_or(Ok(()), |root| walk(root, source, Place::ROOT, visit))
+        self.root.as_ref().map_or(Ok(()), |root| walk(root, source, Prefix::ROOT, visit))
     }
 
-    /// The value, and the nodes from the root to the key or to where its path ends: the proof of
-    /// EIP-1186 that the key has this value, or none. Nodes shorter than 32 bytes are inside their
-    /// parents. What was read from disk does not stay in memory.
+    /// Returns the value and its EIP-1186 proof of inclusion or exclusion: the nodes from the root
+    /// to the key, or to where its path ends. Nodes shorter than 32 bytes are embedded in their
+    /// parents. Nodes loaded from disk are not cached.
     pub(super) fn prove(
         &self,
         source: &impl Source<V>,
@@ -166,7 +166,7 @@ impl<V: Leaf> Trie<V> {
         let Some(root) = &self.root else { return Ok((None, proof)) };
         let (mut link, mut depth) = (Link::clone(root), 0);
         loop {
-            let node = fetched(&link, source, Place { depth, path: *key })?;
+            let node = fetched(&link, source, Prefix { depth, path: *key })?;
             if depth == 0 || node.reference(depth).hash().is_some() {
                 proof.push(node.rlp(depth).into());
             }
@@ -191,51 +191,88 @@ impl<V: Leaf> Trie<V> {
     }
 }
 
-/// The node, read from disk if it must be.
+/// Loads the node at `prefix`, from its entries or from its child subtries, and verifies it against
+/// `expected`.
+fn read<V: Leaf>(
+    source: &impl Source<V>,
+    prefix: Prefix,
+    expected: Subtrie,
+) -> Result<Link<V>, StateError> {
+    let node = match expected.leaves {
+        0..=SUBTRIE_LEAVES => node_of_entries(source, prefix, source.entries(prefix)?)?,
+        _ => node_of_subtries(prefix, source.subtries(prefix)?),
+    };
+    let matches = |node: &Link<V>| node.subtrie(prefix.depth) == expected;
+    node.filter(matches).ok_or_else(|| source.damage(prefix))
+}
+
+/// Builds the node at `prefix` from its entries. Never reads from `source`.
+fn node_of_entries<V: Leaf>(
+    source: &impl Source<V>,
+    prefix: Prefix,
+    entries: Vec<(B256, V)>,
+) -> Result<Option<Link<V>>, StateError> {
+    let mut node = None;
+    for (key, value) in entries {
+        add(&mut node, source, key, value, prefix.depth)?;
+    }
+    Ok(node)
+}
+
+/// Hashes entries into the subtrie at `prefix`. Never reads from `source`.
+pub(super) fn subtrie_of<V: Leaf>(
+    source: &impl Source<V>,
+    prefix: Prefix,
+    entries: Vec<(B256, V)>,
+) -> Result<Option<Subtrie>, StateError> {
+    Ok(node_of_entries(source, prefix, entries)?.map(|node| node.subtrie(prefix.depth)))
+}
+
+/// Returns the node, loading it from disk if needed.
 fn fetched<V: Leaf>(
     link: &Link<V>,
     source: &impl Source<V>,
-    place: Place,
+    prefix: Prefix,
 ) -> Result<Link<V>, StateError> {
     match &link.kind {
         Kind::Stored { read: held, .. } => match held.get() {
             Some(node) => Ok(Link::clone(node)),
-            None => read(source, place, link.part(place.depth)),
+            None => read(source, prefix, link.subtrie(prefix.depth)),
         },
         _ => Ok(Link::clone(link)),
     }
 }
 
-/// [`fetched`], for staying in memory.
+/// Works like [`fetched`], and caches the loaded node in its placeholder.
 fn opened<'a, V: Leaf>(
     link: &'a Link<V>,
     source: &impl Source<V>,
-    place: Place,
+    prefix: Prefix,
 ) -> Result<&'a Link<V>, StateError> {
     match &link.kind {
         Kind::Stored { read, .. } => {
             if let Some(node) = read.get() {
                 return Ok(node);
             }
-            let node = fetched(link, source, place)?;
+            let node = fetched(link, source, prefix)?;
             Ok(read.get_or_init(|| node))
         }
         _ => Ok(link),
     }
 }
 
-/// Inserts or replaces below a place. Returns whether the key is new.
-pub(super) fn add<V: Leaf>(
-    place: &mut Option<Link<V>>,
+/// Inserts or replaces a key under `slot`. Returns whether the key is new.
+fn add<V: Leaf>(
+    slot: &mut Option<Link<V>>,
     source: &impl Source<V>,
     key: B256,
     value: V,
     depth: usize,
 ) -> Result<bool, StateError> {
-    match place {
+    match slot {
         Some(link) => put(link, source, key, value, depth),
         None => {
-            *place = Some(Node::link(Kind::Leaf { key, value }));
+            *slot = Some(Node::link(Kind::Leaf { key, value }));
             Ok(true)
         }
     }
@@ -248,8 +285,8 @@ fn put<V: Leaf>(
     value: V,
     depth: usize,
 ) -> Result<bool, StateError> {
-    open(link, source, Place { depth, path: key })?;
-    // How far the node's own path and the key go together, if not to the node's end.
+    open(link, source, Prefix { depth, path: key })?;
+    // If the key leaves the node's path, find the length of their common prefix.
     let apart = match &link.kind {
         Kind::Leaf { key: held, .. } => {
             let shared = common(held, &key, depth, NIBBLES);
@@ -292,19 +329,19 @@ fn put<V: Leaf>(
     }
 }
 
-/// Puts the node itself where a part stood that is on disk.
+/// Replaces a placeholder by the loaded node.
 fn open<V: Leaf>(
     link: &mut Link<V>,
     source: &impl Source<V>,
-    place: Place,
+    prefix: Prefix,
 ) -> Result<(), StateError> {
     if let Kind::Stored { .. } = &link.kind {
-        *link = Link::clone(opened(link, source, place)?);
+        *link = Link::clone(opened(link, source, prefix)?);
     }
     Ok(())
 }
 
-/// The leaf or extension `by` nibbles deeper, the extension shorter by as many.
+/// Moves a leaf or extension `by` nibbles down, shortening an extension accordingly.
 fn below<V: Leaf>(link: &mut Link<V>, by: usize) -> Link<V> {
     if let Kind::Extension { len, child, .. } = &link.kind
         && usize::from(*len) == by
@@ -324,7 +361,7 @@ fn take<V: Leaf>(
     key: &B256,
     depth: usize,
 ) -> Result<bool, StateError> {
-    open(link, source, Place { depth, path: *key })?;
+    open(link, source, Prefix { depth, path: *key })?;
     let merged = match Node::edit(link) {
         Kind::Leaf { .. } | Kind::Stored { .. } => return Ok(true),
         Kind::Extension { key: held, len, child } => {
@@ -339,18 +376,18 @@ fn take<V: Leaf>(
         }
         Kind::Branch { leaves, children } => {
             *leaves -= 1;
-            let place = &mut children[nibble(key, depth)];
-            if let Some(child) = place
+            let slot = &mut children[nibble(key, depth)];
+            if let Some(child) = slot
                 && take(child, source, key, depth + 1)?
             {
-                *place = None;
+                *slot = None;
             }
             let mut left = children.iter_mut().enumerate().filter(|(_, child)| child.is_some());
             match (left.next(), left.next()) {
                 (Some((index, Some(child))), None) => {
-                    let place = Place { depth, path: *key }.child(index);
-                    open(child, source, place)?;
-                    Some(above(child, place.path, 1))
+                    let prefix = Prefix { depth, path: *key }.child(index);
+                    open(child, source, prefix)?;
+                    Some(above(child, prefix.path, 1))
                 }
                 _ => None,
             }
@@ -362,8 +399,8 @@ fn take<V: Leaf>(
     Ok(false)
 }
 
-/// The node `by` nibbles higher: what stood between it and its new place has no other child. `path`
-/// goes through both places.
+/// Moves a node `by` nibbles up, after its ancestors lost their other children. `path` must pass
+/// through the old and the new position.
 fn above<V: Leaf>(link: &mut Link<V>, path: B256, by: usize) -> Link<V> {
     if let Kind::Branch { .. } = &link.kind {
         let child = Link::clone(link);

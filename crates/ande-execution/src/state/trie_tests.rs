@@ -8,8 +8,9 @@ use ande_failpoint::test_support::Random;
 
 use super::{
     Damage, StateError,
-    node::Leaf,
-    parts::{Part, Place, Source, changed_parts},
+    node::{Leaf, Subtrie},
+    subtrie_diff::changed_subtries,
+    subtries::{Prefix, Source},
     trie::Trie,
 };
 
@@ -53,38 +54,41 @@ type Model = BTreeMap<B256, Vec<u8>>;
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Tables {
     entries: Model,
-    parts: BTreeMap<Place, Part>,
+    subtries: BTreeMap<Prefix, Subtrie>,
 }
 
 impl Tables {
     /// Writes what is different between two tries.
     fn write(&mut self, before: &Trie<Vec<u8>>, after: &Trie<Vec<u8>>, keys: &[B256], now: &Model) {
-        changed_parts(before, after, keys, &mut |place, part| match part {
-            Some(part) => drop(self.parts.insert(place, part)),
-            None => drop(self.parts.remove(&place)),
+        changed_subtries(before, after, keys, &mut |prefix, subtrie| match subtrie {
+            Some(subtrie) => drop(self.subtries.insert(prefix, subtrie)),
+            None => drop(self.subtries.remove(&prefix)),
         });
         self.entries.clone_from(now);
     }
 }
 
 impl Source<Vec<u8>> for Tables {
-    fn entries(&self, place: Place) -> Result<Vec<(B256, Vec<u8>)>, StateError> {
-        let (first, last) = place.keys();
+    fn entries(&self, prefix: Prefix) -> Result<Vec<(B256, Vec<u8>)>, StateError> {
+        let (first, last) = prefix.keys();
         let entries = self.entries.range(first..=last);
         Ok(entries.map(|(key, value)| (*key, value.clone())).collect())
     }
 
-    fn parts(&self, place: Place) -> Result<Vec<(Place, Part)>, StateError> {
-        let (first, last) = place.keys();
+    fn subtries(&self, prefix: Prefix) -> Result<Vec<(Prefix, Subtrie)>, StateError> {
+        let (first, last) = prefix.keys();
         let at = |depth| {
-            let range = Place { depth, path: first }..=Place { depth, path: last };
-            self.parts.range(range).map(|(place, part)| (*place, *part)).collect::<Vec<_>>()
+            let range = Prefix { depth, path: first }..=Prefix { depth, path: last };
+            self.subtries
+                .range(range)
+                .map(|(prefix, subtrie)| (*prefix, *subtrie))
+                .collect::<Vec<_>>()
         };
-        Ok((place.depth + 1..=64).map(at).find(|found| !found.is_empty()).unwrap_or_default())
+        Ok((prefix.depth + 1..=64).map(at).find(|found| !found.is_empty()).unwrap_or_default())
     }
 
-    fn damage(&self, place: Place) -> StateError {
-        let key = place.path.to_vec().into();
+    fn damage(&self, prefix: Prefix) -> StateError {
+        let key = prefix.path.to_vec().into();
         Damage::Entry { table: "test", key, reason: "another hash" }.into()
     }
 }
@@ -169,8 +173,8 @@ fn every_sequence_of_changes_leads_to_the_reference_root() {
                 // What is on disk may leave the memory.
                 let on_disk = trie.clone();
                 match random.next(3) {
-                    0 => trie.release(&on_disk),
-                    1 => trie.release_portion(&on_disk, random.next(2) as u8 * 0x11),
+                    0 => trie.evict(&on_disk),
+                    1 => trie.evict_shard(&on_disk, random.next(2) as u8 * 0x11),
                     _ => {}
                 }
                 written = trie.clone();
@@ -207,7 +211,7 @@ fn every_sequence_of_changes_leads_to_the_reference_root() {
 }
 
 #[test]
-fn other_tables_than_those_of_the_trie_are_refused() {
+fn a_database_that_does_not_match_the_trie_is_rejected() {
     let mut random = Random(7);
     for _ in 0..200 {
         let (mut trie, mut model, mut tables) = (Trie::default(), Model::new(), Tables::default());
@@ -224,13 +228,13 @@ fn other_tables_than_those_of_the_trie_are_refused() {
             0 => drop(tables.entries.remove(&key)),
             1 => drop(tables.entries.insert(key, vec![2; 33])),
             _ => {
-                let parts = tables.parts.len() as u64;
-                let place = *tables.parts.keys().nth(random.next(parts) as usize).unwrap();
-                tables.parts.remove(&place);
+                let subtries = tables.subtries.len() as u64;
+                let prefix = *tables.subtries.keys().nth(random.next(subtries) as usize).unwrap();
+                tables.subtries.remove(&prefix);
             }
         }
         let on_disk = trie.clone();
-        trie.release(&on_disk);
+        trie.evict(&on_disk);
         assert!(matches!(trie.find(&key), Err(super::trie::OnDisk)));
         let refused = keys.iter().find_map(|key| trie.get(&tables, key).err());
         assert!(refused.unwrap().to_string().contains("another hash"));
@@ -238,7 +242,7 @@ fn other_tables_than_those_of_the_trie_are_refused() {
 }
 
 #[test]
-fn rivals_share_what_they_do_not_change() {
+fn competing_tries_share_their_unchanged_nodes() {
     let none = Tables::default();
     let mut base = Trie::default();
     let mut model = Model::new();

@@ -1,13 +1,11 @@
-//! Accounts, blocks and what a block changes.
+//! Accounts, block metadata and the changes that a block makes.
 
 use std::collections::BTreeMap;
 
 use alloy_consensus::Header;
-use alloy_primitives::{Address, B256, Bytes, KECCAK256_EMPTY, U256, map::AddressIndexMap};
+use alloy_primitives::{B256, Bytes, KECCAK256_EMPTY, U256, map::AddressIndexMap};
 
-use super::{StateError, world::World};
-
-/// Contracts may ask for the hashes of so many blocks before their own.
+/// Number of earlier blocks whose hashes the `BLOCKHASH` opcode can read.
 pub const BLOCK_HASHES: u64 = revm::primitives::BLOCK_HASH_HISTORY;
 
 /// An account without its storage.
@@ -41,34 +39,7 @@ impl Account {
     }
 }
 
-/// Reads one state.
-pub trait StateRead: Send + Sync {
-    /// The account, if it exists.
-    ///
-    /// # Errors
-    /// The stored entry is damaged or cannot be read.
-    fn account(&self, address: &Address) -> Result<Option<Account>, StateError>;
-
-    /// The value of a storage slot, zero if never written.
-    ///
-    /// # Errors
-    /// As [`StateRead::account`].
-    fn storage(&self, address: &Address, slot: &U256) -> Result<U256, StateError>;
-
-    /// The code with this hash.
-    ///
-    /// # Errors
-    /// The code is not stored, is damaged, or cannot be read.
-    fn code(&self, code_hash: &B256) -> Result<Bytes, StateError>;
-
-    /// The hash of a block up to the one of this state.
-    ///
-    /// # Errors
-    /// The block is unknown, or its entry is damaged or cannot be read.
-    fn block_hash(&self, number: u64) -> Result<B256, StateError>;
-}
-
-/// What a block does to one account.
+/// The change that a block makes to one account.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AccountChange {
     /// The account after the block; none: it is deleted, with its storage.
@@ -79,10 +50,10 @@ pub struct AccountChange {
     pub slots: BTreeMap<U256, U256>,
 }
 
-/// What a block does to the state.
+/// The changes that a block makes to the state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BlockChanges {
-    /// Changed accounts, in any order. Naming what did not change does no harm.
+    /// The changed accounts, in any order. Unchanged accounts may be listed too.
     pub accounts: AddressIndexMap<AccountChange>,
     /// New code by its hash.
     pub codes: BTreeMap<B256, Bytes>,
@@ -91,13 +62,13 @@ pub struct BlockChanges {
 /// A block as the state knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BlockMeta {
-    /// Its number.
+    /// The block number.
     pub number: u64,
-    /// Hash of its header.
+    /// The hash of the execution header.
     pub hash: B256,
-    /// Root of the state after it.
+    /// The state root after the block.
     pub state_root: B256,
-    /// Its time in seconds since 1970.
+    /// The Unix timestamp in seconds.
     pub timestamp: u64,
 }
 
@@ -111,14 +82,4 @@ impl BlockMeta {
             timestamp: header.timestamp,
         }
     }
-}
-
-/// The root of the state that consists of these changes only: of a genesis.
-///
-/// # Errors
-/// The changes contradict themselves, as in [`StateStore::prepare`](super::StateStore::prepare).
-pub fn state_root(changes: &BlockChanges) -> Result<B256, StateError> {
-    let mut world = World::default();
-    world.change(changes)?;
-    Ok(world.root())
 }

@@ -3,20 +3,47 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
-use ande_cores::on_all_cores;
+use ande_parallel::on_all_cores;
 
 use super::{
-    Account, BlockMeta, StateError, StateRead,
+    Account, BlockMeta, StateError,
     codec::{Table, get_account, get_old_account, get_slot, slot_key},
     disk::DiskView,
     shared::Shared,
     world::{World, keys_of},
 };
 
-/// Fewer accounts are not worth another thread.
+/// Number of accounts that one thread reads at a time. Smaller tasks would not pay for the thread.
 const READ_TOGETHER: usize = 64;
 
-/// The state after one block. It stays what it is, whatever is applied or pruned later.
+/// Reads one state.
+pub trait StateRead: Send + Sync {
+    /// The account, if it exists.
+    ///
+    /// # Errors
+    /// The stored entry is damaged or cannot be read.
+    fn account(&self, address: &Address) -> Result<Option<Account>, StateError>;
+
+    /// The value of a storage slot, zero if never written.
+    ///
+    /// # Errors
+    /// Fails like [`StateRead::account`].
+    fn storage(&self, address: &Address, slot: &U256) -> Result<U256, StateError>;
+
+    /// The code with this hash.
+    ///
+    /// # Errors
+    /// The code is not stored, is damaged, or cannot be read.
+    fn code(&self, code_hash: &B256) -> Result<Bytes, StateError>;
+
+    /// The hash of a block up to the one of this state.
+    ///
+    /// # Errors
+    /// The block is unknown, or its entry is damaged or cannot be read.
+    fn block_hash(&self, number: u64) -> Result<B256, StateError>;
+}
+
+/// A read-only view of the state after one block. Later blocks and pruning do not affect it.
 #[derive(Clone)]
 pub struct StateView {
     meta: BlockMeta,
@@ -27,7 +54,7 @@ pub struct StateView {
 #[derive(Clone)]
 enum Source {
     Recent(World),
-    /// Tables in which the block is neither above the head nor pruned.
+    /// A snapshot in which the block is neither above the head nor pruned.
     History(Arc<DiskView>),
 }
 

@@ -1,73 +1,41 @@
-//! The whole state as one value: cheap to copy, changed by blocks. What is not in memory is in the
-//! tables.
+//! One whole state as a copy-on-write value: the account trie, and the database snapshot that holds
+//! the nodes that are not in memory.
 
 use std::collections::BTreeMap;
 
 use alloy_primitives::{Address, B256, U256, keccak256};
-use alloy_rlp::Encodable as _;
-use alloy_trie::TrieAccount;
-use ande_cores::{Pieces, on_all_cores};
 use ande_keccak::hash_all;
+use ande_parallel::{Pieces, on_all_cores};
 
 use super::{
     Account, AccountChange, BlockChanges, StateError,
     codec::{Table, get_account, get_slot, slot_key},
     delta::{AccountDelta, SlotDelta},
+    leaves::{AccountLeaf, Slot},
     nibbles::nibble,
-    node::Leaf,
-    parts::Part,
+    node::Subtrie,
     stored::Stored,
     trie::{OnDisk, Trie},
 };
 
-/// Value of a storage slot, never zero.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Slot(pub(super) U256);
-
-impl Leaf for Slot {
-    fn encode(&self, out: &mut Vec<u8>) {
-        self.0.encode(out);
-    }
-}
-
-/// An account with its storage.
-#[derive(Clone, Debug)]
-pub(super) struct AccountLeaf {
-    pub(super) account: Account,
-    pub(super) storage: Trie<Slot>,
-}
-
-impl Leaf for AccountLeaf {
-    fn encode(&self, out: &mut Vec<u8>) {
-        let Account { nonce, balance, code_hash } = self.account;
-        TrieAccount::new(nonce, balance, self.storage.root(), code_hash).encode(out);
-    }
-
-    fn nodes(&self) -> usize {
-        self.storage.nodes()
-    }
-
-    fn release(&mut self, durable: &Self) {
-        self.storage.release(&durable.storage);
-    }
-}
-
-/// Changes whose hashing takes much longer, microseconds each, than waking threads for it.
-const MANY: usize = 200;
-/// Addresses whose keys one core makes.
+/// Number of changes from which hashing runs in parallel. Each change takes microseconds to hash,
+/// so the work then far outweighs waking the threads.
+const PARALLEL_THRESHOLD: usize = 200;
+/// Number of addresses that one task hashes.
 const HASHED_TOGETHER: usize = 512;
-/// Accounts that are changed before their nodes are hashed: few, so that the core still has these in its cache.
+/// Number of accounts that are changed before their nodes are hashed. The number is small, so that
+/// the nodes are still in the CPU cache.
 const CHANGED_TOGETHER: usize = 48;
 
 /// The key of an account, its address and its change.
 type Keyed<'a> = (B256, (&'a Address, &'a AccountChange));
 
-/// The keys under which trie and tables have these accounts.
+/// Hashes addresses into their keys in the trie and the database.
 pub(super) fn keys_of<'a>(addresses: impl IntoIterator<Item = &'a Address>) -> Vec<B256> {
     hash_all(addresses.into_iter().map(|address| address.as_slice()))
 }
 
-/// In the order of trie and tables, where neighbours share most of their way.
+/// Sorts changes by key, so that consecutive changes share most of their trie path.
 fn in_key_order<'a>(keyed: impl Iterator<Item = Keyed<'a>>) -> Vec<Keyed<'a>> {
     let mut keys: Vec<_> = keyed.collect();
     // Numbers are compared faster than bytes.
@@ -86,26 +54,26 @@ pub(super) struct World {
 }
 
 impl World {
-    /// The state that the tables have; none for an empty one.
-    pub(super) fn stored(part: Option<Part>, stored: Stored) -> Self {
-        Self { accounts: Trie::stored(part), stored }
+    /// Creates a state that is entirely on disk. `None` gives an empty state.
+    pub(super) fn stored(subtrie: Option<Subtrie>, stored: Stored) -> Self {
+        Self { accounts: Trie::stored(subtrie), stored }
     }
 
-    /// Has the state read newer tables, in which what it has not in memory is the same.
+    /// Switches to a newer snapshot, in which everything that is not in memory must be unchanged.
     pub(super) fn refer_to(&mut self, stored: Stored) {
         self.stored = stored;
     }
 
-    /// Forgets a portion of what `durable` has too, which is on disk.
-    pub(super) fn release(&mut self, durable: &Self, portion: u8) {
-        self.accounts.release_portion(&durable.accounts, portion);
+    /// Evicts the nodes of a shard that this state shares with the persisted state `durable`.
+    pub(super) fn evict(&mut self, durable: &Self, shard: u8) {
+        self.accounts.evict_shard(&durable.accounts, shard);
     }
 
     pub(super) fn root(&self) -> B256 {
         self.accounts.root()
     }
 
-    /// An account. What is read from disk does not stay in memory.
+    /// Reads an account. A value from disk is not cached.
     pub(super) fn account(&self, key: &B256) -> Result<Option<Account>, StateError> {
         match self.accounts.find(key) {
             Ok(leaf) => Ok(leaf.map(|leaf| leaf.account)),
@@ -116,7 +84,7 @@ impl World {
         }
     }
 
-    /// The value of a slot, zero for none. What is read from disk does not stay in memory.
+    /// Reads a slot; an absent slot is zero. A value from disk is not cached.
     pub(super) fn storage(&self, account: &B256, slot: &B256) -> Result<U256, StateError> {
         let found = self.accounts.find(account).and_then(|leaf| match leaf {
             Some(leaf) => leaf.storage.find(slot),
@@ -136,13 +104,13 @@ impl World {
         &self.accounts
     }
 
-    /// The tables behind the state.
+    /// Returns the database snapshot behind the state.
     pub(super) const fn tables(&self) -> &Stored {
         &self.stored
     }
 
-    /// Makes the changes of a block; returns what is different after them, by hashed keys. Many changes are made and
-    /// hashed on all cores.
+    /// Applies the changes of a block and returns the deltas, by hashed key. Large blocks are
+    /// applied and hashed on all cores.
     pub(super) fn change(
         &mut self,
         changes: &BlockChanges,
@@ -152,7 +120,7 @@ impl World {
             keys_of(accounts[start..].keys().take(HASHED_TOGETHER))
         }));
         let keyed = || keys.iter().copied().zip(accounts);
-        if accounts.len() < MANY {
+        if accounts.len() < PARALLEL_THRESHOLD {
             return self.change_each(&in_key_order(keyed())).map(Pieces::from);
         }
         if self.accounts.can_be_divided()
@@ -165,7 +133,8 @@ impl World {
         Ok(deltas.into())
     }
 
-    /// Changes a copy for each first nibble, and joins them. None, and no change, when too few accounts remain for that.
+    /// Applies the changes to one clone of the trie for each first nibble, and joins the clones.
+    /// Returns `None` and changes nothing if too few accounts remain for the root to be a branch.
     fn change_in_parallel<'a, I: Iterator<Item = Keyed<'a>>>(
         &mut self,
         keyed: impl Fn() -> I + Sync,
@@ -176,7 +145,7 @@ impl World {
             let mut deltas = Vec::with_capacity(keys.len());
             for neighbours in keys.chunks(CHANGED_TOGETHER) {
                 deltas.append(&mut copy.change_each(neighbours)?);
-                // Now, while this core has the nodes in its cache.
+                // Hash while the nodes are still in this core's cache.
                 copy.accounts.hash_child(first);
             }
             Ok((copy.accounts, deltas))
@@ -205,7 +174,8 @@ impl World {
         Ok(deltas)
     }
 
-    /// Replaces an account and some of its slots, by hashed keys. Returns what is different then.
+    /// Replaces an account and some of its slots, by hashed keys. Returns the delta, or `None` if
+    /// nothing changed.
     pub(super) fn replace(
         &mut self,
         key: B256,
@@ -245,7 +215,7 @@ impl World {
         }
         match account {
             Some(account) => {
-                if slots.len() >= MANY {
+                if slots.len() >= PARALLEL_THRESHOLD {
                     storage.hash_in_parallel();
                 }
                 let leaf = AccountLeaf { account, storage: storage.clone() };
@@ -258,4 +228,14 @@ impl World {
         let slots = slots.into_values().collect();
         Ok(Some(AccountDelta { key, before, after: account, slots, storage_before, storage }))
     }
+}
+
+/// Computes the root of a state that consists only of `changes`, such as a genesis state.
+///
+/// # Errors
+/// The changes contradict themselves, as in [`StateStore::prepare`](super::StateStore::prepare).
+pub fn state_root(changes: &BlockChanges) -> Result<B256, StateError> {
+    let mut world = World::default();
+    world.change(changes)?;
+    Ok(world.root())
 }

@@ -140,7 +140,7 @@ fn large_blocks_lead_to_the_reference_root_also_when_they_leave_few_accounts() {
             let deltas = world.change(&changes).unwrap();
             assert!(deltas.iter().is_sorted_by_key(|delta| delta.key));
             assert_eq!(world.root(), reference_root(&model), "{survivors}, {block}");
-            let leaves = world.accounts().part().map_or(0, |part| part.leaves);
+            let leaves = world.accounts().subtrie().map_or(0, |subtrie| subtrie.leaves);
             assert_eq!((leaves as usize, before.0.root()), (model.len(), before.1));
         }
     }

@@ -1,14 +1,14 @@
-//! Blocks on their way to the disk.
+//! The writer thread and its queue: persists applied blocks, and prunes state history and receipts.
 
 use std::{
     collections::{BTreeMap, VecDeque},
     ops::RangeInclusive,
-    sync::Arc,
+    sync::{Arc, OnceLock},
 };
 
 use alloy_primitives::{B256, Bytes};
-use ande_cores::Pieces;
 use ande_failpoint::failpoint_blocking;
+use ande_parallel::Pieces;
 use parking_lot::{Condvar, Mutex};
 
 use super::{
@@ -20,10 +20,13 @@ use super::{
     },
     delta::AccountDelta,
     disk::{Batch, Disk, DiskView, HEAD, OLDEST, OLDEST_RECEIPTS, missing},
-    parts::{Place, changed_parts},
-    shared::Written,
+    subtrie_diff::changed_subtries,
+    subtries::Prefix,
     world::World,
 };
+
+/// The snapshot taken right after a block was written; unset until then.
+pub(super) type Written = Arc<OnceLock<Arc<DiskView>>>;
 
 /// A block to write.
 #[derive(Debug)]
@@ -35,7 +38,7 @@ pub(super) struct Job {
     pub(super) codes: BTreeMap<B256, Bytes>,
     pub(super) receipts: Bytes,
     pub(super) written: Written,
-    /// Old states that the writer frees, so that no block waits for it.
+    /// Old states that the writer thread frees, so that applying a block does not pay for it.
     pub(super) _retired: Vec<World>,
 }
 
@@ -44,7 +47,7 @@ pub(super) struct Job {
 pub(super) struct Queue {
     capacity: usize,
     state: Mutex<State>,
-    /// Something in [`State`] is different.
+    /// Notified whenever [`State`] changes.
     changed: Condvar,
 }
 
@@ -67,13 +70,13 @@ impl Queue {
         self.state.lock().durable
     }
 
-    /// The genesis is durable.
+    /// Marks the genesis as durable.
     pub(super) fn start_at(&self, number: u64) {
         self.state.lock().durable = number;
     }
 
-    /// Waits until one more block may be put.
-    pub(super) fn wait_for_room(&self) -> Result<(), StateError> {
+    /// Waits until the queue has capacity for one more block.
+    pub(super) fn wait_for_capacity(&self) -> Result<(), StateError> {
         let mut state = self.state.lock();
         self.changed.wait_while(&mut state, |state| {
             state.failed.is_none() && state.jobs.len() >= self.capacity
@@ -81,7 +84,7 @@ impl Queue {
         state.check()
     }
 
-    /// Puts a block for which there is room.
+    /// Appends a block. The caller has waited for capacity.
     pub(super) fn put(&self, job: Job) {
         self.state.lock().jobs.push_back(Arc::new(job));
         self.changed.notify_all();
@@ -95,18 +98,19 @@ impl Queue {
         if state.durable >= number { Ok(()) } else { state.check() }
     }
 
-    /// The first block that is not durable for which `find` has an answer.
+    /// Returns the first result of `find` over the blocks that are not durable yet.
     pub(super) fn find<T>(&self, find: impl FnMut(&Arc<Job>) -> Option<T>) -> Option<T> {
         self.state.lock().jobs.iter().find_map(find)
     }
 
-    /// No more blocks come; the writer ends when all are written.
+    /// Closes the queue. The writer stops after writing the remaining blocks.
     pub(super) fn close(&self) {
         self.state.lock().closed = true;
         self.changed.notify_all();
     }
 
-    /// The blocks to write next; none after [`Queue::close`]. They stay in the queue.
+    /// Waits for blocks and returns them without removing them. Returns `None` once the queue is
+    /// closed and empty.
     fn next(&self) -> Option<Vec<Arc<Job>>> {
         let mut state = self.state.lock();
         self.changed.wait_while(&mut state, |state| state.jobs.is_empty() && !state.closed);
@@ -127,9 +131,9 @@ impl Queue {
         self.changed.notify_all();
     }
 
-    /// Writes what comes until the queue is closed or a write fails; a queue that failed stays so.
+    /// Writes queued blocks until the queue is closed or a write fails. A failure is permanent.
     pub(super) fn serve(&self, mut write: impl FnMut(&[Arc<Job>]) -> Result<(), StateError>) {
-        /// Even a panic must not leave others waiting.
+        /// Fails the queue when the thread ends, so that a panic leaves no caller waiting.
         struct Fuse<'a>(&'a Queue);
         impl Drop for Fuse<'_> {
             fn drop(&mut self) {
@@ -159,10 +163,10 @@ impl State {
     }
 }
 
-/// The account, its history and about two parts.
+/// Estimated writes per changed account: the account, its history and about two subtrie hashes.
 const ENTRIES_PER_ACCOUNT: usize = 4;
-/// Blocks between two times that the room of pruned ones is given back.
-const FREE_EVERY: u64 = 1_024;
+/// Number of blocks between two deletions of pruned SST files.
+const FREE_INTERVAL_BLOCKS: u64 = 1_024;
 
 /// Writes blocks, one batch each, and makes them durable.
 pub(super) fn write_blocks(
@@ -184,13 +188,13 @@ pub(super) fn write_blocks(
     failpoint_blocking("state-before-sync");
     disk.sync()?;
     failpoint_blocking("state-after-sync");
-    if jobs.iter().any(|job| job.meta.number.is_multiple_of(FREE_EVERY)) {
+    if jobs.iter().any(|job| job.meta.number.is_multiple_of(FREE_INTERVAL_BLOCKS)) {
         disk.free_pruned()?;
     }
     Ok(())
 }
 
-/// The state after the block, its code and receipts, and the block as the new head.
+/// Adds the block's state changes, code and receipts to the batch, and makes the block the head.
 pub(super) fn put_state(batch: &mut Batch<'_>, job: &Job) {
     put_changes(batch, &job.before, &job.after, &job.deltas);
     for (hash, code) in &job.codes {
@@ -202,7 +206,7 @@ pub(super) fn put_state(batch: &mut Batch<'_>, job: &Job) {
     batch.put(Table::Meta, HEAD, put_block(&job.meta));
 }
 
-/// The accounts, slots and parts that are different between two states.
+/// Adds the accounts, slots and subtrie hashes that differ between two states to the batch.
 pub(super) fn put_changes(
     batch: &mut Batch<'_>,
     before: &World,
@@ -212,15 +216,15 @@ pub(super) fn put_changes(
     for AccountDelta { key, after: account, slots, storage_before, storage, .. } in deltas.iter() {
         match account {
             Some(account) => {
-                let account = put_account(account, storage.part());
+                let account = put_account(account, storage.subtrie());
                 batch.put(Table::Accounts, key.as_slice(), account);
             }
             None => batch.remove(Table::Accounts, key.as_slice()),
         }
         if !slots.is_empty() {
             let keys: Vec<_> = slots.iter().map(|slot| slot.key).collect();
-            changed_parts(storage_before, storage, &keys, &mut |place, part| {
-                put(batch, Table::StorageParts, key.as_slice(), place, part);
+            changed_subtries(storage_before, storage, &keys, &mut |prefix, subtrie| {
+                put(batch, Table::StorageParts, key.as_slice(), prefix, subtrie);
             });
         }
         for slot in slots {
@@ -235,13 +239,13 @@ pub(super) fn put_changes(
     let mut keys: Vec<_> = deltas.iter().map(|delta| delta.key).collect();
     keys.sort_unstable();
     let [before, after] = [before, after].map(World::accounts);
-    changed_parts(before, after, &keys, &mut |place, part| {
-        put(batch, Table::AccountParts, &[], place, part);
+    changed_subtries(before, after, &keys, &mut |prefix, subtrie| {
+        put(batch, Table::AccountParts, &[], prefix, subtrie);
     });
-    put(batch, Table::AccountParts, &[], Place::ROOT, after.part());
+    put(batch, Table::AccountParts, &[], Prefix::ROOT, after.subtrie());
 }
 
-/// What the block replaced.
+/// Adds the values that the block replaced to the history.
 fn put_history(batch: &mut Batch<'_>, job: &Job) {
     let number = job.meta.number;
     for AccountDelta { key, before, after, slots, .. } in job.deltas.iter() {
@@ -258,11 +262,12 @@ fn put_history(batch: &mut Batch<'_>, job: &Job) {
     batch.put(Table::Changes, &number.to_be_bytes(), changed);
 }
 
-/// Blocks whose history or receipts are removed with one new block: more than one, so that a
-/// shortened history gets there, and few, so that no block takes long.
+/// Maximum number of old blocks that each new block prunes. Above one, so that pruning catches up
+/// after retention is shortened, and small, so that no write takes long.
 const PRUNED_AT_ONCE: u64 = 4;
 
-/// Removes what is older than the options keep, with the block that makes it so.
+/// Prunes the history and receipts that block `number` moves out of retention, in that block's
+/// batch.
 fn prune(
     disk: &Arc<Disk>,
     batch: &mut Batch<'_>,
@@ -298,20 +303,20 @@ fn prune(
     Ok(())
 }
 
-/// Removes what only states from `oldest` to before `new` need.
+/// Removes the history that only the states of blocks `oldest..new` need.
 fn prune_history(
     view: &DiskView,
     batch: &mut Batch<'_>,
     oldest: u64,
     new: u64,
 ) -> Result<(), StateError> {
-    // The state after block `new` needs what later blocks replaced, not what it replaced itself.
+    // The state after block `new` needs only the values that later blocks replaced.
     remove_history(view, batch, oldest + 1..=new)?;
     batch.put(Table::Meta, OLDEST, new.to_be_bytes());
     Ok(())
 }
 
-/// Removes what blocks replaced.
+/// Removes the history entries that `blocks` wrote.
 pub(super) fn remove_history(
     view: &DiskView,
     batch: &mut Batch<'_>,
@@ -361,7 +366,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_write_stops_everything_for_good() {
+    fn a_failed_write_fails_the_queue_permanently() {
         let queue = Queue::new(2, 0);
         thread::scope(|scope| {
             scope.spawn(|| {
@@ -371,17 +376,17 @@ mod tests {
                 });
             });
             for number in 1..=2 {
-                queue.wait_for_room().unwrap();
+                queue.wait_for_capacity().unwrap();
                 queue.put(job(number));
                 queue.wait_for(number).unwrap();
             }
-            queue.wait_for_room().unwrap();
+            queue.wait_for_capacity().unwrap();
             queue.put(job(3));
             // Woken by the failure, not by a block.
             let error = queue.wait_for(3).unwrap_err().to_string();
             assert!(error.contains("write a block: FjallError: Poisoned"), "{error}");
         });
-        assert!(matches!(queue.wait_for_room(), Err(StateError::Failed(_))));
+        assert!(matches!(queue.wait_for_capacity(), Err(StateError::Failed(_))));
         queue.wait_for(2).unwrap();
         assert_eq!(queue.durable(), 2);
         // What was applied can still be read.
@@ -395,12 +400,12 @@ mod tests {
         let writer = thread::spawn(move || served.serve(|_| panic!("on purpose")));
         queue.put(job(1));
         assert!(matches!(queue.wait_for(1), Err(StateError::Failed(_))));
-        assert!(matches!(queue.wait_for_room(), Err(StateError::Failed(_))));
+        assert!(matches!(queue.wait_for_capacity(), Err(StateError::Failed(_))));
         assert!(writer.join().is_err());
     }
 
     #[test]
-    fn a_slow_disk_holds_up_who_applies() {
+    fn a_slow_disk_applies_backpressure() {
         let queue = Queue::new(3, 0);
         let written = AtomicU64::new(0);
         thread::scope(|scope| {
@@ -413,12 +418,12 @@ mod tests {
                 });
             });
             for number in 1..=500 {
-                queue.wait_for_room().unwrap();
+                queue.wait_for_capacity().unwrap();
                 // At most three wait, this one included.
                 assert!(written.load(Ordering::SeqCst) + 3 >= number);
                 queue.put(job(number));
             }
-            // What is in the queue is written before the end.
+            // Closing the queue still writes the queued blocks.
             queue.close();
         });
         assert_eq!(written.load(Ordering::SeqCst), 500);

@@ -213,7 +213,7 @@ async fn who_is_not_to_build_is_not_asked() {
     assert!(matches!(error, ExecutionError::NotOnHead { .. }), "{error}");
     let same_second = Attributes { timestamp_ms: 999, ..attributes };
     let error = pair.executor.client_block(&same_second, &[]).await.unwrap_err();
-    assert!(error.to_string().contains("one per second"), "{error}");
+    assert!(error.to_string().contains("one block per second"), "{error}");
     assert_eq!(fake.take_asked(), [""; 0]);
 }
 
@@ -227,7 +227,7 @@ async fn the_client_is_asked_as_the_engine_api_has_it() {
     fake.script(FORKCHOICE, [begun(ID)]);
     fake.script(GET_PAYLOAD, [Reply::Result(json!(null))]);
     let error = pair.ask(&given).await.unwrap_err();
-    assert!(error.to_string().contains("engine_getPayloadV3 makes no sense"), "{error}");
+    assert!(error.to_string().contains("engine_getPayloadV3 is invalid:"), "{error}");
     let parent = attributes.parent_execution_hash;
     assert_eq!(
         fake.params(FORKCHOICE),
@@ -264,9 +264,9 @@ async fn senseless_blocks_are_refused() {
         changed
     };
     for (answer, text) in [
-        (changed("stateRoot", json!(B256::ZERO)), "its hash is another one"),
-        (changed("blockHash", json!(B256::ZERO)), "its hash is another one"),
-        (changed("transactions", json!([])), "its hash is another one"),
+        (changed("stateRoot", json!(B256::ZERO)), "the block hash does not match the block"),
+        (changed("blockHash", json!(B256::ZERO)), "the block hash does not match the block"),
+        (changed("transactions", json!([])), "the block hash does not match the block"),
         (changed("baseFeePerGas", json!(U256::MAX)), "its base fee exceeds 64 bits"),
         (
             changed(
@@ -277,9 +277,9 @@ async fn senseless_blocks_are_refused() {
             ),
             "it has withdrawals",
         ),
-        (changed("transactions", json!(["0x0"])), "makes no sense"),
-        (changed("gasLimit", json!("much")), "makes no sense"),
-        (json!({}), "makes no sense"),
+        (changed("transactions", json!(["0x0"])), "is invalid:"),
+        (changed("gasLimit", json!("much")), "is invalid:"),
+        (json!({}), "is invalid:"),
     ] {
         fake.script(FORKCHOICE, [begun(ID)]);
         fake.script(GET_PAYLOAD, [Reply::Result(answer)]);
@@ -287,8 +287,11 @@ async fn senseless_blocks_are_refused() {
         assert!(error.to_string().contains(text), "{error} is not {text}");
     }
     for (reply, text) in [
-        (Reply::Result(json!({"payloadStatus": status("VALID", None, None)})), "began no block"),
-        (begun("0x12"), "makes no sense"),
+        (
+            Reply::Result(json!({"payloadStatus": status("VALID", None, None)})),
+            "did not start building a block",
+        ),
+        (begun("0x12"), "is invalid:"),
         (Reply::Error(-38003, "invalid attributes"), "invalid attributes"),
         (Reply::Status(503), "status 503"),
     ] {
@@ -313,7 +316,7 @@ async fn a_late_block_is_not_waited_for() {
         fake.script(method, [reply]);
         let begin = Instant::now();
         let error = pair.ask(&by_tip(0)).await.unwrap_err();
-        assert!(error.to_string().contains("was not done within 200ms"), "{method}: {error}");
+        assert!(error.to_string().contains("timed out after 200ms"), "{method}: {error}");
         assert!(begin.elapsed() < Duration::from_secs(30));
         fake.unscript();
     }
@@ -335,7 +338,7 @@ async fn a_client_that_failed_is_not_asked_to_build() {
     assert!(matches!(pair.validate(&payload).await, PayloadStatus::Syncing(_)));
     fake.take_asked();
     let error = pair.ask(&by_tip(0)).await.unwrap_err();
-    assert!(error.to_string().contains("is being brought back"), "{error}");
+    assert!(error.to_string().contains("is being synced with the chain again"), "{error}");
     assert_eq!(fake.take_asked(), [""; 0]);
     pair.decide(&payload).await;
     fake.script(FORKCHOICE, [begun(ID)]);

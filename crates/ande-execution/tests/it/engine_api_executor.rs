@@ -210,14 +210,14 @@ async fn the_proposer_asks_its_client_as_well() {
     let mut attributes = pair.attributes().await;
     attributes.timestamp_ms = pair.executor.head().await.timestamp * 1_000 + 999;
     let error = pair.executor.propose(attributes, vec![]).await.unwrap_err();
-    assert!(error.to_string().contains("one per second"), "{error}");
+    assert!(error.to_string().contains("one block per second"), "{error}");
     let payload = pair.proposer.executor.propose(attributes, vec![]).await.unwrap();
     let status = pair.executor.validate(&attributes, &payload).await.unwrap();
     assert!(matches!(status, PayloadStatus::Syncing(text) if text.contains("not after")));
 }
 
 #[tokio::test]
-async fn what_the_embedded_evm_refuses_is_not_asked() {
+async fn a_block_that_the_embedded_evm_rejects_is_not_sent_to_the_client() {
     let (fake, mut pair) = with_fake().await;
     let wrong = with_header(&pair.next().await, |header| header.gas_used += 1);
     assert!(matches!(pair.validate(&wrong).await, PayloadStatus::Invalid(_)));
@@ -225,7 +225,7 @@ async fn what_the_embedded_evm_refuses_is_not_asked() {
 }
 
 #[tokio::test]
-async fn a_client_of_another_opinion_is_named_and_not_voted_against() {
+async fn a_disagreeing_client_is_reported_and_the_node_abstains() {
     let (fake, mut pair) = with_fake().await;
     let payload = pair.next().await;
     for (status, error, text) in [
@@ -239,7 +239,7 @@ async fn a_client_of_another_opinion_is_named_and_not_voted_against() {
         );
         let status = pair.validate(&payload).await;
         let PayloadStatus::Syncing(reason) = status else { panic!("{status:?}") };
-        assert!(reason.contains(text) && reason.contains("the execution client judges block 1"));
+        assert!(reason.contains(text) && reason.contains("the execution client rejects block 1"));
     }
     let health = pair.executor.status().borrow().health.clone();
     assert!(matches!(health, ClientHealth::Disagrees(text) if text.contains("block 1")));
@@ -252,14 +252,14 @@ async fn a_client_of_another_opinion_is_named_and_not_voted_against() {
     assert_eq!(fake.head().0, 0);
     let next = pair.next().await;
     fake.script(NEW_PAYLOAD, [no]);
-    assert_syncing(&pair.validate(&next).await, "judges block 1");
+    assert_syncing(&pair.validate(&next).await, "rejects block 1");
     assert_eq!(pair.validate(&next).await, PayloadStatus::Valid);
     pair.commit(&next).await;
     assert_eq!(fake.head(), (2, next.hash()));
 }
 
 #[tokio::test]
-async fn passing_faults_are_tried_again() {
+async fn transient_faults_are_retried() {
     let (fake, mut pair) = with_fake().await;
     let valid = |hash| Reply::Result(status("VALID", Some(hash), None));
     for fault in [
@@ -289,32 +289,32 @@ async fn passing_faults_are_tried_again() {
     // A verdict without a hash is one, a verdict about another block is none.
     let payload = pair.next().await;
     fake.script(NEW_PAYLOAD, [valid(B256::ZERO)]);
-    assert_syncing(&pair.validate(&payload).await, "makes no sense");
+    assert_syncing(&pair.validate(&payload).await, "is invalid:");
     fake.script(NEW_PAYLOAD, [Reply::Result(json!({"status": "VALID"}))]);
     assert_eq!(pair.validate(&payload).await, PayloadStatus::Valid);
 }
 
 #[tokio::test]
-async fn senseless_answers_are_no_verdicts() {
+async fn invalid_responses_are_not_verdicts() {
     let (fake, mut pair) = with_fake().await;
     let payload = pair.next().await;
     let answer = |text: &str| Reply::Body(text.as_bytes().to_vec());
     for (reply, text) in [
-        (answer(""), "makes no sense"),
-        (answer("[]"), "makes no sense"),
-        (answer("{"), "makes no sense"),
-        (answer(r#"{"jsonrpc":"2.0","id":77777,"result":{"status":"VALID"}}"#), "another question"),
-        (answer(r#"{"jsonrpc":"2.0","result":{"status":"VALID"}}"#), "another question"),
-        (Reply::Body(b"\xff\xfe".to_vec()), "makes no sense"),
-        (Reply::Body([b"[".repeat(100_000), b"]".repeat(100_000)].concat()), "makes no sense"),
+        (answer(""), "is invalid:"),
+        (answer("[]"), "is invalid:"),
+        (answer("{"), "is invalid:"),
+        (answer(r#"{"jsonrpc":"2.0","id":77777,"result":{"status":"VALID"}}"#), "another request"),
+        (answer(r#"{"jsonrpc":"2.0","result":{"status":"VALID"}}"#), "another request"),
+        (Reply::Body(b"\xff\xfe".to_vec()), "is invalid:"),
+        (Reply::Body([b"[".repeat(100_000), b"]".repeat(100_000)].concat()), "is invalid:"),
         (Reply::Body(vec![b' '; 10 << 20]), "exceeds"),
-        (Reply::Result(json!({"status": "PERHAPS"})), "makes no sense"),
-        (Reply::Result(json!({"status": {}})), "makes no sense"),
-        (Reply::Result(json!(null)), "makes no sense"),
-        (Reply::Result(json!({"status": "VALID", "latestValidHash": "0x1"})), "makes no sense"),
+        (Reply::Result(json!({"status": "PERHAPS"})), "is invalid:"),
+        (Reply::Result(json!({"status": {}})), "is invalid:"),
+        (Reply::Result(json!(null)), "is invalid:"),
+        (Reply::Result(json!({"status": "VALID", "latestValidHash": "0x1"})), "is invalid:"),
         (Reply::Error(-32601, "the method does not exist"), "-32601"),
         (Reply::Error(-38005, "unsupported fork"), "unsupported fork"),
-        (Reply::Status(401), "refuses the token"),
+        (Reply::Status(401), "rejects the JWT"),
         (Reply::Status(403), "--authrpc.vhosts"),
         (Reply::Status(404), "status 404"),
         (Reply::Status(301), "status 301"),
@@ -331,7 +331,7 @@ async fn senseless_answers_are_no_verdicts() {
     ];
     for result in answers {
         fake.script(BLOCK, [Reply::Result(result)]);
-        assert_syncing(&pair.validate(&payload).await, "makes no sense");
+        assert_syncing(&pair.validate(&payload).await, "is invalid:");
         fake.unscript();
     }
     assert_eq!(pair.validate(&payload).await, PayloadStatus::Valid);
@@ -395,7 +395,7 @@ async fn a_client_that_hangs_is_waited_for_within_the_limit() {
     let payload = pair.next().await;
     fake.script(NEW_PAYLOAD, std::iter::repeat_n(Reply::Hang, 10));
     let begin = Instant::now();
-    assert_syncing(&pair.validate(&payload).await, "did not answer engine_newPayloadV3");
+    assert_syncing(&pair.validate(&payload).await, "did not respond to engine_newPayloadV3");
     assert!(begin.elapsed() < Duration::from_secs(10));
     fake.unscript();
     assert_eq!(pair.validate(&payload).await, PayloadStatus::Valid);
@@ -610,7 +610,7 @@ async fn a_real_client_that_stands_still_or_lost_everything_comes_back() {
     }
     server.freeze(true);
     let payload = pair.next().await;
-    assert_syncing(&pair.validate(&payload).await, "was not done within");
+    assert_syncing(&pair.validate(&payload).await, "timed out after");
     let health = pair.executor.status().borrow().health.clone();
     assert!(matches!(health, ClientHealth::Down(_)), "{health:?}");
     pair.number -= 1;

@@ -50,7 +50,7 @@ impl Anvil {
         let dir = tempfile::tempdir().unwrap();
         let genesis = dir.path().join("genesis.json");
         std::fs::write(&genesis, plain_genesis()).unwrap();
-        let port = ande_ports::reserve().unwrap();
+        let port = ande_test_ports::reserve().unwrap();
         let child = Command::new(program)
             .args(["--host", "127.0.0.1", "--port", &port.to_string()])
             .args(["--chain-id", &CHAIN_ID.to_string(), "--hardfork", "cancun"])

@@ -464,7 +464,7 @@ async fn a_block_with_a_transaction_that_cannot_be_in_it_is_refused() {
     let nobodys = Signature::new(U256::ZERO, U256::ONE, false);
     let unsigned = signed.into_typed_transaction().into_envelope(nobodys).encoded_2718();
     for (transactions, reason) in [
-        (vec![unsigned.into()], "no signer"),
+        (vec![unsigned.into()], "no sender can be recovered"),
         (vec![wallet(1).transfer(1, to, 1)], "nonce 1 too high"),
         (vec![Bytes::from_static(b"nonsense")], "transaction"),
         (vec![wallet(FUNDED + 1).transfer(0, to, 1)], "lack of funds"),

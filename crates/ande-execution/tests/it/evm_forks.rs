@@ -40,7 +40,7 @@ fn times_leave_block_0_as_it_is_and_wrong_ones_are_named() {
         (&[("prague", 5), ("osaka", 4)][..], "config.osakaTime needs config.pragueTime"),
         (&[("prague", 5), ("bpo1", 6)], "config.bpo1Time needs config.osakaTime"),
         (&[("prague", 1_800_000_000_000)], "write seconds: 1800000000"),
-        (&[("prague", 0), ("osaka", 0), ("amsterdam", 0)], "amsterdamTime: this program does not"),
+        (&[("prague", 0), ("osaka", 0), ("amsterdam", 0)], "amsterdamTime: this version does not"),
     ] {
         let error = EvmGenesis::from_json(&genesis_with_forks(forks)).unwrap_err().to_string();
         assert!(error.contains(words), "{error}");

@@ -151,7 +151,7 @@ async fn a_changed_account_on_disk_is_noticed_by_the_next_block() {
         error.to_string()
     };
     let error = refused().await;
-    assert!(error.contains("account_parts") && error.contains("another hash"), "{error}");
+    assert!(error.contains("account_parts") && error.contains("do not match its hash"), "{error}");
     // As is a flipped bit.
     rewrite(&|_| {
         let mut value = old.clone();
@@ -159,7 +159,7 @@ async fn a_changed_account_on_disk_is_noticed_by_the_next_block() {
         value
     });
     let error = refused().await;
-    assert!(error.contains("key 0x") && error.contains("table accounts"), "{error}");
+    assert!(error.contains("key 0x") && error.contains("keyspace accounts"), "{error}");
     rewrite(&|_| old.clone());
     let executor = reopen().unwrap();
     assert_eq!(executor.recover(payloads.last()).await, Ok(Recovery::Ready));

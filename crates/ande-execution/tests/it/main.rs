@@ -20,6 +20,6 @@ mod none;
 // Part of it is for the crash tests.
 #[allow(dead_code)]
 mod state_common;
-mod state_copy;
 mod state_damage;
 mod state_store;
+mod state_sync;

@@ -167,7 +167,7 @@ async fn an_index_ahead_of_the_head_does_not_make_a_block_invalid() {
 }
 
 #[tokio::test]
-async fn only_blocks_on_the_head_are_judged_and_committed() {
+async fn only_blocks_on_the_head_are_validated_and_committed() {
     let (index, executor) = node();
     let genesis = executor.head().await;
     let rival = executor.propose(after(&genesis), vec![tx(2, 8)]).await.unwrap();

@@ -121,7 +121,7 @@ fn a_lost_table_is_not_taken_for_an_empty_one() {
         for _start in 0..2 {
             let error = StateStore::open(&to, options()).unwrap_err();
             assert!(matches!(error, StateError::Damaged(_)), "{error}");
-            assert!(error.to_string().contains(&format!("table {name} are missing")), "{error}");
+            assert!(error.to_string().contains(&format!("keyspace {name} are missing")), "{error}");
         }
     }
 }
@@ -220,7 +220,7 @@ fn downgrade(dir: &Path) {
 }
 
 #[test]
-fn tables_of_version_1_are_completed() {
+fn a_database_of_format_1_gets_its_subtrie_hashes() {
     let dir = tempfile::tempdir().unwrap();
     let model = template(dir.path());
     let raw = Raw::open(dir.path());
@@ -295,7 +295,7 @@ fn another_state_than_the_heads_is_refused_with_both_roots() {
     let changes = (0..40).map(|index| (crate::state_common::address(index), change.clone()));
     let changes = BlockChanges { accounts: changes.collect(), codes: Default::default() };
     let error = store.prepare(changes).unwrap_err().to_string();
-    assert!(error.contains("account_parts") && error.contains("has another hash"), "{error}");
+    assert!(error.contains("account_parts") && error.contains("do not match its hash"), "{error}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Where blobs are read back from.
+//! Fetches blobs from beacon nodes.
 
 use std::{sync::Arc, time::Duration};
 
@@ -14,15 +14,15 @@ use url::Url;
 use super::bundle::BlobBundle;
 use crate::{L1Client, L1Error, endpoint::bounded};
 
-/// Longest answer of a beacon node that is read: 21 blobs in hexadecimal, and room.
+/// Maximum size of a beacon node's response: 21 blobs in hexadecimal, plus a margin.
 const MAX_ANSWER_BYTES: usize = 16 << 20;
-/// Length of a slot when a beacon node does not say.
+/// Slot duration to assume if a beacon node does not report it.
 const SLOT_MS: u64 = 12_000;
-/// Longest refusal of a beacon node that is read.
+/// Maximum size of a beacon node's error response.
 const MAX_REFUSAL_BYTES: usize = 64 << 10;
 
-/// Reads blobs of settled transactions. Nothing is believed but what hashes to the versioned hash
-/// of the transaction. Beacon nodes keep blobs for about 18 days.
+/// Fetches the blobs of mined transactions and verifies them against the versioned hashes. Beacon
+/// nodes keep blobs for about 18 days.
 #[derive(Clone, Debug)]
 pub struct BlobSource {
     client: L1Client,
@@ -31,11 +31,11 @@ pub struct BlobSource {
 }
 
 impl BlobSource {
-    /// Reads from these beacon nodes; without any from the settlement endpoint itself, which only
-    /// development chains offer.
+    /// Reads from these beacon nodes. Without any, reads from the L1 endpoint itself, which only
+    /// development chains support.
     ///
     /// # Errors
-    /// When no HTTP client can be made.
+    /// The HTTP client cannot be created.
     pub fn new(client: L1Client, beacons: Vec<Url>, timeout: Duration) -> Result<Self, L1Error> {
         let http = ande_http_client::within(&beacons, timeout)
             .redirect(reqwest::redirect::Policy::none())
@@ -44,10 +44,10 @@ impl BlobSource {
         Ok(Self { client, beacons: Arc::new(beacons), http })
     }
 
-    /// The blobs with these versioned hashes, in this order, of a transaction in a block.
+    /// Fetches the blobs with these versioned hashes, in this order, from a transaction in a block.
     ///
     /// # Errors
-    /// [`L1Error::Blobs`] when nobody has them any more or what is there has other hashes.
+    /// [`L1Error::Blobs`] if no source has the blobs, or the hashes do not match.
     pub async fn read(
         &self,
         transaction: B256,
@@ -73,7 +73,7 @@ impl BlobSource {
             match found {
                 Ok(blobs) => return Ok(blobs),
                 Err(error) => {
-                    debug!(%error, "a beacon node has not the blobs");
+                    debug!(%error, "a beacon node does not have the blobs");
                     last = error;
                 }
             }
@@ -97,7 +97,7 @@ impl BlobSource {
         let path = format!("eth/v1/beacon/blobs/{slot}");
         let answer: Answer<Data<Vec<Bytes>>> = match self.get(beacon, &path, &query).await {
             Ok(answer) => answer,
-            // Some releases of Prysm fail when a blob that is asked for is in the block twice.
+            // Some releases of Prysm fail when a requested blob is in the block twice.
             Err(_) => self.get(beacon, &path, &[]).await?,
         };
         let absent = match answer {
@@ -105,7 +105,7 @@ impl BlobSource {
             Err(absent) => absent,
         };
         let path = format!("eth/v1/beacon/blob_sidecars/{slot}");
-        // Its first answer says why it has none.
+        // The first response explains why the node has no blobs.
         let sidecars: Data<Vec<Sidecar>> = self.get(beacon, &path, &[]).await?.or(Err(absent))?;
         Ok(sidecars.data.into_iter().map(|sidecar| sidecar.blob).collect())
     }
@@ -133,29 +133,29 @@ impl BlobSource {
             let reason = serde_json::from_slice::<Refusal>(&body)
                 .map_or_else(|_| String::new(), |said| format!(": {}", bounded(&said.message)));
             let error =
-                L1Error::Blobs(format!("the beacon node answers {status} to {path}{reason}"));
+                L1Error::Blobs(format!("the beacon node returned {status} for {path}{reason}"));
             let unknown = [StatusCode::NOT_FOUND, StatusCode::METHOD_NOT_ALLOWED, StatusCode::GONE];
             return if unknown.contains(&status) { Ok(Err(error)) } else { Err(error) };
         }
         let body = read_body(answer, MAX_ANSWER_BYTES).await?;
         let parsed = serde_json::from_slice(&body);
-        parsed.map(Ok).map_err(|error| L1Error::Blobs(format!("unreadable answer: {error}")))
+        parsed.map(Ok).map_err(|error| L1Error::Blobs(format!("malformed response: {error}")))
     }
 }
 
-/// What a beacon node says: an error when it does not know what is asked for.
+/// A beacon node's result, which is an error if the node does not know the requested data.
 type Answer<T> = Result<T, L1Error>;
 
 fn failed(error: reqwest::Error) -> L1Error {
-    L1Error::Blobs(format!("the beacon node does not answer: {}", crate::transport::cause(error)))
+    L1Error::Blobs(format!("the beacon node does not respond: {}", crate::transport::cause(error)))
 }
 
 async fn read_body(answer: reqwest::Response, limit: usize) -> Result<Vec<u8>, L1Error> {
     let body = ande_http_client::body(answer, limit).await.map_err(failed)?;
-    body.ok_or_else(|| L1Error::Blobs("the beacon node answers without end".to_owned()))
+    body.ok_or_else(|| L1Error::Blobs("the response of the beacon node is too large".to_owned()))
 }
 
-/// Why a beacon node refuses. Since Fusaka ordinary ones have too few columns of the blobs.
+/// A beacon node's error response. Since Fusaka, ordinary nodes hold too few blob columns.
 #[derive(Deserialize)]
 struct Refusal {
     message: String,
@@ -172,7 +172,7 @@ struct Genesis {
     genesis_time: u64,
 }
 
-/// Newer beacon nodes say milliseconds, and some of them nothing else.
+/// Newer beacon nodes report the slot time in milliseconds, and some report only that.
 #[derive(Deserialize)]
 struct Spec {
     #[serde(default, rename = "SLOT_DURATION_MS", deserialize_with = "some_number")]
@@ -203,7 +203,7 @@ fn some_number<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Opti
     number(deserializer).map(Some)
 }
 
-/// The blobs with the hashes, in their order, out of whatever came.
+/// Selects the blobs with the given hashes, in that order.
 async fn pick(candidates: Vec<Bytes>, hashes: &[B256]) -> Result<Vec<Blob>, L1Error> {
     let wanted = hashes.to_vec();
     let picked = tokio::task::spawn_blocking(move || {
@@ -224,7 +224,7 @@ async fn pick(candidates: Vec<Bytes>, hashes: &[B256]) -> Result<Vec<Blob>, L1Er
     });
     match picked.await {
         Ok(Some(blobs)) => Ok(blobs),
-        Ok(None) => Err(L1Error::Blobs("not all blobs of the transaction are there".to_owned())),
+        Ok(None) => Err(L1Error::Blobs("some blobs of the transaction are missing".to_owned())),
         Err(_) => Err(L1Error::Blobs("the check was interrupted".to_owned())),
     }
 }

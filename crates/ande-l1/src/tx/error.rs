@@ -1,4 +1,4 @@
-//! Why a settlement transaction has no outcome.
+//! Errors of the transaction manager.
 
 use alloy::primitives::Address;
 use ande_contracts::Reverted;
@@ -6,52 +6,49 @@ use ande_store::StoreError;
 
 use crate::L1Error;
 
-/// Why a settlement transaction has no outcome.
+/// Why an L1 transaction was not sent or not mined.
 #[derive(Debug, thiserror::Error)]
 pub enum TxError {
     /// The call would revert, so nothing was signed.
-    #[error("the transaction would be refused: {0}")]
+    #[error("the transaction would revert: {0}")]
     WouldRevert(Reverted),
     /// The key cannot pay.
     #[error("{address} cannot pay for the transaction: {message}")]
     InsufficientFunds {
         /// The paying account.
         address: Address,
-        /// What the endpoint said.
+        /// The endpoint's error message.
         message: String,
     },
     /// The fee needed is above the limit.
-    #[error(
-        "the settlement chain asks for {needed} wei per gas, the limit is {limit} (l1.max_fee_wei)"
-    )]
+    #[error("L1 requires {needed} wei per gas, the limit is {limit} (l1.max_fee_wei)")]
     FeeLimit {
-        /// Needed.
+        /// Required fee in wei per gas.
         needed: u128,
-        /// Limit.
+        /// Configured limit.
         limit: u128,
     },
     /// The blob fee needed is above the limit.
-    #[error(
-        "the settlement chain asks for {needed} wei per blob gas, the limit is {limit} (l1.max_blob_fee_wei)"
-    )]
+    #[error("L1 requires {needed} wei per blob gas, the limit is {limit} (l1.max_blob_fee_wei)")]
     BlobFeeLimit {
-        /// Needed.
+        /// Required fee in wei per blob gas.
         needed: u128,
-        /// Limit.
+        /// Configured limit.
         limit: u128,
     },
-    /// Not mined in time. It stays in the journal; the next call goes on with it.
+    /// The transaction was not mined in time. It stays in the journal, and the next call resumes
+    /// it.
     #[error("transaction {purpose} is not in a block after {seconds} s; it will be resumed")]
     Timeout {
-        /// What it is for.
+        /// The purpose under which the transaction is journaled.
         purpose: String,
-        /// How long was waited.
+        /// Time waited.
         seconds: u64,
     },
-    /// The endpoint refuses the transaction for a reason that waiting does not change.
-    #[error("the settlement chain refuses the transaction: {0}")]
+    /// The endpoint rejected the transaction for a reason that waiting does not change.
+    #[error("L1 rejected the transaction: {0}")]
     Refused(String),
-    /// Somebody else uses the key.
+    /// Another sender used the same key.
     #[error(
         "nonce {nonce} of {address} was used by a transaction that this node did not send; give every node its own key"
     )]
@@ -65,9 +62,9 @@ pub enum TxError {
     #[error("the transaction could not be signed: {0}")]
     Signing(String),
     /// The journal could not be written, so nothing was sent.
-    #[error("the journal of settlement transactions failed")]
+    #[error("the journal of L1 transactions failed")]
     Journal(#[from] StoreError),
-    /// The chain could not be asked.
+    /// An L1 request failed.
     #[error(transparent)]
     L1(#[from] L1Error),
 }

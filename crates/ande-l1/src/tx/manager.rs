@@ -20,16 +20,16 @@ use super::{
 };
 use crate::{L1Client, L1Error};
 
-/// How a manager works.
+/// Settings of a [`TxManager`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TxConfig {
-    /// Blocks, counting its own, that a transaction must be in before it counts as mined.
+    /// Number of confirmations, including its own block, before a transaction counts as mined.
     pub confirmations: u64,
-    /// Pause between two looks for a receipt.
+    /// Interval between receipt requests.
     pub poll_interval: Duration,
-    /// After this time a transaction is handed over once more; it may have been dropped.
+    /// Delay before a pending transaction is rebroadcast, in case the mempool dropped it.
     pub rebroadcast_after: Duration,
-    /// After this time without a block it is replaced with higher fees.
+    /// Delay before a pending transaction is replaced with higher fees.
     pub resubmit_after: Duration,
     /// After this time the caller gets [`TxError::Timeout`]; the transaction stays journaled.
     pub send_timeout: Duration,
@@ -50,8 +50,8 @@ impl Default for TxConfig {
     }
 }
 
-/// Sends transactions of one key, in order. Every transaction is in the journal before
-/// it leaves, with its nonce, so that after a crash the same one goes on instead of a second one.
+/// Sends the transactions of one key, in order. Each transaction is journaled with its nonce before
+/// it is broadcast, so after a crash the manager resumes it instead of sending a duplicate.
 #[derive(Clone, Debug)]
 pub struct TxManager {
     pub(super) inner: Arc<Inner>,
@@ -63,7 +63,7 @@ pub(super) struct Inner {
     pub(super) store: Store,
     pub(super) signer: PrivateKeySigner,
     pub(super) config: TxConfig,
-    /// Held by who may use the next nonces.
+    /// Lock held by the caller that may use the next nonces.
     turn: Mutex<()>,
 }
 
@@ -90,48 +90,48 @@ impl TxManager {
         &self.inner.client
     }
 
-    /// Pause between two looks for a receipt.
+    /// Interval between receipt requests.
     #[must_use]
     pub fn poll_interval(&self) -> Duration {
         self.inner.config.poll_interval
     }
 
-    /// What the settlement chain charges now.
+    /// Reads the current gas prices of L1.
     ///
     /// # Errors
-    /// When it cannot be asked.
+    /// L1 cannot be read.
     pub async fn prices(&self) -> Result<Prices, L1Error> {
         Prices::now(&self.inner.client, &self.inner.config.fees).await
     }
 
-    /// Brings the journal up to date with the chain: which transactions are in a block, which are
-    /// final (`final_block`), which fell out of the chain and must be sent again. Called at the
-    /// start and after settlement blocks.
+    /// Reconciles the journal with L1: marks transactions as mined or as final (at or below
+    /// `final_block`), and rebroadcasts pending ones, including those that were reorged out. Called
+    /// at startup and periodically afterwards.
     ///
     /// # Errors
-    /// When the chain cannot be asked or the journal not be written.
+    /// L1 cannot be read, or the journal cannot be written.
     pub async fn reconcile(&self, final_block: u64) -> Result<(), TxError> {
-        // A transaction under way is watched by its sender.
+        // If the lock is held, its holder is already watching the pending transactions.
         let Ok(_turn) = self.inner.turn.try_lock() else { return Ok(()) };
         let pending = self.look(final_block).await?;
         for row in pending.values().filter_map(|slot| slot.last()) {
-            debug!(purpose = %row.purpose, nonce = row.nonce, "settlement transaction is not in a block, sending it again");
+            debug!(purpose = %row.purpose, nonce = row.nonce, "L1 transaction is not in a block, sending it again");
             self.offer(row).await?;
         }
         Ok(())
     }
 
-    /// Sends a transaction and waits until it is in a block deep enough. A journaled transaction
-    /// of the same purpose and content is resumed, not repeated.
+    /// Sends a transaction and waits until it has enough confirmations. A journaled transaction
+    /// with the same purpose and content is resumed, not repeated.
     ///
     /// # Errors
-    /// See [`TxError`]; with [`TxError::Timeout`] and [`TxError::L1`] the transaction may still get
-    /// into a block and is resumed by the next call.
+    /// See [`TxError`]. After [`TxError::Timeout`] and [`TxError::L1`] the transaction may still be
+    /// mined, and the next call resumes it.
     pub async fn send(&self, purpose: &str, request: &TxRequest) -> Result<TxOutcome, TxError> {
         self.turn().await.send(purpose, request).await
     }
 
-    /// Waits until nobody else sends with the key.
+    /// Waits for exclusive use of the key.
     pub async fn turn(&self) -> TxTurn<'_> {
         TxTurn { manager: self, _held: self.inner.turn.lock().await }
     }
@@ -149,7 +149,8 @@ impl TxManager {
                 return Ok(done);
             }
             let open = match pending.pop_first() {
-                // One that others were queued behind was refused later. Pools hold these back until its nonce is used.
+                // A nonce gap: a transaction was rejected after others were queued behind it.
+                // Mempools hold those back until its nonce is used.
                 Some((nonce, slot))
                     if nonce > self.inner.client.mined_nonce(self.address()).await? =>
                 {
@@ -159,7 +160,8 @@ impl TxManager {
                         vec![self.first(purpose, request).await?]
                     }
                 }
-                // Several wait, queued or after a reorganisation: the lowest first, as it was.
+                // Several nonces are pending, queued or after a reorg. The lowest goes first,
+                // unchanged.
                 Some((_, slot))
                     if !pending.is_empty()
                         && slot.last().is_some_and(|row| row.purpose != purpose) =>
@@ -167,8 +169,10 @@ impl TxManager {
                     self.settle(slot, None, deadline).await?;
                     continue;
                 }
-                // Pools keep transactions with blobs apart and give an account to one of them: what
-                // is open goes first, or is cancelled. Endpoints that take no blobs would not take that either.
+                // L1 clients keep blob transactions in a separate mempool and admit an account to
+                // only one of the two. So the pending transaction is mined or cancelled first. The
+                // exception is a blob transaction that no endpoint accepted, whose cancellation
+                // they would reject too.
                 Some((_, slot))
                     if is_of_the_other_pool(&slot, request)?
                         && (request.blobs.is_some() || !self.is_in_no_pool(&slot).await?) =>
@@ -181,7 +185,7 @@ impl TxManager {
             };
             match self.settle(open, Some((purpose, request)), deadline).await {
                 Ok(Some(outcome)) => return Ok(outcome),
-                // Another transaction took the nonce: ours of before, so look again.
+                // An earlier transaction of this node used the nonce, so check again.
                 Ok(None) => {}
                 Err(TxError::ForeignTransaction { address, nonce }) => {
                     foreign += 1;
@@ -195,25 +199,25 @@ impl TxManager {
         }
     }
 
-    /// Marks what is mined or final and returns the open nonces.
+    /// Marks journaled transactions as mined or final, and returns the pending nonces.
     async fn look(&self, final_block: u64) -> Result<BTreeMap<u64, Slot>, TxError> {
         let Inner { client, store, .. } = self.inner.as_ref();
         let nonces = store.open_l1_nonces(self.address()).await?;
         if nonces.is_empty() {
             return Ok(BTreeMap::new());
         }
-        // What the reader knows to be final, unless the caller knows more.
+        // Use the L1 reader's final block, unless the caller knows a later one.
         let read = store.l1_cursor().await?.map_or(0, |cursor| cursor.number);
         let final_block = final_block.max(read);
         let used = client.mined_nonce(self.address()).await?;
         let mut open = BTreeMap::new();
         for (nonce, mined) in nonces {
-            // In a block and not final: nothing to find out, without asking for every receipt.
+            // A mined transaction that is not final yet needs no further receipt request.
             if nonce < used && mined.is_some_and(|block| block > final_block) {
                 continue;
             }
             let mut slot = store.open_l1_txs(self.address(), nonce..=nonce).await?;
-            // A write whose caller stopped waiting may have closed it since.
+            // A write whose caller stopped waiting may have closed the nonce meanwhile.
             if slot.is_empty() {
                 continue;
             }
@@ -230,8 +234,9 @@ impl TxManager {
                 continue;
             }
             if nonce < used {
-                // Used, but by none of ours that this endpoint knows of. Only finality decides:
-                // until then the block with ours may come back.
+                // The nonce is used, but this endpoint knows none of this node's transactions for
+                // it. Only finality decides, because the block with this node's transaction may
+                // return.
                 if final_block > 0 && client.nonce_at(self.address(), final_block).await? > nonce {
                     self.close_others(&slot, 0, L1TxState::Dropped).await?;
                 }
@@ -239,7 +244,7 @@ impl TxManager {
             }
             for row in &mut slot {
                 if matches!(row.state, L1TxState::Mined { .. }) {
-                    warn!(purpose = %row.purpose, nonce, "settlement transaction fell out of the chain");
+                    warn!(purpose = %row.purpose, nonce, "L1 transaction was reorged out");
                     store.set_l1_tx_state(row.id, L1TxState::Broadcast).await?;
                     row.state = L1TxState::Broadcast;
                 }
@@ -275,7 +280,8 @@ impl TxManager {
         Ok(None)
     }
 
-    /// The outcome of the same purpose and content from before a crash.
+    /// Returns the outcome of a transaction with the same purpose and content that was mined before
+    /// a crash.
     async fn already_mined(
         &self,
         purpose: &str,
@@ -283,7 +289,7 @@ impl TxManager {
     ) -> Result<Option<TxOutcome>, TxError> {
         let rows = self.inner.store.l1_txs_for(purpose).await?;
         let is_dropped = |row: &L1TxRow| row.state == L1TxState::Dropped;
-        // An empty account leaves one of them at every attempt.
+        // An unfunded account leaves one dropped row at every attempt.
         let unused = match rows.iter().any(is_dropped) {
             true => self.inner.client.mined_nonce(self.address()).await?,
             false => u64::MAX,

@@ -1,4 +1,4 @@
-//! Puts a transaction into an open nonce: with gas and fees, journaled before it is sent.
+//! Assigns a transaction to a nonce: estimates gas and fees, journals it, and then broadcasts it.
 
 use alloy::rpc::types::{TransactionInput, TransactionRequest};
 use ande_clock::now_ms;
@@ -15,10 +15,10 @@ use super::{
 };
 use crate::L1Error;
 
-/// Purpose of transactions that do nothing.
+/// Journal purpose of the empty transactions that cancel a nonce.
 const CANCEL: &str = "cancel";
-/// Seconds without a block after which the endpoints count as cut off from the settlement chain.
-const STALE: u64 = 60;
+/// Seconds without a new block after which the endpoints count as cut off from L1.
+const STALE_HEAD_SECS: u64 = 60;
 
 impl TxManager {
     /// Journals and sends the first transaction of a fresh nonce.
@@ -31,7 +31,7 @@ impl TxManager {
         self.first_of(nonce, purpose, request).await
     }
 
-    /// The same for a nonce that need not be the next one.
+    /// Journals and sends the first transaction of a given nonce.
     pub(super) async fn first_of(
         &self,
         nonce: u64,
@@ -44,7 +44,8 @@ impl TxManager {
         self.journal_and_offer(purpose, &Draft::new(request, nonce, gas, fees)).await
     }
 
-    /// Uses the next nonce for nothing, in the pool of transactions that wait for it.
+    /// Fills a nonce gap with an empty transaction, in the mempool of the transactions that wait
+    /// behind the gap.
     pub(super) async fn fill_gap(&self, waiting: &[L1TxRow]) -> Result<Slot, TxError> {
         let Some(last) = waiting.last() else { return Ok(Slot::new()) };
         let nonce = self.inner.client.mined_nonce(self.address()).await?;
@@ -52,7 +53,8 @@ impl TxManager {
         Ok(vec![self.journal_and_offer(CANCEL, &draft).await?])
     }
 
-    /// Uses an open nonce for `request`: goes on with the same call, replaces another one.
+    /// Uses a pending nonce for `request`. Resumes the pending transaction if it is the same call,
+    /// and replaces it otherwise.
     pub(super) async fn take_over(
         &self,
         nonce: u64,
@@ -62,16 +64,16 @@ impl TxManager {
     ) -> Result<Slot, TxError> {
         let Some(last) = slot.last() else { return Ok(slot) };
         if last.purpose == purpose && same_call(last, request)? {
-            info!(purpose, nonce, hash = %last.hash, "settlement transaction resumed");
+            info!(purpose, nonce, hash = %last.hash, "L1 transaction resumed");
             self.offer(last).await?;
             return Ok(slot);
         }
-        info!(purpose, nonce, replaced = %last.purpose, "open nonce is used for another settlement transaction");
+        info!(purpose, nonce, replaced = %last.purpose, "reusing a pending nonce for another L1 transaction");
         let gas = self.gas(request).await?;
         let old = self.highest_fees(&slot)?;
         let fees = self.suggested(request.blobs.is_some()).await?;
         if self.is_in_no_pool(&slot).await? {
-            // More would not help, and would be paid when the endpoints work again.
+            // Higher fees would not help, and would be paid once the endpoints work again.
             for row in slot.drain(..) {
                 self.inner.store.set_l1_tx_state(row.id, L1TxState::Dropped).await?;
             }
@@ -131,13 +133,13 @@ impl TxManager {
             from: Some(self.address()),
             to: Some(request.to.into()),
             input: TransactionInput::new(request.input.clone()),
-            // The contract compares them; the blobs themselves do not matter to it.
+            // The contract checks the versioned hashes and never sees the blobs.
             blob_versioned_hashes: request.blobs.as_ref().map(|blobs| blobs.versioned_hashes()),
             ..Default::default()
         }
     }
 
-    /// Persist, then send: the row is durable before a byte leaves.
+    /// Writes the journal row durably, and only then broadcasts the transaction.
     async fn journal_and_offer(&self, purpose: &str, draft: &Draft) -> Result<L1TxRow, TxError> {
         let (hash, raw) = draft.sign(self.inner.client.chain_id(), &self.inner.signer)?;
         let mut row = L1TxRow {
@@ -151,7 +153,7 @@ impl TxManager {
             created_at_ms: now_ms(),
         };
         row.id = match self.inner.store.put_l1_tx(&row).await {
-            // An endpoint that is behind has named it.
+            // The nonce came from an endpoint that is behind.
             Err(StoreError::NonceUsed { nonce, .. }) => {
                 return Err(L1Error::UnknownBlock(format!("that used nonce {nonce}")).into());
             }
@@ -164,7 +166,7 @@ impl TxManager {
             hash = %row.hash,
             fee_cap = draft.fees.cap,
             gas = draft.gas,
-            "settlement transaction journaled"
+            "L1 transaction journaled"
         );
         let answer = broadcast(&self.inner.client, &row.raw).await;
         self.note(&mut row, &answer).await?;
@@ -190,7 +192,7 @@ impl TxManager {
             }
             Broadcast::NonceTooLow | Broadcast::Underpriced => Ok(()),
             Broadcast::Unclear(reason) => {
-                warn!(purpose = %row.purpose, reason, "settlement transaction may not have arrived, trying again");
+                warn!(purpose = %row.purpose, reason, "L1 transaction may not have arrived, trying again");
                 Ok(())
             }
             Broadcast::InsufficientFunds(message) => {
@@ -205,19 +207,19 @@ impl TxManager {
         }
     }
 
-    /// Replaces the transactions of an open nonce by one with higher fees. When the limit forbids
-    /// that, the last one is sent again: it may have been dropped.
+    /// Replaces the transactions of a pending nonce with higher fees. If the fee limit forbids
+    /// that, rebroadcasts the last one, which may have been dropped.
     pub(super) async fn bump(&self, slot: &mut Slot) -> Result<(), TxError> {
         let Some(last) = slot.last() else { return Ok(()) };
         let (draft, purpose) = (Draft::of(last)?, last.purpose.clone());
         self.replace(slot, &purpose, draft).await
     }
 
-    /// Replaces them by one that does nothing.
+    /// Replaces the transactions of a pending nonce with an empty transaction.
     pub(super) async fn cancel(&self, slot: &mut Slot) -> Result<(), TxError> {
         let Some(last) = slot.last() else { return Ok(()) };
         let draft = Draft::of(last)?.emptied(self.address());
-        info!(nonce = draft.nonce, cancelled = %last.purpose, "settlement transaction is cancelled");
+        info!(nonce = draft.nonce, cancelled = %last.purpose, "cancelling an L1 transaction");
         self.replace(slot, CANCEL, draft).await
     }
 
@@ -230,7 +232,7 @@ impl TxManager {
         let Some(last) = slot.last().cloned() else { return Ok(()) };
         let old = self.highest_fees(slot)?;
         let suggested = self.suggested(draft.blobs.is_some()).await?;
-        // More would not help, and would be paid when the endpoints work again.
+        // Higher fees would not help, and would be paid once the endpoints work again.
         if last.purpose == purpose
             && old.cover(suggested)
             && (self.is_shut_out(&last).await? || self.waits_for_blocks(&last).await?)
@@ -244,7 +246,7 @@ impl TxManager {
                 slot.push(row);
             }
             Err(TxError::FeeLimit { needed, limit } | TxError::BlobFeeLimit { needed, limit }) => {
-                warn!(purpose = %last.purpose, needed, limit, "fee limit reached, settlement transaction waits");
+                warn!(purpose = %last.purpose, needed, limit, "fee limit reached, the L1 transaction waits");
                 self.offer(&last).await?;
             }
             Err(other) => return Err(other),
@@ -252,14 +254,14 @@ impl TxManager {
         Ok(())
     }
 
-    /// Whether no block has come of late, and no pool wants more for a transaction that is sent again now.
+    /// Whether L1 has had no recent block, and no mempool rejects a rebroadcast as underpriced.
     async fn waits_for_blocks(&self, row: &L1TxRow) -> Result<bool, TxError> {
         let age =
             (now_ms() / 1_000).saturating_sub(self.inner.client.latest_block().await?.timestamp);
-        Ok(age > STALE && self.offer(row).await? != Broadcast::Underpriced)
+        Ok(age > STALE_HEAD_SECS && self.offer(row).await? != Broadcast::Underpriced)
     }
 
-    /// Whether nothing of an open nonce is known to be there to be replaced.
+    /// Whether no mempool is known to hold a transaction of this nonce that would need replacing.
     pub(super) async fn is_in_no_pool(&self, slot: &[L1TxRow]) -> Result<bool, TxError> {
         match slot.last().filter(|_| slot.iter().all(|row| row.state == L1TxState::Prepared)) {
             Some(last) => self.is_shut_out(last).await,
@@ -267,7 +269,8 @@ impl TxManager {
         }
     }
 
-    /// Whether no pool has taken a transaction or named a fee, also when it is sent again now.
+    /// Whether no mempool has accepted the transaction or called it underpriced, even on a
+    /// rebroadcast now.
     async fn is_shut_out(&self, row: &L1TxRow) -> Result<bool, TxError> {
         Ok(row.state == L1TxState::Prepared
             && matches!(self.offer(row).await?, Broadcast::Unclear(_)))

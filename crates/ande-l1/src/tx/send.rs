@@ -1,13 +1,13 @@
-//! Handing a transaction to the chain, and what the answers mean.
+//! Broadcasts a transaction and classifies the endpoint's response.
 
 use alloy::primitives::Bytes;
 
 use crate::{L1Client, L1Error};
 
-/// What became of a broadcast. The texts of the clients are in the tests.
+/// The outcome of a broadcast. The tests list the error texts of each L1 client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Broadcast {
-    /// Taken, or known already.
+    /// The transaction was accepted, or was already known.
     Accepted,
     /// The nonce is used by a transaction in a block.
     NonceTooLow,
@@ -15,9 +15,9 @@ pub enum Broadcast {
     Underpriced,
     /// The account cannot pay.
     InsufficientFunds(String),
-    /// Refused for good.
+    /// The transaction was rejected permanently.
     Refused(String),
-    /// It may or may not have arrived.
+    /// The transaction may or may not have arrived.
     Unclear(String),
 }
 
@@ -31,7 +31,8 @@ pub(super) async fn broadcast(client: &L1Client, raw: &Bytes) -> Broadcast {
     }
 }
 
-/// What a refusal means. Unknown words prove nothing: the transaction may have arrived.
+/// Classifies an error message. An unknown message proves nothing: the transaction may have
+/// arrived.
 #[must_use]
 pub fn classify(message: &str) -> Broadcast {
     let text = message.to_ascii_lowercase();
@@ -61,7 +62,7 @@ pub fn classify(message: &str) -> Broadcast {
     ]) {
         Broadcast::InsufficientFunds(message.to_owned())
     } else if text.contains("exceeds the configured cap") {
-        let remedy = "raise what the settlement node allows (geth, reth: --rpc.txfeecap)";
+        let remedy = "raise the fee cap of the L1 node (geth, reth: --rpc.txfeecap)";
         Broadcast::Refused(format!("{message}; {remedy}"))
     } else if has(&["sidecar", "network wrapper"]) && has(&["version", "osaka"]) {
         Broadcast::Refused(format!("{message}; set batcher.blob_form to its other value"))
@@ -117,7 +118,7 @@ mod tests {
         }
     }
 
-    /// What the clients say, and where their sources say it.
+    /// Error texts of the L1 clients, with the source files that define them.
     const TEXTS: &[(&str, Class)] = &[
         // geth: core/txpool/errors.go, core/error.go, internal/ethapi/api.go
         ("already known", Class::Accepted),
@@ -170,7 +171,7 @@ mod tests {
         // anvil
         ("transaction already imported", Class::Accepted),
         ("blob gas price (9) is greater than max fee per blob gas (1)", Class::Underpriced),
-        // Providers in front of them.
+        // RPC providers in front of the clients.
         ("Too Many Requests", Class::Unclear),
         ("something new", Class::Unclear),
     ];

@@ -1,4 +1,4 @@
-//! Watches an open nonce until one of its transactions is in a block, and replaces them meanwhile.
+//! Watches a pending nonce until one of its transactions is mined, and bumps fees meanwhile.
 
 use std::time::{Duration, Instant};
 
@@ -14,14 +14,14 @@ use super::{
 };
 use crate::L1Error;
 
-/// Looks at a used nonce without a receipt before the transaction counts as foreign.
+/// Number of polls that find a nonce used without a receipt before another sender is assumed.
 const FOREIGN_AFTER: u32 = 5;
 
-/// What one look at an open nonce showed.
+/// The result of one poll of a pending nonce.
 enum Progress {
-    /// Nothing is deep enough yet.
+    /// No transaction has enough confirmations yet.
     Open,
-    /// One of its transactions is; `None` when that is not the wanted call.
+    /// A transaction has enough confirmations. `None` if it is not the wanted call.
     Settled(Option<TxOutcome>),
 }
 
@@ -30,22 +30,24 @@ enum Progress {
 enum Remedy {
     /// The same call with higher fees.
     Bump,
-    /// Nothing, as cheaply as its pool allows: the nonce has to be used up.
+    /// The cheapest empty transaction that the mempool allows, which only uses up the nonce.
     Cancel,
 }
 
-/// What was done for an open nonce, and when.
+/// The timers of a pending nonce.
 struct Watch {
     remedy: Remedy,
     started: Instant,
     offered: Instant,
     replaced: Instant,
-    /// Looks in a row in which the nonce was used but none of our transactions was found.
+    /// Consecutive polls in which the nonce was used but none of this node's transactions was
+    /// found.
     unseen: u32,
 }
 
 impl Watch {
-    /// Time behind others counts, and that of callers who stopped waiting.
+    /// The replacement timer starts when the transaction was journaled, so it includes time spent
+    /// queued and time under earlier callers.
     fn new(remedy: Remedy, slot: &Slot) -> Self {
         let now = Instant::now();
         let age = slot.last().map_or(0, |row| now_ms().saturating_sub(row.created_at_ms));
@@ -55,9 +57,9 @@ impl Watch {
 }
 
 impl TxManager {
-    /// Watches an open nonce until one of its transactions is deep enough, replacing it with
-    /// higher fees when it takes too long. `None` when the mined one is not the wanted call.
-    /// A settlement chain that cannot be asked is waited for until the deadline.
+    /// Watches a pending nonce until one of its transactions has enough confirmations, and bumps
+    /// fees if that takes too long. Returns `None` if the mined transaction is not the wanted call.
+    /// Transient L1 errors are retried until the deadline.
     pub(super) async fn settle(
         &self,
         slot: Slot,
@@ -68,9 +70,9 @@ impl TxManager {
         self.watch(slot, wanted, watch, deadline).await
     }
 
-    /// Gets an open nonce out of the way of a transaction for the other pool: waits for its block,
-    /// and when that takes too long replaces it by an empty transaction of the same pool. What it
-    /// was for is sent again by whoever wants it.
+    /// Clears a pending nonce that blocks a transaction for the other mempool (blob or regular).
+    /// Waits for it to be mined, and cancels it if that takes too long. The owner of a cancelled
+    /// call has to send that call again.
     pub(super) async fn clear(&self, slot: Slot, deadline: Instant) -> Result<(), TxError> {
         let watch = Watch::new(Remedy::Cancel, &slot);
         self.watch(slot, None, watch, deadline).await.map(|_| ())
@@ -89,7 +91,7 @@ impl TxManager {
                 Ok(Progress::Settled(outcome)) => return Ok(outcome),
                 Ok(Progress::Open) => {}
                 Err(TxError::L1(error)) if error.is_transient() => {
-                    debug!(%error, "settlement chain cannot be asked about a transaction");
+                    debug!(%error, "cannot query the status of an L1 transaction");
                 }
                 Err(error) => return Err(error),
             }
@@ -102,7 +104,7 @@ impl TxManager {
         }
     }
 
-    /// Asks once what became of the transactions of a nonce, and sends or replaces them when due.
+    /// Polls the transactions of a nonce once, and rebroadcasts or replaces them when due.
     async fn advance(
         &self,
         slot: &mut Slot,
@@ -147,7 +149,7 @@ impl TxManager {
             && last.state == L1TxState::Prepared
             && self.offer(last).await? == Broadcast::Underpriced
         {
-            // Refused at once: somebody's transaction holds the nonce in the pool.
+            // Rejected at once: another transaction holds the nonce in the mempool.
             self.bump(slot).await?;
         }
         Ok(Progress::Open)
@@ -189,7 +191,8 @@ impl TxManager {
         let status = if receipt.status() {
             TxStatus::Succeeded
         } else {
-            // On the state after the block, which shows who was faster in it.
+            // The call is repeated on the state after the block, which shows whether another sender
+            // was faster.
             let at = BlockId::number(block);
             let call = self.call(request);
             TxStatus::Reverted(match self.inner.client.simulate(&call, at).await {

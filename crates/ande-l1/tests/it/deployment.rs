@@ -83,5 +83,5 @@ async fn the_right_deployment_is_accepted_and_others_are_refused() {
     slow.timeout = Duration::from_millis(200);
     let error = check(slow, L2_CHAIN_ID, GENESIS).await.unwrap_err();
     l1.anvil.thaw();
-    assert!(error.to_string().contains("no answer in 200ms"), "{error}");
+    assert!(error.to_string().contains("no response within 200ms"), "{error}");
 }

@@ -131,7 +131,7 @@ async fn without_a_majority_nothing_is_believed() {
         setup.l1.force(b"unseen").await;
         setup.l1.mine(4).await;
         let seen = until(&view, &format!("the contradiction of {lie:?}"), |view| {
-            view.error.as_deref().is_some_and(|error| error.contains("1 of 2 endpoints"))
+            view.error.as_deref().is_some_and(|error| error.contains("1 of 2 L1 endpoints"))
         })
         .await;
         assert_eq!((seen.final_block, seen.final_hash), (before.final_block, before.final_hash));

@@ -168,7 +168,7 @@ async fn outages_are_survived_and_shown() {
 
     l1.anvil.freeze().await;
     let view = reader.until("slow is shown", |view| view.error.is_some()).await;
-    assert!(view.error.as_deref().unwrap().contains("no answer"), "{:?}", view.error);
+    assert!(view.error.as_deref().unwrap().contains("no response"), "{:?}", view.error);
     assert!(!view.is_up());
     assert_eq!(view.latest, before.latest, "the last state stays");
     l1.anvil.thaw();

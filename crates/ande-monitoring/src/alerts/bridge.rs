@@ -1,4 +1,4 @@
-//! Value between the chains.
+//! Alerts about the bridge between L1 and the rollup.
 
 use crate::{Alert, Case, Severity::*};
 
@@ -9,16 +9,20 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "max(ande_bridge_mismatches_total) > 0 \
                or min(min_over_time(ande_bridge_unverified_roots[20s]) and ande_l1_up == 1) > 0",
         hold: "0s",
-        summary: "The bridge may pay for something that never happened: wake the guardian",
-        meaning: "An accepted batch or a recorded root is not of this chain, a block has a deposit that nobody \
-                  made, or none of these nodes has the block of a recorded root. That is a forgery by two \
-                  thirds of the stake, or a bug. The bridge pays when its delay is over.",
+        summary: "the bridge may pay out a forged withdrawal, so alert the guardian",
+        meaning: "An accepted batch or a recorded withdrawal root does not match this chain, a \
+                  block contains a deposit that was never made on L1, or no monitored node has the \
+                  block of a recorded root. The cause is a forgery by two thirds of the stake, or \
+                  a bug. The bridge pays out when the withdrawal delay ends.",
         look: &[
             "curl -s $OPS/metrics | grep -e ande_bridge_mismatches_total -e ande_bridge_unverified_roots",
         ],
         act: &[
-            "Follow [the guardian's night](../guardian.md): pause first, understand later.",
-            "Without a mismatch, nodes that all catch up cause it too. It ends when one of them has.",
+            "Have the guardian pause the bridge before you investigate. Follow the [bridge \
+             incident procedure](../chain-owners/bridge-incident.md).",
+            "If `ande_bridge_mismatches_total` is 0, check whether all monitored nodes are \
+             catching up. That also raises the alert, which then clears once one node has caught \
+             up.",
         ],
         hides: &[],
         case: Case {
@@ -34,12 +38,15 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "max(ande_bridge_unrecorded_age_seconds) > 3 * 3600",
         hold: "1m",
-        summary: "No root was recorded for three hours, and withdrawals wait for one",
-        meaning: "Their delay has not begun: batches are not accepted, the bridge is paused, or no validator \
-                  can pay for `record`.",
+        summary: "withdrawals have waited three hours for a root to be recorded on L1",
+        meaning: "The withdrawal delay starts only when a root is recorded. Batches are not being \
+                  accepted, the bridge is paused, or no validator can pay for the `record` \
+                  transaction.",
         look: &["curl -s $OPS/status | jq .settlement"],
         act: &[
-            "`ande bridge status` shows a pause. `ande bridge claim` records the root with any key.",
+            "Run `ande bridge status` to see whether the bridge is paused.",
+            "If batches are not being accepted, see AndeBatchLag.",
+            "Otherwise run `ande bridge claim`, which records the root with any funded key.",
         ],
         hides: &[],
         case: Case {

@@ -1,4 +1,4 @@
-//! Ordering of blocks, and who does it.
+//! Alerts about consensus and block production.
 
 use crate::{Alert, Case, Severity::*};
 
@@ -10,18 +10,21 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "ande:validators:too_few == 1",
         hold: "5s",
-        summary: "too few validators work: no block can be certified",
-        meaning: "More validators are down, halted or outside the committee than the set survives. The \
-                  chain stands still until enough of them are back. Says nothing where not all \
-                  validators are scraped by this Prometheus.",
+        summary: "too few validators are online to certify a block",
+        meaning: "More validators are down, halted or outside the validator set than the set \
+                  tolerates. The chain stalls until a quorum is back. This alert works only if \
+                  this Prometheus scrapes every validator.",
         look: &[
             "promtool query instant $PROM 'up{job=\"sequencer\"}'",
             "promtool query instant $PROM 'ande_consensus_is_validator == 1 and ande_consensus_halted == 0'",
             "cast call $CONSENSUS 'getActiveValidators()(address[])' --rpc-url $L1",
         ],
         act: &[
-            "Bring nodes back, any of them: AndeNodeDown and AndeEngineHalted say which and how.",
-            "Nothing is lost: acknowledged transactions are on disk and are gossiped again.",
+            "Find the missing validators. AndeNodeDown and AndeEngineHalted name them and explain \
+             how to recover them.",
+            "Bring back any of them until there is a quorum. The chain then resumes by itself. \
+             Acknowledged transactions are not lost: they are on disk, and the nodes gossip them \
+             again.",
         ],
         hides: &[
             "AndeNodeDown",
@@ -47,13 +50,17 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "ande:validators:missing == ande:validators:tolerated and ande:validators:missing > 0",
         hold: "2m",
-        summary: "one more missing validator stops the chain",
-        meaning: "As many validators are missing as the set survives.",
+        summary: "the loss of one more validator will stall the chain",
+        meaning: "The number of missing validators equals the number that the validator set \
+                  tolerates.",
         look: &[
             "promtool query instant $PROM 'ande:validators:missing'",
             "curl -s $OPS/status | jq .fault_tolerance",
         ],
-        act: &["Bring the missing node back before anything else is restarted or upgraded."],
+        act: &[
+            "Do not restart or upgrade any other validator.",
+            "Bring the missing validators back. See AndeNodeDown.",
+        ],
         hides: &[],
         case: Case {
             set: &[("ande_consensus_is_validator{job=\"sequencer\",instance=\"node-4\"}", "0x200")],
@@ -72,21 +79,24 @@ pub(super) const ALERTS: &[Alert] = &[
                > ande:validators:tolerated) \
                unless on () (ande:chain:waiting_for_set == 1)",
         hold: "30s",
-        summary: "no block for a minute although enough validators run",
-        meaning: "Even an idle chain makes a block every `heartbeat_ms` (10 s by default). Enough \
-                  validators answer Prometheus, but they do not agree on a block: they cannot reach each \
-                  other, their clocks differ, or they judge blocks differently.",
+        summary: "the chain has produced no block for a minute although enough validators are up",
+        meaning: "Even an idle chain produces a block every `chain.heartbeat_ms` (10 s by \
+                  default). Prometheus can scrape enough validators, but they do not reach \
+                  consensus. They cannot reach each other, their clocks differ, or they disagree \
+                  on the validity of blocks.",
         look: &[
             "curl -s $OPS/status | jq '.consensus, .peers'",
             "promtool query instant $PROM 'ande_consensus_round'",
             "promtool query instant $PROM 'ande_p2p_peers_count'",
-            "grep -E 'not voted for|timestamp' $LOG | tail -n 20",
+            "grep -E 'not voting for|timestamp' $LOG | tail -n 20",
         ],
         act: &[
-            "Peers missing: check that the consensus ports (30303 and up) are open between all nodes.",
-            "\"timestamp ... ahead of this node's clock\" in the logs: see AndeClockSkew.",
-            "Nodes that refuse each other's blocks with another reason: compare versions (AndeVersionsDiffer) and keep all logs and data directories.",
-            "Restart one node at a time if nothing explains it.",
+            "If peers are missing, check that the consensus ports (30303 and up) are open between \
+             all nodes.",
+            "If the logs say that a timestamp is `ahead of this node's clock`, see AndeClockSkew.",
+            "If nodes reject each other's blocks for another reason, compare their versions \
+             (AndeVersionsDiffer). Keep all logs and data directories.",
+            "If you find no cause, restart the nodes one at a time.",
         ],
         hides: &["AndeNodeStuck", "AndeRoundStuck", "AndeBatchLag"],
         case: Case {
@@ -103,11 +113,14 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "ande_consensus_paused == 1",
         hold: "10m",
         summary: "{{ $labels.instance }} is paused",
-        meaning: "An operator paused the node with `ande pause`, or the node could not read whether one \
-                  did. It makes no blocks and votes for none; the chain stands when too few others are \
-                  left.",
+        meaning: "An operator paused the node with `ande pause`, or the node could not read its \
+                  pause state. A paused node neither proposes nor votes. The chain stalls if the \
+                  remaining validators have no quorum.",
         look: &["ande why-stalled --node $OPS", "grep -i paused $LOG | tail -n 5"],
-        act: &["When the work is done: `ande resume --node $OPS`, for each paused node."],
+        act: &[
+            "Find out who paused the node, and whether the maintenance is over.",
+            "Run `ande resume --node $OPS` for each paused node.",
+        ],
         hides: &["AndeLeaderChurn"],
         case: Case {
             set: &[
@@ -126,17 +139,19 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "changes(ande_chain_block_height[1m]) == 0 and on () changes(ande:chain_height:max[1m]) > 0",
         hold: "30s",
-        summary: "{{ $labels.instance }} no longer follows the chain",
-        meaning: "Other nodes make blocks, this one stays at its height. It counts as missing for the \
-                  quorum.",
+        summary: "{{ $labels.instance }} has stopped following the chain",
+        meaning: "The chain is advancing, but this node's height is not. The node does not count \
+                  toward the quorum.",
         look: &[
             "curl -s $OPS/status | jq '.consensus, .chain'",
             "grep -E 'WARN|ERROR' $LOG | tail -n 20",
         ],
         act: &[
-            "If its log says `the guardian must pause the bridge`, do not restart it: see AndeBridgeForged.",
-            "No peers: see AndeNodeIsolated.",
-            "Otherwise restart the node: it catches up with certificates from the others.",
+            "If the log says `the guardian must pause the bridge`, do not restart the node. See \
+             AndeBridgeForged.",
+            "If the node has no peers, see AndeNodeIsolated.",
+            "Otherwise restart the node. It catches up by downloading certified blocks from its \
+             peers.",
         ],
         hides: &["AndeNodeBehind"],
         case: Case {
@@ -156,14 +171,15 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "ande_chain_sync_lag_blocks > 10",
         hold: "2m",
         summary: "{{ $labels.instance }} is more than ten blocks behind",
-        meaning: "The node catches up too slowly, or not at all. While it is behind it is not ready and \
-                  gets no clients.",
+        meaning: "The node is catching up too slowly or not at all. While it is behind it reports \
+                  itself as not ready, and the load balancer sends it no requests.",
         look: &[
             "curl -s $OPS/status | jq .chain",
             "promtool query instant $PROM 'ande:chain_height:behind'",
         ],
         act: &[
-            "After a start this passes by itself. Otherwise look for a slow disk or processor on the machine.",
+            "If the node has just started, wait for it to catch up.",
+            "Otherwise check the machine for a slow disk or a saturated CPU.",
         ],
         hides: &[],
         case: Case {
@@ -182,18 +198,20 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "max(increase(ande_consensus_timeout_events_total[1m])) > 5",
         hold: "0s",
-        summary: "proposers are passed over more than five times a minute",
-        meaning: "Rounds end without a decision. One dead proposer costs one round per window; this is \
-                  more: proposals or votes arrive too late, or several proposers fail.",
+        summary: "more than five consensus rounds timed out in a minute",
+        meaning: "Rounds are ending without a decision. One offline proposer costs only one round \
+                  per proposer window, so either proposals and votes arrive too late or several \
+                  proposers are failing.",
         look: &[
             "promtool query instant $PROM 'increase(ande_consensus_timeout_events_total[1m])'",
             "promtool query instant $PROM 'ande_consensus_round'",
             "curl -s $OPS/status | jq '.consensus | {round, skip, proposer}'",
         ],
         act: &[
-            "Overloaded machines: compare processor use with `ande_evm_txpool_pending`.",
-            "Slow network: raise `consensus.propose_timeout_ms` on all validators.",
-            "One proposer only: look at that node's log.",
+            "Check whether the machines are overloaded: compare their CPU usage with \
+             `ande_evm_txpool_pending`.",
+            "If the network is slow, raise `consensus.propose_timeout_ms` on all validators.",
+            "If only one proposer's rounds time out, read that node's log.",
         ],
         hides: &["AndeLeaderChurn"],
         case: Case {
@@ -213,17 +231,19 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "max(increase(ande_consensus_leader_failures_total[10m])) > 5",
         hold: "0s",
         summary: "leaders failed more than five times in ten minutes",
-        meaning: "Leaders are replaced in their turn: they bring no block in time, or their connections \
-                  close. Clients wait a little longer each time. Turns that end by schedule or by \
-                  `ande transfer` do not count.",
+        meaning: "Leaders are being replaced during their turn because they propose no block in \
+                  time or their connections close. Each failover delays clients briefly. Turns \
+                  that end on schedule or through `ande transfer` do not count.",
         look: &[
             "promtool query instant $PROM 'increase(ande_consensus_leader_failures_total[10m])'",
             "promtool query instant $PROM 'changes(l2_leader_is_leader[10m])'",
-            "grep -E 'passed over|after a timeout|no block was built' $LOG | tail -n 20",
+            "grep -E 'skipping the proposer|after a timeout|no block was built' $LOG | tail -n 20",
         ],
         act: &[
-            "The logs name who was passed over. Always the same node: look for a slow disk, processor or network there, or for a process that restarts.",
-            "All of them in turn: see AndeRoundChurn.",
+            "Find the skipped leaders in the logs.",
+            "If it is always the same node, check that machine for a slow disk, CPU or network, \
+             and for process restarts.",
+            "If all leaders fail in turn, see AndeRoundChurn.",
         ],
         hides: &[],
         case: Case {
@@ -243,9 +263,11 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "ande_consensus_round >= 4",
         hold: "15s",
         summary: "{{ $labels.instance }} is in round 4 or later of one height",
-        meaning: "Four proposers in a row did not get a block decided.",
-        look: &["curl -s $OPS/status | jq .consensus", "grep 'not voted for' $LOG | tail -n 20"],
-        act: &["See AndeChainStalled, which follows if it lasts."],
+        meaning: "Four proposers in a row failed to get a block certified at this height.",
+        look: &["curl -s $OPS/status | jq .consensus", "grep 'not voting for' $LOG | tail -n 20"],
+        act: &[
+            "Follow the steps of AndeChainStalled, which fires next if the rounds keep failing.",
+        ],
         hides: &[],
         case: Case {
             set: &[("ande_consensus_round{job=\"sequencer\",instance=\"node-4\"}", "0x20 5x180")],
@@ -260,18 +282,23 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "increase(ande_consensus_equivocations_total[10m]) > 0",
         hold: "0s",
-        summary: "{{ $labels.instance }} holds proof that a validator contradicted itself",
-        meaning: "A validator signed two different messages for one slot. Two processes run with the same \
-                  key, a sign guard was restored from a backup, or the validator is malicious. The chain \
-                  goes on safely while fewer than a third of the weight does this.",
+        summary: "{{ $labels.instance }} has evidence that a validator equivocated",
+        meaning: "A validator signed two conflicting messages for the same height, round and step. \
+                  Either two processes run with the same key, a slashing protection file was \
+                  restored from a backup, or the validator is malicious. The chain stays safe \
+                  while less than a third of the voting weight equivocates.",
         look: &[
-            "grep 'two contradicting messages' $LOG | tail -n 5",
+            "grep 'two conflicting messages' $LOG | tail -n 5",
             "cast call $CONSENSUS 'idOfSigner(address)(uint32)' $SIGNER --rpc-url $L1",
         ],
         act: &[
-            "The log names the signer. If it is yours, stop every process with that key at once, then find \
-             out which of them must not exist.",
-            "If it is not, tell its operator. A node brings the proof to the contract, which takes the stake; `ande_evidence_reported_total` counts it.",
+            "Find the signer in the log.",
+            "If the key is yours, immediately stop every process that uses it. Then find out which \
+             of them should not exist. See [Slashing \
+             protection](../validators/slashing-protection.md).",
+            "If the key is not yours, tell its operator. A node submits the evidence to the \
+             contract, which slashes the stake. `ande_evidence_reported_total` counts these \
+             submissions.",
         ],
         hides: &[],
         case: Case {
@@ -291,13 +318,15 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "ande_p2p_peers_count == 0 and ande_consensus_active_validators > 1 \
                and ande_consensus_is_validator == 1",
         hold: "30s",
-        summary: "{{ $labels.instance }} has no peer",
-        meaning: "The node has no open consensus connection. It cannot vote and does not get blocks.",
+        summary: "{{ $labels.instance }} has no peers",
+        meaning: "The node has no open consensus connection, so it can neither vote nor receive \
+                  blocks.",
         look: &["curl -s $OPS/status | jq .peers", "ss -tnp | grep ande-node"],
         act: &[
-            "Check the firewall for the port in `p2p.listen`, in both directions.",
-            "`p2p.advertise` must be an address that the others reach.",
-            "The registered endpoint must lead to this node: `cast call $CONSENSUS 'getValidators(uint32,uint32)' 1 100 --rpc-url $L1`.",
+            "Check that the firewall allows the port of `p2p.listen` in both directions.",
+            "Check that the other nodes can reach the address in `p2p.advertise`.",
+            "Check that the validator's registered endpoint leads to this node: `cast call \
+             $CONSENSUS 'getValidators(uint32,uint32)' 1 100 --rpc-url $L1`.",
         ],
         hides: &["AndeNodeStuck", "AndeNodeBehind", "AndeFewPeers"],
         case: Case {
@@ -315,13 +344,17 @@ pub(super) const ALERTS: &[Alert] = &[
                and increase(ande_consensus_refusals_total[10m]) > 10 and ande_consensus_is_validator == 1 \
                unless ande:execution_client:down == 1",
         hold: "5m",
-        summary: "{{ $labels.instance }} votes for less than half of the blocks",
-        meaning: "The chain goes on and the node follows it, but it finds most proposed blocks invalid or cannot judge \
-                  them in time. It looks healthy and counts as missing for the quorum.",
-        look: &["grep 'not voted for' $LOG | tail -n 10", "curl -s $OPS/readyz"],
+        summary: "{{ $labels.instance }} votes for fewer than half of the blocks",
+        meaning: "The chain is advancing and the node follows it, but the node finds most proposed \
+                  blocks invalid or cannot validate them in time. It looks healthy but does not \
+                  count toward the quorum.",
+        look: &["grep 'not voting for' $LOG | tail -n 10", "curl -s $OPS/readyz"],
         act: &[
-            "The log line names the reason: a wrong clock (AndeClockSkew), forced transactions that its endpoints do not show (AndeSettlementEndpoints), or a slow [execution client](../execution-client.md).",
-            "If all nodes refuse as many, some proposers are at fault: compare versions (AndeVersionsDiffer).",
+            "Find the reason in the log. Common causes are a wrong clock (AndeClockSkew), forced \
+             transactions that the node's L1 endpoints do not show (AndeSettlementEndpoints), and \
+             a slow [execution client](../operators/execution-client.md).",
+            "If all nodes reject a similar share of blocks, some proposers are at fault. Compare \
+             their versions (AndeVersionsDiffer).",
         ],
         hides: &[],
         case: Case {
@@ -341,11 +374,13 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "ande_p2p_peers_count < 0.9 * (ande_consensus_active_validators - 1) \
                and ande_consensus_is_validator == 1",
         hold: "5m",
-        summary: "{{ $labels.instance }} lacks connections to more than a tenth of the validators",
-        meaning: "Votes still arrive over others, but later, and each further fault weighs more.",
+        summary: "{{ $labels.instance }} is disconnected from more than 10 % of the validators",
+        meaning: "Other peers still relay the missing validators' votes, but with added latency, \
+                  and each further failure has a larger effect.",
         look: &["curl -s $OPS/status | jq '.peers[] | {id, endpoint, connected}'"],
         act: &[
-            "Find out whether the unconnected node is down; if not, whether its consensus port can be reached from here.",
+            "Check whether the disconnected validators are down.",
+            "If they are up, check that this machine can reach their consensus ports.",
         ],
         hides: &[],
         case: Case {
@@ -361,14 +396,16 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "ande:validators:tolerated == 0",
         hold: "5m",
-        summary: "the validator set survives no fault",
-        meaning: "With fewer than four equal validators, or with one that holds a third of the weight, the \
-                  loss of a single node stops the chain.",
+        summary: "the validator set has no fault tolerance",
+        meaning: "The loss of a single node stalls the chain. This happens with fewer than four \
+                  validators of equal weight, or when one validator holds a third of the voting \
+                  weight.",
         look: &[
             "curl -s $OPS/status | jq '.fault_tolerance, .consensus.validators'",
             "cast call $CONSENSUS 'getActiveValidators()(address[])' --rpc-url $L1",
         ],
-        act: &["Register more validators: `(n - 1) / 3`, rounded down, may fail."],
+        act: &["Register more validators. Of `n` validators with equal weight, `(n - 1) / 3` may \
+                fail, rounded down."],
         hides: &[],
         case: Case {
             set: &[("ande_consensus_fault_tolerance", "0x200")],
@@ -383,13 +420,17 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "max(ande_consensus_active_validators) < max(ande_consensus_active_validators offset 10m)",
         hold: "0s",
-        summary: "the committee has fewer members than ten minutes ago",
-        meaning: "At an epoch boundary validators left the set: they exited, stayed in jail for too long, or were slashed.",
+        summary: "the validator set is smaller than ten minutes ago",
+        meaning: "Validators left the set at an epoch boundary because they exited, stayed in jail \
+                  for too long, or were slashed.",
         look: &[
             "cast call $CONSENSUS 'getActiveValidators()(address[])' --rpc-url $L1",
             "promtool query instant $PROM 'ande_l1_validators'",
         ],
-        act: &["If it was not meant, find out who left and why; then see AndeNoFaultTolerance."],
+        act: &[
+            "If the change was not planned, find out which validators left and why.",
+            "Check how many failures the remaining set tolerates. See AndeNoFaultTolerance.",
+        ],
         hides: &[],
         case: Case {
             set: &[("ande_consensus_active_validators", "4x60 3x140")],
@@ -404,8 +445,8 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "ande_consensus_is_validator == 0 and ande_consensus_is_validator offset 10m == 1",
         hold: "0s",
-        summary: "{{ $labels.instance }} was in the committee and no longer is",
-        meaning: "The node still follows the chain but has no vote any more.",
+        summary: "{{ $labels.instance }} has left the validator set",
+        meaning: "The node still follows the chain but does not vote.",
         look: &[
             "cast call $CONSENSUS 'isActiveSigner(address)(bool)' $SIGNER --rpc-url $L1",
             "curl -s $OPS/status | jq .node.signer",
@@ -432,16 +473,19 @@ pub(super) const ALERTS: &[Alert] = &[
                and increase(ande_evm_transactions_total[5m]) == 0 \
                and changes(ande_chain_block_height[5m]) > 0",
         hold: "1m",
-        summary: "{{ $labels.instance }} has executable transactions that no block takes",
-        meaning: "Blocks are made, but empty, although the pool has transactions that could be in them.",
+        summary: "{{ $labels.instance }} has pending transactions that no block includes",
+        meaning: "The chain produces empty blocks although this node's mempool has executable \
+                  transactions.",
         look: &[
             "curl -s $OPS/status | jq .queue",
             "promtool query instant $PROM 'sum by (reason) (ande_pool_dropped_total)'",
             "promtool query instant $PROM 'increase(ande_gossip_dropped_total[5m])'",
-            "grep 'no order of the pooled' $LOG | tail",
+            "grep 'found no valid order' $LOG | tail",
         ],
         act: &[
-            "If only this node has them, gossip does not reach the others: see AndeFewPeers and AndePeerRequestsFail.",
+            "Check whether the other nodes have pending transactions too.",
+            "If only this node has them, its gossip does not reach the other nodes. See \
+             AndeFewPeers and AndePeerRequestsFail.",
         ],
         hides: &[],
         case: Case {

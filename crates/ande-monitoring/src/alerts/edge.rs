@@ -1,4 +1,4 @@
-//! What clients see: JSON-RPC, the pool, the load balancer.
+//! Alerts about client-facing services: JSON-RPC, the mempool and the load balancer.
 
 use crate::{Alert, Case, Severity::*};
 
@@ -11,13 +11,16 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "ande:rpc_errors:ratio5m > 0.2",
         hold: "5m",
-        summary: "a fifth of the calls to {{ $labels.instance }} end in errors",
-        meaning: "Errors of the caller count too: reverts, refused transactions, unknown methods.",
+        summary: "more than 20 % of the JSON-RPC calls to {{ $labels.instance }} fail",
+        meaning: "The error rate includes errors that clients cause, such as reverts, rejected \
+                  transactions and unknown methods.",
         look: &["promtool query instant $PROM 'sum by (method) (rate(ande_rpc_errors_total[5m]))'"],
         act: &[
-            "One method of one client: tell the client.",
-            "`eth_sendRawTransaction`: `sum by (reason) (rate(ande_pool_refused_total[5m]))` says why.",
-            "All methods: the node is overloaded or cannot read its database; look at its log.",
+            "If one client causes the errors with one method, tell that client's operator.",
+            "If `eth_sendRawTransaction` fails, `sum by (reason) \
+             (rate(ande_pool_refused_total[5m]))` shows why the mempool rejects transactions.",
+            "If all methods fail, the node is overloaded or cannot read its database. Read its \
+             log.",
         ],
         hides: &[],
         case: Case {
@@ -36,14 +39,17 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "ande:rpc_latency:p99_5m > 2",
         hold: "5m",
-        summary: "one in a hundred calls to {{ $labels.instance }} takes more than 2 s",
-        meaning: "Calls are slow. `eth_sendRawTransactionSync` waits for a block by design and counts here.",
+        summary: "the p99 JSON-RPC latency of {{ $labels.instance }} is above 2 s",
+        meaning: "More than 1 % of the calls take longer than 2 s. This includes \
+                  `eth_sendRawTransactionSync`, which waits for a block by design.",
         look: &[
             "promtool query instant $PROM 'ande:rpc_latency:p99_5m'",
             "promtool query instant $PROM 'topk(5, sum by (method) (rate(ande_rpc_requests_total[5m])))'",
         ],
         act: &[
-            "Look for heavy methods (`eth_getLogs` over long ranges, traces) and limit them at the load balancer; then at processor and disk of the machine.",
+            "Look for expensive methods, such as traces and `eth_getLogs` over long ranges, and \
+             limit them at the load balancer.",
+            "Check the machine's CPU and disk load.",
         ],
         hides: &[],
         case: Case {
@@ -68,17 +74,22 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "l2_batcher_queue_depth / (l2_admission_queue_capacity > 0) > 0.9",
         hold: "1m",
-        summary: "the pool of {{ $labels.instance }} is nine tenths full",
-        meaning: "More transactions come than blocks take. When it is full, cheap ones are evicted.",
+        summary: "the mempool of {{ $labels.instance }} is more than 90 % full",
+        meaning: "Transactions arrive faster than blocks include them. A full mempool evicts the \
+                  cheapest transactions.",
         look: &[
             "curl -s $OPS/status | jq .queue",
             "promtool query instant $PROM 'ande:transactions:rate1m'",
             "promtool query instant $PROM 'ande_block_limit_bytes'",
         ],
         act: &[
-            "If blocks are full, demand exceeds the limit of a block: fees rise until it falls.",
-            "If the limit in bytes has fallen, look for `the next blocks are limited` in the log: processors or links are too slow. Without that line, batches wait for the settlement chain, or the first round has failed.",
-            "If blocks are not full, see AndeTransactionsStuck. Many queued ones have nonce gaps: one client's fault.",
+            "If blocks are full, demand exceeds the block capacity. Fees rise until demand falls.",
+            "If `ande_block_limit_bytes` has fallen, search the log for \
+             `limiting the size of the next blocks`, which means that CPUs or network links are \
+             too slow. Without that line, either batches are waiting for L1 or the first round has \
+             failed.",
+            "If blocks are not full, see AndeTransactionsStuck. A large number of queued \
+             transactions points to a client that leaves nonce gaps.",
         ],
         hides: &[],
         case: Case {
@@ -94,15 +105,18 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "sum by (job, instance, route) (rate(ande_peer_requests_total{outcome!=\"ok\"}[5m])) > 0.1",
         hold: "5m",
-        summary: "{{ $labels.instance }} refuses or fails requests of other nodes ({{ $labels.route }})",
-        meaning: "Gossip of transactions or collection of checkpoint signatures does not work with some peer.",
+        summary: "{{ $labels.instance }} rejects or fails peer requests ({{ $labels.route }})",
+        meaning: "Transaction gossip or the collection of checkpoint signatures is not working \
+                  with at least one peer.",
         look: &[
             "promtool query instant $PROM 'sum by (instance, route, outcome) (rate(ande_peer_requests_total[5m]))'",
             "grep -E 'WARN|ERROR' $LOG | tail -n 20",
         ],
         act: &[
-            "`refused`: the caller is no registered validator, its clock is off, or it signs with another key.",
-            "`failed`: this node could not answer; its log says why.",
+            "If the outcome is `refused`, the caller is not a registered validator, its clock is \
+             off, or it signs with the wrong key.",
+            "If the outcome is `failed`, this node could not serve the request. Find the reason in \
+             its log.",
         ],
         hides: &[],
         case: Case {
@@ -121,12 +135,14 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "up{job=\"haproxy\"} == 0",
         hold: "30s",
-        summary: "the load balancer {{ $labels.instance }} does not answer",
-        meaning: "Its statistics listener does not answer; most likely clients get no answer either.",
+        summary: "the load balancer {{ $labels.instance }} is down or unreachable",
+        meaning: "HAProxy's statistics listener does not respond, so clients most likely get no \
+                  responses either.",
         look: &["curl -sS -m 3 $LB_STATS/healthz", "haproxy -c -f /etc/haproxy/haproxy.cfg"],
         act: &[
-            "Start HAProxy again; if it refuses its configuration, the check names the line.",
-            "Clients can use any node directly meanwhile.",
+            "Start HAProxy again. If it rejects its configuration, `haproxy -c` names the faulty \
+             line.",
+            "In the meantime, clients can connect to any node directly.",
         ],
         hides: &[],
         case: Case {
@@ -143,15 +159,16 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "haproxy_backend_active_servers{proxy=~\"be_write|be_read\"} == 0 \
                unless haproxy_backend_backup_servers > 0",
         hold: "15s",
-        summary: "the load balancer has no node for {{ $labels.proxy }}",
-        meaning: "No node answers 200 on `/lbz`: all are down, draining, or not ready.",
+        summary: "the load balancer has no healthy node in {{ $labels.proxy }}",
+        meaning: "No node returns 200 on `/lbz`. All nodes are down, draining or not ready.",
         look: &[
             "curl -s $LB_STATS/metrics | grep -E '^haproxy_server_status.*be_write.* 1$'",
             "curl -si $RPC/lbz",
             "curl -s $RPC/readyz | jq .",
         ],
         act: &[
-            "`/readyz` names the check that fails on each node. See AndeNodeDown, AndeNodeBehind and AndeEngineHalted.",
+            "Request `/readyz` from each node. The response names the failing check.",
+            "Depending on that check, see AndeNodeDown, AndeNodeBehind or AndeEngineHalted.",
         ],
         hides: &["AndeLbServerDown", "AndeLbErrors"],
         case: Case {
@@ -168,20 +185,22 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeLbServerDown",
         severity: Ticket,
-        // Followers are in no backend for writes.
+        // Followers are not in the backend for writes.
         expr: "haproxy_server_status{proxy=\"be_write\", state=\"DOWN\"} == 1 \
                or (haproxy_server_status{proxy=\"be_read\", state=\"DOWN\"} == 1 \
                unless on (job, instance, server) haproxy_server_status{proxy=\"be_write\"})",
         hold: "1m",
-        summary: "the load balancer sends nothing to {{ $labels.server }}",
-        meaning: "The node does not answer 200 on `/lbz`. If AndeNodeDown does not fire for it, the node \
-                  runs but is not ready, or the load balancer cannot reach it.",
+        summary: "the load balancer has marked {{ $labels.server }} as down",
+        meaning: "The node does not return 200 on `/lbz`. Unless AndeNodeDown fires for it too, \
+                  the node is running but not ready, or the load balancer cannot reach it.",
         look: &[
             "curl -s $RPC/readyz | jq .",
             "curl -s $LB_STATS/metrics | grep be_write | grep check_",
         ],
         act: &[
-            "Not ready: the failing check is named. Ready: check the address in HAProxy's configuration and the network between the two.",
+            "If the node is not ready, `/readyz` names the failing check.",
+            "If the node is ready, check its address in HAProxy's configuration and the network \
+             between HAProxy and the node.",
         ],
         hides: &[],
         case: Case {
@@ -207,15 +226,17 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "ande:lb_errors:ratio2m > 0.01 \
                and sum(increase(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\", code=\"5xx\"}[2m])) > 5",
         hold: "1m",
-        summary: "more than one in a hundred requests through the load balancer fails",
-        meaning: "Clients get 5xx although failed requests are retried on other nodes.",
+        summary: "more than 1 % of the requests through the load balancer fail",
+        meaning: "Clients get 5xx responses although HAProxy retries failed requests on other \
+                  nodes.",
         look: &[
             "promtool query instant $PROM 'ande:lb_errors:ratio2m'",
             "promtool query instant $PROM 'sum by (server, code) (rate(haproxy_server_http_responses_total{code=\"5xx\"}[2m]))'",
         ],
         act: &[
-            "One server: `ande drain` that node, and the others take its clients. Do not stop it: the chain may need its vote.",
-            "All: see AndeLbNoServer and AndeChainStalled.",
+            "If one node causes the errors, run `ande drain` for it so that the other nodes serve \
+             its clients. Do not stop the node, because the chain may need its vote.",
+            "If all nodes cause errors, see AndeLbNoServer and AndeChainStalled.",
         ],
         hides: &["AndeLbRetries"],
         case: Case {
@@ -234,13 +255,17 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "sum by (job, instance) (rate(haproxy_backend_retry_warnings_total[5m])) > 1",
         hold: "5m",
-        summary: "the load balancer repeats more than one request per second",
-        meaning: "Requests fail at a node and succeed at another. Clients see no error, but latency.",
+        summary: "the load balancer retries more than one request per second",
+        meaning: "Requests fail on one node and succeed on another. Clients see higher latency but \
+                  no errors.",
         look: &[
             "promtool query instant $PROM 'sum by (proxy) (rate(haproxy_backend_retry_warnings_total[5m]))'",
             "promtool query instant $PROM 'haproxy_backend_response_time_average_seconds'",
         ],
-        act: &["Find the node that is slow or refuses connections, and see AndeRpcSlow."],
+        act: &[
+            "Find the node that is slow or rejects connections.",
+            "If the node is slow, see AndeRpcSlow.",
+        ],
         hides: &[],
         case: Case {
             set: &[(
@@ -258,11 +283,14 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "haproxy_process_current_connections / haproxy_process_max_connections > 0.8",
         hold: "2m",
-        summary: "the load balancer uses four fifths of its connections",
-        meaning: "At `maxconn` further clients wait in the queue of the operating system.",
+        summary: "the load balancer uses more than 80 % of its connection limit",
+        meaning: "Once HAProxy reaches `maxconn`, new clients wait in the operating system's \
+                  accept queue.",
         look: &["promtool query instant $PROM 'haproxy_frontend_current_sessions'"],
         act: &[
-            "Raise `maxconn` in the global section, or find the client that opens so many connections. WebSockets have a limit of their own, in `be_ws`.",
+            "Check whether a single client opens most of the connections.",
+            "If the load is legitimate, raise `maxconn` in the `global` section. WebSockets have a \
+             separate limit in `be_ws`.",
         ],
         hides: &[],
         case: Case {
@@ -282,13 +310,17 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "sum(rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\", code=\"4xx\"}[5m])) \
                / sum(rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\"}[5m]) > 0) > 0.5",
         hold: "5m",
-        summary: "the load balancer refuses more than half of the requests",
-        meaning: "Clients exceed the rate limits (429) or ask for what is not public (403, 404, 405).",
+        summary: "the load balancer rejects more than half of the requests",
+        meaning: "Clients exceed the rate limits (429) or request methods and paths that are not \
+                  public (403, 404, 405).",
         look: &[
             "promtool query instant $PROM 'rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\"}[5m])'",
         ],
         act: &[
-            "The load balancer logs 1 % of the requests above the limits, with the client's address. One client: leave it to the limit. All clients: raise the limits.",
+            "Find the clients in HAProxy's log, which samples 1 % of the rate-limited requests \
+             with their addresses.",
+            "If one client is responsible, the limit is working and you need not act.",
+            "If many clients are affected, [raise the limits](../operators/load-balancing.md).",
         ],
         hides: &[],
         case: Case {

@@ -1,4 +1,4 @@
-//! Changes of the rules.
+//! Alerts about readiness for hard forks.
 
 use crate::{Alert, Case, Severity::*};
 
@@ -8,13 +8,18 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "min by (validator) (ande_fork_unready_timestamp_seconds > 0) - time() < 7 * 86400",
         hold: "0s",
-        summary: "{{ $labels.validator }} would not follow a fork that begins within a week",
-        meaning: "Its program does not know the fork, or its genesis file has no time or another one for \
-                  it. It stops voting at the fork, and counts as one of those that may fail.",
+        summary: "{{ $labels.validator }} is not ready for a hard fork that activates within a \
+                  week",
+        meaning: "The validator's version does not support the fork, or its genesis file has a \
+                  different activation time or none. The validator will stop voting at the fork, \
+                  which reduces fault tolerance.",
         look: &["curl -s $OPS/status | jq .forks.upgrades"],
         act: &[
-            "Tell its operator: `ande doctor` on that machine says what is missing.",
-            "Without `has_quorum` a fork of the genesis file stops the chain: move its time in all files, or take it out. A fork that the contract has announced waits by itself.",
+            "Tell the validator's operator. `ande doctor` on that machine reports what is missing.",
+            "If `has_quorum` is false, a fork that is scheduled in the genesis file will stall the \
+             chain. Postpone or remove the fork in the genesis file of every node. A fork that the \
+             contract announced waits for a quorum by itself. See [Hard \
+             forks](../chain-owners/hard-forks.md).",
         ],
         hides: &[],
         case: Case {
@@ -33,12 +38,17 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "(ande_fork_stop_timestamp_seconds > 0) - time() < 86400",
         hold: "1m",
-        summary: "{{ $labels.instance }} stops voting at a fork within a day, or has stopped",
-        meaning: "Its program does not know the fork, or too few validators have the same rules as it \
-                  from then on. It takes no block of that time, and loses nothing.",
+        summary: "{{ $labels.instance }} will stop voting at a hard fork within a day, or has \
+                  already stopped",
+        meaning: "The node's version does not support the fork, or too few validators share the \
+                  node's rules after the fork. The node accepts no block from the activation time \
+                  on. It loses no data.",
         look: &["curl -s $OPS/status | jq .forks"],
         act: &[
-            "Do what `stop.reason` says: a newer program, or the same times in all genesis files. Then start the node again; it catches up by itself.",
+            "Read `stop.reason` in the node's status.",
+            "Do what it says: install a newer version, or set the same activation times in all \
+             genesis files.",
+            "Restart the node. It catches up automatically.",
         ],
         hides: &[],
         case: Case {

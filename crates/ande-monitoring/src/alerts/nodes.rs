@@ -1,4 +1,4 @@
-//! Processes and machines.
+//! Alerts about node processes, their machines and the monitoring stack.
 
 use crate::{Alert, Case, Severity::*};
 
@@ -10,22 +10,26 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "up{job=\"sequencer\"} == 0",
         hold: "30s",
-        summary: "{{ $labels.instance }} does not answer",
-        meaning: "Prometheus cannot read the node's metrics: the process is gone, frozen, or its ops \
-                  port is not reachable. Each missing validator uses up fault tolerance; the others \
-                  go on as long as more than two thirds of the weight is there.",
+        summary: "{{ $labels.instance }} is down or unreachable",
+        meaning: "Prometheus cannot scrape the node. The process has exited or is frozen, or its \
+                  ops port is unreachable. Each missing validator reduces fault tolerance. The \
+                  chain continues while validators with more than two thirds of the voting weight \
+                  are online.",
         look: &[
             "curl -sS -m 3 $OPS/status | jq .consensus",
             "tail -n 50 $LOG",
             "promtool query instant $PROM 'ande:validators:missing'",
         ],
         act: &[
-            "If the process ended, read its exit code first: 77 means that a key or the sign guard \
-             was refused, 78 that configuration or deployment is wrong. Starting it again does not \
-             help in either case; the last lines of the log name the remedy.",
-            "Otherwise start it again with the same data directory, key and sign guard. Never \
-             restore the sign guard from a backup, and never start a second node with the same key.",
-            "If it hangs, send SIGTERM, wait for the drain, then start it.",
+            "If the process has exited, check its exit code. Code 77 means that it rejected a key \
+             file or the slashing protection file. Code 78 means that the configuration or the \
+             contract deployment is wrong. A restart fixes neither: follow the remedy in the last \
+             lines of the log.",
+            "After any other exit, start the node again with the same data directory, key and \
+             [slashing protection](../validators/slashing-protection.md) file. Never restore that \
+             file from a backup, and never start a second node with the same key.",
+            "If the process hangs, send SIGTERM, wait for it to drain and exit, then start it \
+             again.",
         ],
         hides: &["AndeQuorumAtRisk", "AndeLeaderChurn"],
         case: Case {
@@ -34,7 +38,8 @@ pub(super) const ALERTS: &[Alert] = &[
                     "haproxy_server_status{job=\"haproxy\",instance=\"lb\",proxy=\"be_write\",server=\"node-4\",state=\"DOWN\"}",
                     "1x200",
                 ),
-                // Another validator has so much stake that the chain needs it.
+                // Fault tolerance is 0 because another validator holds so much stake that no quorum
+                // exists without it.
                 ("ande_consensus_fault_tolerance", "0x200"),
             ],
             down: &["node-4"],
@@ -48,17 +53,23 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "ande:execution_client:down == 1",
         hold: "1m",
-        summary: "{{ $labels.instance }} does not vote: its execution client gives no verdicts",
-        meaning: "The external execution client of this node is down, slow, or judges a block otherwise than \
-                  the embedded EVM. The node follows the chain, and counts as a missing validator.",
+        summary: "{{ $labels.instance }} is not voting because its execution client is not \
+                  validating blocks",
+        meaning: "The node's external execution client is down or slow, or it disagrees with the \
+                  embedded EVM about a block. The node still follows the chain but counts as a \
+                  missing validator.",
         look: &[
             "curl -s $OPS/metrics | grep -e ande_execution_client_up -e ande_execution_client_head",
             "grep 'execution client' $LOG | tail -n 20",
         ],
         act: &[
-            "Start or repair the [client](../execution-client.md). The node gives it what it missed.",
-            "If the log says `lost states` or `too deep reorg` again and again, the client keeps blocks that it cannot execute on. Call its `debug_setHead` with its `eth_blockNumber`, or remove its data.",
-            "If it judges otherwise, one of the two has a bug or other forks: keep both logs, and compare the genesis files.",
+            "Start or repair the [execution client](../operators/execution-client.md). The node \
+             then sends it the blocks that it missed.",
+            "If the log repeats `lost state` or `too deep reorg`, the client has blocks without \
+             the state to build on them. Call its `debug_setHead` with the result of its \
+             `eth_blockNumber`, or delete its data.",
+            "If the client disagrees with the embedded EVM, one of them has a bug or a different \
+             fork schedule. Keep both logs and compare the two genesis files.",
         ],
         hides: &["AndeQuorumAtRisk"],
         case: Case {
@@ -77,16 +88,17 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "absent(up{job=\"sequencer\"})",
         hold: "1m",
-        summary: "Prometheus has no node to watch",
-        meaning: "The target file of the job `sequencer` is missing, empty or malformed, so no other \
-                  alert about nodes can fire.",
+        summary: "Prometheus has no nodes to scrape",
+        meaning: "The target file of the job `sequencer` is missing, empty or malformed, so no \
+                  other node alert can fire.",
         look: &[
             "cat monitoring/targets/sequencer.yml",
             "curl -s $PROM/api/v1/targets | jq '.data.activeTargets[].labels'",
         ],
         act: &[
-            "List the nodes' ops listeners in `monitoring/targets/sequencer.yml`, one target with the \
-             label `instance` per node. Prometheus reads the file again by itself.",
+            "List the ops listener of every node in `monitoring/targets/sequencer.yml`, each as \
+             one target with an `instance` label.",
+            "Check Prometheus's list of targets. Prometheus reloads the file automatically.",
         ],
         hides: &[],
         case: Case {
@@ -102,14 +114,17 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "resets(l2_uptime_ms[15m]) >= 3",
         hold: "0s",
-        summary: "{{ $labels.instance }} started three times in a quarter of an hour",
-        meaning: "The node ends and is started again by its supervisor. A restart does not cure what \
-                  makes it end.",
+        summary: "{{ $labels.instance }} restarted at least three times in 15 minutes",
+        meaning: "The node is in a crash loop: it exits, its supervisor restarts it, and the \
+                  restart does not fix the cause.",
         look: &["grep -E 'ERROR|panicked' $LOG | tail -n 20", "tail -n 50 $LOG"],
         act: &[
-            "Read why it ended. Exit codes 77 and 78 must stop the supervisor: configure it so.",
-            "An engine that halted says so before the end; see AndeEngineHalted.",
-            "If the machine killed it for want of memory, compare with `ande_node_resident_memory_bytes`.",
+            "Find the reason for the exit in the log. Configure the supervisor not to restart the \
+             node after exit codes 77 and 78.",
+            "If the log says that the consensus engine halted, see AndeEngineHalted.",
+            "If the kernel killed the process for lack of memory, compare \
+             `ande_node_resident_memory_bytes` with the [system \
+             requirements](../operators/system-requirements.md).",
         ],
         hides: &[],
         case: Case {
@@ -128,16 +143,17 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "ande_consensus_halted == 1",
         hold: "0s",
-        summary: "the engine of {{ $labels.instance }} refuses to go on",
-        meaning: "The engine found its own state doubtful, for example a log that cannot be written or \
-                  a sign guard that failed. It stopped voting so that it cannot contradict itself, and the \
-                  process ends a few seconds later.",
+        summary: "the consensus engine of {{ $labels.instance }} has halted",
+        meaning: "The consensus engine cannot trust its own state, for example because it cannot \
+                  write the consensus WAL or the slashing protection file. It stopped voting to \
+                  avoid equivocation. The process exits a few seconds later.",
         look: &["grep 'engine halted' $LOG | tail -n 5", "tail -n 50 $LOG", "df -h"],
         act: &[
-            "Remove the cause that the log names (disk full, disk faulty, wrong key).",
-            "Restart the node. It catches up from the others with certificates.",
-            "If the database is damaged, move the data directory away and let the node follow the chain \
-             from the start; keep key and sign guard as they are.",
+            "Fix the cause that the log names, such as a full disk, a faulty disk or a wrong key.",
+            "Restart the node. It catches up by downloading certified blocks from its peers.",
+            "If the database is corrupt, move the data directory away and let the node sync again. \
+             Leave the key and the slashing protection file unchanged. See [Backup and \
+             recovery](../operators/backup-and-recovery.md).",
         ],
         hides: &["AndeQuorumAtRisk", "AndeNodeBehind", "AndeNodeStuck"],
         case: Case {
@@ -156,13 +172,15 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "malachitebft_core_consensus_node_safety_failure == 1",
         hold: "0s",
-        summary: "{{ $labels.instance }} cannot write its consensus log",
-        meaning: "The engine library could not store or read what it had signed, and stopped for \
-                  safety. It will not vote again until the process is restarted.",
+        summary: "{{ $labels.instance }} cannot write its consensus WAL",
+        meaning: "Malachite, the consensus library, could not write or read the write-ahead log \
+                  (WAL) of the messages that it signed, and stopped for safety. The node does not \
+                  vote until it is restarted.",
         look: &["tail -n 50 $LOG", "df -h; dmesg | tail"],
         act: &[
-            "Repair the disk or free space.",
-            "Restart the node. Do not delete `engine.wal` before the chain has passed its height.",
+            "Repair the disk or free up space.",
+            "Restart the node. Do not delete `engine.wal` until the chain has passed the height at \
+             which the node stopped.",
         ],
         hides: &["AndeEngineHalted"],
         case: Case {
@@ -181,15 +199,17 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "abs(ande:clock:offset_seconds) > 2",
         hold: "30s",
-        summary: "the clock of {{ $labels.instance }} is more than 2 s off",
-        meaning: "The node's clock differs from that of Prometheus. Beyond 5 s its blocks are not voted \
-                  for, or it does not vote for those of others. If all nodes seem to be off, the clock \
-                  of Prometheus is wrong.",
+        summary: "the clock of {{ $labels.instance }} is off by more than 2 s",
+        meaning: "The node's clock differs from the clock of Prometheus. Beyond 5 s, other \
+                  validators do not vote for the node's blocks, or the node does not vote for \
+                  theirs. If all nodes appear to be off, the clock of Prometheus is wrong.",
         look: &["promtool query instant $PROM 'ande:clock:offset_seconds'", "date -u; timedatectl"],
         act: &[
-            "Start or repair time synchronisation (chrony, systemd-timesyncd) on the machine. The node need not be restarted.",
-            "If a block got a time in the future, no later one gets votes before that time, whatever the clocks say then. \
-             Without contracts a `[[cluster]]` in mode `single` goes on meanwhile.",
+            "Start or repair time synchronization (chrony or systemd-timesyncd) on the machine. \
+             The node needs no restart.",
+            "If the chain contains a block with a future timestamp, no later block gets votes \
+             until that time, even with correct clocks. A chain without contracts can continue in \
+             the meantime with a `[[cluster]]` in mode `single`.",
         ],
         hides: &[],
         case: Case {
@@ -205,18 +225,19 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "ande:disk_free:ratio < 0.1",
         hold: "30s",
-        summary: "less than a tenth of the disk of {{ $labels.instance }} is free",
-        meaning: "The file system with the data directory is nearly full. A node that cannot write stops \
-                  voting.",
+        summary: "less than 10 % of the disk of {{ $labels.instance }} is free",
+        meaning: "The file system that holds the data directory is nearly full. A node that cannot \
+                  write stops voting.",
         look: &[
             "df -h",
             "du -sh $DATA/*",
             "promtool query instant $PROM 'ande_node_disk_free_bytes'",
         ],
         act: &[
-            "Remove what is not the node's (old logs, core dumps) or enlarge the file system.",
-            "The node may be stopped meanwhile, if the others are enough: see AndeQuorumAtRisk.",
-            "Delete nothing inside the data directory.",
+            "Do not delete anything inside the data directory.",
+            "Delete unrelated files, such as old logs and core dumps, or enlarge the file system.",
+            "If you have to stop the node for this, first check that the other validators still \
+             form a quorum. See AndeQuorumAtRisk.",
         ],
         hides: &["AndeDiskFillsUp"],
         case: Case {
@@ -235,11 +256,15 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "predict_linear(ande_node_disk_free_bytes[30m], 86400) < 0 and ande:disk_free:ratio < 0.5",
         hold: "10m",
-        summary: "the disk of {{ $labels.instance }} is full within a day",
-        meaning: "At the pace of the last half hour the file system with the data directory is full \
-                  within a day.",
+        summary: "the disk of {{ $labels.instance }} will be full within a day",
+        meaning: "At the growth rate of the last 30 minutes, the file system that holds the data \
+                  directory will be full within a day.",
         look: &["df -h", "du -sh $DATA/*"],
-        act: &["Find what grows. If it is the chain, plan a larger file system."],
+        act: &[
+            "Find out which files are growing.",
+            "If the chain data is growing, plan a larger file system or [prune old \
+             blocks](../operators/pruning.md).",
+        ],
         hides: &[],
         case: Case {
             set: &[(
@@ -258,15 +283,18 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "ande_node_draining == 1",
         hold: "5m",
         summary: "{{ $labels.instance }} has been draining for five minutes",
-        meaning: "The node is out of the load balancer: it got SIGTERM and did not end, since open requests keep it, or somebody took it out with `ande drain`.",
+        meaning: "The node has taken itself out of the load balancer. Either it received SIGTERM \
+                  and open requests keep it from exiting, or an operator ran `ande drain`.",
         look: &[
             "curl -s $OPS/status | jq .draining",
             "promtool query instant $PROM 'ande_rpc_connections'",
         ],
         act: &[
-            "If its log says `the guardian must pause the bridge`, do not restart it: see AndeBridgeForged.",
-            "If its log says that it is stopping, send SIGTERM once more: the second signal stops at once. What was acknowledged is on disk.",
-            "If its log says that an operator took it out and nobody works on it, give it back: `ande drain --undo`.",
+            "If the log says `the guardian must pause the bridge`, do not restart the node. See \
+             AndeBridgeForged.",
+            "If the log says that the node is stopping, send SIGTERM again. The second signal \
+             stops the node immediately. Acknowledged transactions are already on disk.",
+            "If an operator drained the node and the maintenance is over, run `ande drain --undo`.",
         ],
         hides: &[],
         case: Case {
@@ -283,12 +311,14 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "count(count by (version, git_sha) (ande_build_info)) > 1",
         hold: "1h",
         summary: "the nodes run different versions",
-        meaning: "A rolling upgrade was not finished, or a node was left out.",
+        meaning: "A rolling upgrade is unfinished or has skipped a node.",
         look: &[
             "promtool query instant $PROM 'count by (version, git_sha, instance) (ande_build_info)'",
         ],
         act: &[
-            "Finish the upgrade, one node at a time: SIGTERM, wait until it ended, replace the program, start, wait for `/readyz`.",
+            "Find the nodes that still run the old version.",
+            "[Upgrade](../operators/upgrading.md) them one at a time: send SIGTERM, wait for the \
+             process to exit, replace the binary, start the node and wait for `/readyz`.",
         ],
         hides: &[],
         case: Case {
@@ -313,11 +343,16 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Heartbeat,
         expr: "vector(1)",
         hold: "0s",
-        summary: "alerting works",
-        meaning: "Always fires. Send it to a service that raises an alarm when it stops coming: then \
-                  Prometheus, Alertmanager or the way to you is broken.",
+        summary: "the alerting pipeline works",
+        meaning: "This alert always fires, as a dead man's switch. Route it to a service that \
+                  raises an alarm when the alert stops arriving, which means that Prometheus, \
+                  Alertmanager or the notification channel is broken.",
         look: &["curl -s $PROM/api/v1/alerts | jq '.data.alerts[].labels.alertname'"],
-        act: &["If it no longer arrives, check Prometheus, then Alertmanager, then the receiver."],
+        act: &[
+            "If the alert stops arriving, check that Prometheus is running and lists the alert.",
+            "Check that Alertmanager receives the alert.",
+            "Check the receiver to which Alertmanager sends it.",
+        ],
         hides: &[],
         case: Case { set: &[], down: &[], at: "5m", fires: &[&[]], also: &[] },
     },
@@ -327,12 +362,15 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "increase(prometheus_rule_evaluation_failures_total[5m]) > 0",
         hold: "0s",
         summary: "Prometheus cannot evaluate a rule",
-        meaning: "Some recording rules or alerts are not evaluated, so faults may go unseen.",
+        meaning: "Some recording rules or alerts are not being evaluated, so failures may go \
+                  unnoticed.",
         look: &[
             "curl -s $PROM/api/v1/rules | jq '.data.groups[].rules[] | select(.health != \"ok\") | {name, lastError}'",
         ],
         act: &[
-            "Two series where one is expected usually mean that a node is listed twice in the target files.",
+            "Read the `lastError` of the failing rule.",
+            "If the error is about duplicate series, check whether the target files list a node \
+             twice.",
         ],
         hides: &[],
         case: Case {
@@ -351,10 +389,14 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "prometheus_config_last_reload_successful == 0",
         hold: "5m",
-        summary: "Prometheus refused its configuration",
-        meaning: "The last reload failed; the old configuration goes on.",
+        summary: "Prometheus rejected its configuration",
+        meaning: "The last reload failed, so Prometheus is still running with its previous \
+                  configuration.",
         look: &["promtool check config monitoring/prometheus.yml"],
-        act: &["Repair what the check names, then send SIGHUP to Prometheus."],
+        act: &[
+            "Fix the errors that `promtool check config` reports.",
+            "Send SIGHUP to Prometheus.",
+        ],
         hides: &[],
         case: Case {
             set: &[(
@@ -372,8 +414,9 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "prometheus_notifications_alertmanagers_discovered < 1",
         hold: "5m",
-        summary: "Prometheus knows no Alertmanager",
-        meaning: "Alerts fire, but nobody is told. Only those who look at Prometheus see this one.",
+        summary: "Prometheus has no Alertmanager",
+        meaning: "Alerts fire, but no notifications are sent. This alert is visible only in \
+                  Prometheus itself.",
         look: &["curl -s $PROM/api/v1/alertmanagers | jq .data.activeAlertmanagers"],
         act: &["List Alertmanager in `monitoring/targets/alertmanager.yml`."],
         hides: &[],

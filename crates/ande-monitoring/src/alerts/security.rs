@@ -1,4 +1,4 @@
-//! Faulty cryptography and misbehaving peers.
+//! Alerts about faulty cryptography and misbehaving peers.
 
 use crate::{Alert, Case, Severity::*};
 
@@ -10,7 +10,7 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "ande_crypto_mismatches_total > 0",
         hold: "0s",
-        summary: "The optimized cryptography of {{ $labels.instance }} gave a wrong result",
+        summary: "the optimized cryptography of {{ $labels.instance }} gave a wrong result",
         meaning: "A known-answer test failed, or a reference library disagreed with the node's own code for \
                   signature recovery, Keccak or KZG proofs. The node has switched to the reference libraries \
                   until it restarts. The cause is a bug or a faulty CPU. Signers are only sampled, so the node \
@@ -23,8 +23,8 @@ pub(super) const ALERTS: &[Alert] = &[
             "Set `simd = false` in the [`[crypto]`](../config.md#crypto) section and restart the node. The restart \
              also clears its cache of senders, and ends this alert.",
             "Do the same on every node with the same CPU model, one node at a time.",
-            "Check the chain with `ande verify-l1`, using that configuration. If it fails and the chain has a \
-             bridge, [wake the guardian](../guardian.md).",
+            "Check the chain with `ande verify-l1`, using that configuration. If it fails and the \
+             chain has a bridge, [alert the guardian](../chain-owners/bridge-incident.md).",
             "Report the log lines, the CPU model and the version as a [security issue](../../SECURITY.md).",
         ],
         hides: &[],

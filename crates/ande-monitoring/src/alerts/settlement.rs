@@ -1,4 +1,4 @@
-//! The settlement chain, its contracts, and batches.
+//! Alerts about the settlement chain (L1), its contracts and batch posting.
 
 use crate::{Alert, Case, Severity::*};
 
@@ -10,16 +10,17 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "ande_l1_up == 0 and ande_l1_endpoints > 0",
         hold: "30s",
-        summary: "{{ $labels.instance }} cannot read the settlement chain",
-        meaning: "None of the node's endpoints of the settlement chain answers correctly. Blocks go on \
-                  until the end of the epoch, whose successor must be read there; batches wait. Of several \
-                  endpoints more than half must answer the same: two that contradict each other, or one \
-                  of two that is down, look like this too.",
+        summary: "{{ $labels.instance }} cannot read L1",
+        meaning: "The node gets no valid response from a majority of its L1 endpoints. More than \
+                  half of the configured endpoints must agree, so the alert also fires if one of \
+                  two endpoints is down or if two disagree. Batches are not posted. Blocks \
+                  continue until the node needs the next epoch's validator set from L1.",
         look: &["curl -s $OPS/status | jq .l1", "cast block-number --rpc-url $L1"],
         act: &[
-            "All nodes at once: the provider or the chain is down. One node: its network or its `l1.rpc_urls`.",
-            "Give each node endpoints of three providers in `l1.rpc_urls`; a restart takes them up. \
-             With two the node depends on both.",
+            "If all nodes are affected, check the RPC provider and L1 itself.",
+            "If only one node is affected, check its network and its `l1.rpc_urls`.",
+            "Give each node [endpoints of three providers](../operators/l1-endpoints.md) in \
+             `l1.rpc_urls`, and restart it. With two endpoints the node depends on both.",
         ],
         hides: &[
             "AndeSettlementStale",
@@ -40,10 +41,14 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "ande_l1_view_age_seconds > 60",
         hold: "1m",
-        summary: "{{ $labels.instance }} has not read the settlement chain for a minute",
-        meaning: "What the node knows of the contracts is old: endpoints answer slowly or wrongly.",
+        summary: "{{ $labels.instance }} has not read L1 successfully for a minute",
+        meaning: "The node's view of the contracts is stale because its L1 endpoints respond \
+                  slowly or incorrectly.",
         look: &["curl -s $OPS/status | jq '.l1 | {up, age_ms, error}'"],
-        act: &["Replace the slow endpoint in `l1.rpc_urls` and restart the node."],
+        act: &[
+            "Find the slow endpoint in the node's status.",
+            "Replace it in `l1.rpc_urls` and restart the node.",
+        ],
         hides: &[],
         case: Case {
             set: &[(
@@ -61,16 +66,18 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "ande_l1_endpoints_agreeing < ande_l1_endpoints",
         hold: "10m",
-        summary: "{{ $labels.instance }}: an endpoint of the settlement chain fails or contradicts the others",
-        meaning: "One of the node's endpoints is down, far behind, or serves another chain than the majority. \
-                  The node does without it as long as more than half of them agree.",
+        summary: "an L1 endpoint of {{ $labels.instance }} is failing or disagrees with the others",
+        meaning: "One of the node's L1 endpoints is down, is far behind, or serves a different \
+                  chain than the majority. The node works without it as long as more than half of \
+                  the endpoints agree.",
         look: &[
             "curl -s $OPS/status | jq '.l1.endpoints'",
             "cast block finalized --field hash --rpc-url $L1",
         ],
         act: &[
-            "`silent` and `behind`: the provider has a fault or limits the node; `differs`: it serves another \
-             chain, do not trust it.",
+            "Read the endpoint's state in the node's status. `silent` and `behind` mean that the \
+             provider has an outage or rate limits the node. `differs` means that the endpoint \
+             serves a different chain and must not be trusted.",
             "Replace the endpoint in `l1.rpc_urls` and restart the node.",
         ],
         hides: &[],
@@ -91,22 +98,24 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_final_block offset 15m \
                and max_over_time(ande_l1_up[1m]) == 1",
         hold: "5m",
-        summary: "{{ $labels.instance }} sees no new final settlement block",
-        meaning: "The settlement chain answers but finalises nothing. Sets of later epochs cannot be read: \
-                  at the end of the epoch the chain stops.",
+        summary: "{{ $labels.instance }} sees no new finalized L1 block",
+        meaning: "L1 responds, but its finalized block is not advancing. The node cannot read the \
+                  validator sets of later epochs, so the chain will stall at the end of the epoch.",
         look: &[
             "cast block finalized --field number --rpc-url $L1",
             "curl -s $OPS/status | jq '.l1 | {latest, final}'",
         ],
         act: &[
-            "One node: its endpoint is stuck, use another in `l1.rpc_urls`.",
-            "All nodes: wait for the settlement chain. Do not lower `l1.finality` to get over it.",
+            "If only one node is affected, its endpoint is stuck. Replace the endpoint in \
+             `l1.rpc_urls`.",
+            "If all nodes are affected, wait for L1 to finalize. Do not weaken `l1.finality` as a \
+             workaround.",
         ],
         hides: &["AndeEpochNotFrozen"],
         case: Case {
             set: &[
                 ("ande_l1_final_block{job=\"sequencer\",instance=\"node-4\"}", "100x200"),
-                // One failed poll does not begin the wait anew.
+                // A single failed poll must not reset the alert's timer.
                 ("ande_l1_up{job=\"sequencer\",instance=\"node-4\"}", "1x110 0 1x90"),
             ],
             down: &[],
@@ -120,20 +129,22 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "ande:chain:waiting_for_set == 1",
         hold: "15s",
-        summary: "the chain waits for the validator set of the next epoch",
-        meaning: "The epoch is over and the set of the next one is not final on the settlement chain, so \
-                  nobody may propose. The chain stops here rather than guess and goes on by itself as soon \
-                  as the set is final.",
+        summary: "the chain is waiting for the validator set of the next epoch",
+        meaning: "The epoch has ended and the next validator set is not final on L1, so no \
+                  validator may propose. The chain resumes automatically once the set is final.",
         look: &[
             "curl -s $OPS/status | jq '.l1 | {latest, final, last_frozen_epoch}'",
             "cast call $CONSENSUS 'lastFrozenEpoch()(uint64)' --rpc-url $L1",
             "cast call $COORDINATOR 'tip()((uint64,uint64,uint64,uint64))' --rpc-url $L1",
         ],
         act: &[
-            "Run `ande why-stalled`. After a halt no set comes until somebody sends `relaunch()`: see [new eras](../eras.md).",
-            "A set is frozen when the first batch of the epoch two before it is accepted: if batches lag, see AndeBatchLag.",
+            "Run `ande why-stalled`. If the contract is halted, there is no new set until someone \
+             calls `relaunch()`. See [Halt and relaunch](../chain-owners/halt-and-relaunch.md).",
+            "If batches are late, see AndeBatchLag. The contract freezes the set of epoch N when \
+             it accepts the first batch of epoch N - 2.",
             "If batches are accepted but not final, see AndeSettlementNotFinal.",
-            "Anyone may freeze: `cast send $CONSENSUS 'freezeEpoch(uint64)' $EPOCH --rpc-url $L1`.",
+            "If the set is due but not frozen, freeze it from any account: `cast send $CONSENSUS \
+             'freezeEpoch(uint64)' $EPOCH --rpc-url $L1`.",
         ],
         hides: &["AndeChainStalled", "AndeEpochNotFrozen", "AndeNodeStuck"],
         case: Case {
@@ -160,14 +171,15 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "max(ande_l1_frozen_epoch) <= max(ande_consensus_epoch) and max(ande_l1_endpoints) > 0",
         hold: "1m",
         summary: "the next epoch has no final validator set yet",
-        meaning: "The chain runs in the last epoch whose set is known. If the next set does not become \
-                  final before the epoch ends, the chain stops there.",
+        meaning: "The chain is in the last epoch whose validator set is known. It will stall at \
+                  the end of this epoch unless the next set becomes final on L1 before then.",
         look: &[
             "promtool query instant $PROM 'max(ande_l1_frozen_epoch) - max(ande_consensus_epoch)'",
             "cast call $CONSENSUS 'lastFrozenEpoch()(uint64)' --rpc-url $L1",
         ],
         act: &[
-            "Batches that are not accepted or not final are the cause: see AndeBatchLag and AndeSettlementNotFinal.",
+            "If batches are not being accepted on L1, see AndeBatchLag.",
+            "If batches are accepted but not final, see AndeSettlementNotFinal.",
         ],
         hides: &[],
         case: Case {
@@ -183,20 +195,25 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "min(ande_forced_due_in_seconds) < 1200",
         hold: "1m",
-        summary: "a forced transaction is in no batch, and due within twenty minutes",
-        meaning: "It is due an hour after it was queued, or later when many came together. Then the contract \
-                  refuses batches that leave it out, unless posting catches up after an outage, and a day \
-                  later anybody may force it, which makes all blocks after the last batch void.",
+        summary: "a forced transaction is due within 20 minutes and is not in an accepted batch",
+        meaning: "A forced transaction is due one hour after it was queued on L1, or later if many \
+                  were queued together. After that the contract rejects batches that omit it, \
+                  except while posting catches up after an outage. One day later anyone can force \
+                  its inclusion, which reorgs out all blocks after the last batch.",
         look: &[
             "promtool query instant $PROM 'ande_forced_waiting'",
             "cast call $COORDINATOR 'forcedState()(uint64,uint64,uint64,uint256)' --rpc-url $L1",
             "grep 'forced transaction' $LOG | tail -n 5",
         ],
         act: &[
-            "`ande_forced_waiting` is 0 on all nodes: it is in a block that waits to be posted, see AndeBatchLag; or its settlement block is not final, see AndeSettlementNotFinal.",
-            "Nodes that differ in `ande_forced_waiting`: those with less do not read the settlement chain, see AndeSettlementDown and AndeSettlementNotFinal.",
-            "\"is not final on the settlement chain here yet\" or \"is due and left out\" in the log says which validators block each other.",
-            "No blocks at all: see AndeChainStalled.",
+            "If `ande_forced_waiting` is 0 on all nodes, the transaction is in a block that is not \
+             posted yet (see AndeBatchLag), or its L1 block is not final (see \
+             AndeSettlementNotFinal).",
+            "If `ande_forced_waiting` differs between nodes, the nodes with the lower value cannot \
+             read L1. See AndeSettlementDown and AndeSettlementNotFinal.",
+            "Search the logs for `is not final on L1 for this node yet` and `is due and left out`. \
+             These lines show which validators reject each other's blocks.",
+            "If the chain produces no blocks at all, see AndeChainStalled.",
         ],
         hides: &[],
         case: Case {
@@ -218,21 +235,29 @@ pub(super) const ALERTS: &[Alert] = &[
                unless on () (max_over_time(ande:validators:too_few[1m]) == 1) \
                unless on () (max(avg_over_time(ande_l1_up[1m])) < 0.8)",
         hold: "15s",
-        summary: "a batch waits for three times as long as one takes",
-        meaning: "Batches are cut, the settlement chain can be read, and the contract takes none for three \
-                  times `batcher.interval_ms` and `batcher.takeover_ms` together. `safe` and `finalized` \
-                  stand still; after two epochs the chain stops for want of a validator set.",
+        summary: "a batch has waited three times as long as expected to be accepted on L1",
+        meaning: "The nodes create batches and can read L1, but the contract has accepted no batch \
+                  for three times the sum of `batcher.interval_ms` and `batcher.takeover_ms`. The \
+                  `safe` and `finalized` heads do not advance. After two epochs the chain stalls \
+                  because it has no next validator set.",
         look: &[
             "curl -s $OPS/status | jq '.posting, .settlement'",
             "cast call $COORDINATOR 'tip()((uint64,uint64,uint64,uint64))' --rpc-url $L1",
             "grep 'posting failed' $LOG | tail -n 5",
         ],
         act: &[
-            "\"insufficient funds\": see AndeSignerBalanceLow.",
-            "A refusal by the contract: `settlement.last_error` names it; see AndeBatchRefused.",
-            "No quorum for the checkpoint: validators differ in `batcher.interval_ms`, `batcher.idle_interval_ms` or `batcher.max_data_bytes`; the log says which. Give them the same values and restart them. If some have signed the batch already, the others need their values until it is posted.",
-            "No quorum for the last batch of an epoch, after validators changed their keys: run the old keys with their guards until it is posted.",
-            "Very high fees on the settlement chain: the node replaces its transaction by itself, up to `l1.max_fee_wei` and `l1.max_blob_fee_wei`.",
+            "If the log says `insufficient funds`, see AndeSignerBalanceLow.",
+            "If the contract rejected the batch, `settlement.last_error` in the status has the \
+             reason. See AndeBatchRefused.",
+            "If the checkpoint has no quorum of signatures, the validators differ in \
+             `batcher.interval_ms`, `batcher.idle_interval_ms` or `batcher.max_data_bytes`, and \
+             the log says in which. Set the same values on all validators and restart them. If \
+             some validators have already signed the batch, the others must use those validators' \
+             values until the batch is posted.",
+            "If the last batch of an epoch has no quorum after a key rotation, run the old keys \
+             with their slashing protection files until the batch is posted.",
+            "If L1 fees are very high, the node replaces its transaction automatically, up to \
+             `l1.max_fee_wei` and `l1.max_blob_fee_wei`. Wait, or raise these caps.",
         ],
         hides: &["AndeBatchesPile", "AndeSafeHeadStuck", "AndeEpochNotFrozen"],
         case: Case {
@@ -248,15 +273,18 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Page,
         expr: "ande_da_cutting_failed == 1",
         hold: "5m",
-        summary: "{{ $labels.instance }} cannot cut batches",
-        meaning: "The node has blocks and fails to make the next batch of them, so it neither posts nor signs one. \
-                  If a third of the validators fail so, nothing is posted, and after two epochs the chain stops.",
+        summary: "{{ $labels.instance }} cannot create batches",
+        meaning: "The node fails to build the next batch from its blocks, so it neither posts nor \
+                  signs that batch. If this affects a third of the validators, nothing is posted \
+                  and the chain stalls after two epochs.",
         look: &[
             "grep 'batches cannot be cut' $LOG | tail -n 5",
             "curl -s $OPS/status | jq .settlement",
         ],
         act: &[
-            "The log line names the cause. On all nodes at once it is a defect: keep the logs and data directories.",
+            "Find the cause in the log.",
+            "If all nodes fail at once, the cause is a bug. Keep the logs and data directories for \
+             the bug report.",
         ],
         hides: &[],
         case: Case {
@@ -272,14 +300,15 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "min(l2_batches_pending) > 10",
         hold: "5m",
-        summary: "more than ten batches wait to be posted",
-        meaning: "Batches are cut faster than the settlement chain takes them.",
+        summary: "more than ten batches are waiting to be posted",
+        meaning: "The nodes create batches faster than L1 accepts them.",
         look: &[
             "promtool query instant $PROM 'l2_batches_pending'",
             "cast gas-price --rpc-url $L1",
         ],
         act: &[
-            "After an outage this passes by itself. Otherwise raise `batcher.interval_ms` on all validators, one after the other.",
+            "After an outage, wait for the backlog to clear.",
+            "Otherwise raise `batcher.interval_ms` on all validators, one at a time.",
         ],
         hides: &[],
         case: Case {
@@ -296,13 +325,17 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "increase(l2_post_failures_total[10m]) > 3",
         hold: "0s",
         summary: "{{ $labels.instance }} fails to post batches",
-        meaning: "Attempts of this node to post a batch fail. Others take over after `batcher.takeover_ms`.",
+        meaning: "This node's attempts to post a batch are failing. Another validator takes over \
+                  after `batcher.takeover_ms`.",
         look: &[
             "grep 'posting failed' $LOG | tail -n 10",
             "curl -s $OPS/status | jq .settlement.last_error",
         ],
         act: &[
-            "The log line names the cause: no funds, no answer from the settlement chain or from the Celestia node, too few checkpoint signatures, or a refusal.",
+            "Find the cause in the log.",
+            "If the posting key has no funds, see AndeSignerBalanceLow.",
+            "If L1 or the Celestia node does not respond, repair it. See AndeSettlementDown.",
+            "For too few signatures see AndeBatchLag, and for a rejection see AndeBatchRefused.",
         ],
         hides: &[],
         case: Case {
@@ -321,13 +354,20 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "increase(l2_settlement_failed_total[10m]) > 0",
         hold: "0s",
-        summary: "the contract refused a batch of {{ $labels.instance }}",
-        meaning: "Not because another validator was faster, but by a rule of the contract. The node tries \
-                  again; a certificate that is not believed is collected anew.",
+        summary: "the contract rejected a batch from {{ $labels.instance }}",
+        meaning: "The batch broke a rule of the contract. Losing a race against another validator \
+                  does not raise this alert. The node retries, and collects new signatures if the \
+                  contract rejected the certificate.",
         look: &["curl -s $OPS/status | jq .settlement", "grep 'posting failed' $LOG | tail -n 5"],
         act: &[
-            "`ForcedOverdue`: a forced transaction waited too long behind unposted blocks. The batch passes half an hour after the last accepted one, unless the transaction is a day overdue (docs/eras.md). Lower `batcher.max_unposted_bytes` if it repeats.",
-            "`last_error` is the contract's own error. If it repeats, keep the log and the data directory: node and contract disagree.",
+            "Read the contract's error in `last_error`.",
+            "`ForcedOverdue` means that a forced transaction waited too long behind unposted \
+             blocks. The contract accepts the batch 30 minutes after the last accepted batch, \
+             unless the transaction is a day overdue (see [Halt and \
+             relaunch](../chain-owners/halt-and-relaunch.md)). If the error repeats, lower \
+             `batcher.max_unposted_bytes`.",
+            "If any other error repeats, the node and the contract disagree. Keep the log and the \
+             data directory for the bug report.",
         ],
         hides: &[],
         case: Case {
@@ -346,15 +386,17 @@ pub(super) const ALERTS: &[Alert] = &[
         severity: Ticket,
         expr: "sum(increase(l2_settlement_recovered_total[1h])) > 3",
         hold: "0s",
-        summary: "validators post in place of others",
-        meaning: "A validator whose turn it was did not post in `batcher.takeover_ms`, several times within \
-                  an hour.",
+        summary: "validators are posting batches in place of others",
+        meaning: "More than three times in an hour, the scheduled validator did not post its batch \
+                  within `batcher.takeover_ms`, and another validator took over.",
         look: &[
             "grep 'taking over a batch' $LOG | tail -n 10",
             "promtool query instant $PROM 'l2_settlement_included_total'",
         ],
         act: &[
-            "Find the validator that never posts: no funds (AndeSignerBalanceLow), `batcher.enabled = false`, or down.",
+            "Find the validator that never posts.",
+            "Check whether it is down, has no funds (AndeSignerBalanceLow), or has \
+             `batcher.enabled = false`.",
         ],
         hides: &[],
         case: Case {
@@ -374,7 +416,8 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "ande_l1_signer_balance_wei < 5e16 and ande_l1_up == 1",
         hold: "10s",
         summary: "the posting key of {{ $labels.instance }} has less than 0.05 ether",
-        meaning: "The key that pays for batches runs dry. Without funds this node posts nothing.",
+        meaning: "The account that pays for batches on L1 is running out of funds. Without funds \
+                  the node cannot post batches.",
         look: &[
             "promtool query instant $PROM 'ande_l1_signer_balance_wei / 1e18'",
             "cast balance --ether $POSTER --rpc-url $L1",
@@ -403,14 +446,17 @@ pub(super) const ALERTS: &[Alert] = &[
                (min_over_time(l2_batches_pending[15m]) > 0 \
                or changes(l2_batches_posted[15m]) > 1 and resets(l2_batches_posted[15m]) == 0)",
         hold: "1m",
-        summary: "`safe` of {{ $labels.instance }} has not moved for a quarter of an hour",
-        meaning: "Blocks are certified, but this node sees none of them posted.",
+        summary: "the `safe` head of {{ $labels.instance }} has not advanced for 15 minutes",
+        meaning: "New blocks are certified, but this node does not see any of them posted to L1.",
         look: &[
             "curl -s $OPS/status | jq '.chain, .l1.tip'",
             "cast call $COORDINATOR 'tip()((uint64,uint64,uint64,uint64))' --rpc-url $L1",
         ],
         act: &[
-            "If the contract's tip moves, this node does not follow it: look for \"accepted batches cannot be followed\" in its log. If not, see AndeBatchLag.",
+            "Check whether the contract's `tip()` advances.",
+            "If it does, this node fails to track the contract. Search its log for \
+             `cannot track the accepted batches`.",
+            "If it does not, see AndeBatchLag.",
         ],
         hides: &[],
         case: Case {
@@ -431,14 +477,19 @@ pub(super) const ALERTS: &[Alert] = &[
                > max by (status) (ande_l1_validators{status=~\"jailed|tombstoned\"} offset 10m)",
         hold: "0s",
         summary: "the contract lists a new {{ $labels.status }} validator",
-        meaning: "A validator is in jail for downtime and has no turns to propose, or it is out of the sets \
-                  for ever because it contradicted itself.",
+        meaning: "A jailed validator gets no turns to propose because of its downtime. A \
+                  tombstoned validator is permanently excluded from the validator set because it \
+                  equivocated.",
         look: &[
             "cast call $CONSENSUS 'getValidators(uint32,uint32)' 1 100 --rpc-url $L1",
             "promtool query instant $PROM 'ande_l1_validators'",
         ],
         act: &[
-            "If it is yours, repair the node: it leaves jail by itself. Contracts of version 0.1 need `ande validator unjail` from its owner. A tombstoned key is lost for validation: see AndeEquivocation.",
+            "If your validator is jailed, repair its node. The node then unjails the validator \
+             automatically. With the contracts of v0.1.0, the validator's owner must run \
+             `ande validator unjail`.",
+            "If your validator is tombstoned, its key can never validate again. See \
+             AndeEquivocation.",
         ],
         hides: &[],
         case: Case {

@@ -1,4 +1,4 @@
-//! How blocks get to the settlement chain.
+//! The batches dashboard: posting to L1, the bridge and forced transactions.
 
 use super::{Dashboard, Row, lines, q, stat, states};
 
@@ -7,14 +7,14 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
     title: "ANDE batches and settlement",
     rows: &[
         Row {
-            title: "Now",
+            title: "Current status",
             panels: &[
                 stat("Batches accepted", "none", &[q("max(l2_batches_posted)", "batches")]),
-                stat("Batches final", "none", &[q("max(l2_batches_confirmed)", "batches")]),
-                stat("Batches waiting", "none", &[q("max(l2_batches_pending)", "batches")]),
-                stat("Since the last batch", "s", &[q("ande:batch:age_seconds", "age")]),
+                stat("Batches finalized", "none", &[q("max(l2_batches_confirmed)", "batches")]),
+                stat("Batches pending", "none", &[q("max(l2_batches_pending)", "batches")]),
+                stat("Time since the last batch", "s", &[q("ande:batch:age_seconds", "age")]),
                 stat(
-                    "Lowest posting balance",
+                    "Lowest poster balance",
                     "none",
                     &[q("min(ande_l1_signer_balance_wei) / 1e18", "ether")],
                 ),
@@ -36,11 +36,11 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     "none",
                     &[
                         q("max(l2_batches_posted{instance=~\"$instance\"})", "accepted"),
-                        q("max(l2_batches_confirmed{instance=~\"$instance\"})", "final"),
+                        q("max(l2_batches_confirmed{instance=~\"$instance\"})", "finalized"),
                     ],
                 ),
                 lines(
-                    "Waiting by node",
+                    "Pending batches by node",
                     "none",
                     &[q("l2_batches_pending{instance=~\"$instance\"}", "{{instance}}")],
                 ),
@@ -53,7 +53,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Since the last batch",
+                    "Time since the last batch",
                     "s",
                     &[q(
                         "time() - (ande_da_last_posted_timestamp_seconds{instance=~\"$instance\"} > 0)",
@@ -61,15 +61,15 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Age of the oldest batch that waits",
+                    "Age of the oldest pending batch",
                     "s",
                     &[
                         q("ande_da_waiting_seconds{instance=~\"$instance\"}", "{{instance}}"),
-                        q("3 * max(ande_da_interval_seconds)", "late"),
+                        q("3 * max(ande_da_interval_seconds)", "alert threshold"),
                     ],
                 ),
                 states(
-                    "Cannot cut batches",
+                    "Batch creation failing",
                     &[q("ande_da_cutting_failed{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
@@ -94,17 +94,23 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
             ],
         },
         Row {
-            title: "Posting, since each process started",
+            title: "Posting since startup",
             panels: &[
                 lines(
-                    "Life of batches here",
+                    "Batch lifecycle",
                     "none",
                     &[
-                        q("sum(l2_settlement_created_total{instance=~\"$instance\"})", "cut"),
-                        q("sum(l2_settlement_submitted_total{instance=~\"$instance\"})", "begun"),
+                        q("sum(l2_settlement_created_total{instance=~\"$instance\"})", "created"),
+                        q(
+                            "sum(l2_settlement_submitted_total{instance=~\"$instance\"})",
+                            "submitted",
+                        ),
                         q("sum(l2_settlement_included_total{instance=~\"$instance\"})", "accepted"),
-                        q("sum(l2_settlement_finalised_total{instance=~\"$instance\"})", "final"),
-                        q("sum(l2_settlement_failed_total{instance=~\"$instance\"})", "refused"),
+                        q(
+                            "sum(l2_settlement_finalised_total{instance=~\"$instance\"})",
+                            "finalized",
+                        ),
+                        q("sum(l2_settlement_failed_total{instance=~\"$instance\"})", "rejected"),
                         q(
                             "sum(l2_settlement_recovered_total{instance=~\"$instance\"})",
                             "taken over",
@@ -112,13 +118,13 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 lines(
-                    "Attempts",
+                    "Posting attempts",
                     "none",
                     &[
                         q("sum(l2_contract_submit_total{instance=~\"$instance\"})", "attempts"),
                         q(
                             "sum(l2_contract_submit_retries_total{instance=~\"$instance\"})",
-                            "repeated",
+                            "retries",
                         ),
                         q(
                             "sum(l2_contract_submit_failed_total{instance=~\"$instance\"})",
@@ -126,12 +132,12 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                         ),
                         q(
                             "sum(l2_contract_already_known_total{instance=~\"$instance\"})",
-                            "posted by another",
+                            "posted by another validator",
                         ),
                     ],
                 ),
                 lines(
-                    "Batches published by node and place",
+                    "Batches published by node and DA type",
                     "none",
                     &[q(
                         "ande_da_submissions_total{instance=~\"$instance\"}",
@@ -147,7 +153,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Posting balance",
+                    "Poster balance",
                     "none",
                     &[q(
                         "ande_l1_signer_balance_wei{instance=~\"$instance\"} / 1e18",
@@ -155,7 +161,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Since open transactions were compared with the chain",
+                    "Time since pending L1 transactions were reconciled",
                     "s",
                     &[q(
                         "time() - (l2_last_reconcile_ms{instance=~\"$instance\"} > 0) / 1000",
@@ -168,15 +174,15 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
             title: "Bridge",
             panels: &[
                 lines(
-                    "Messages to the rollup",
+                    "Deposits and messages from L1",
                     "none",
                     &[
                         q("max(ande_bridge_deposits_total)", "arrived"),
-                        q("max(ande_bridge_undelivered)", "not taken"),
+                        q("max(ande_bridge_undelivered)", "undelivered"),
                     ],
                 ),
                 lines(
-                    "Withdrawals wait for a record",
+                    "Withdrawals waiting for a recorded root",
                     "s",
                     &[q("max(ande_bridge_unrecorded_age_seconds)", "oldest")],
                 ),
@@ -194,22 +200,22 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
             title: "Forced transactions",
             panels: &[
                 lines(
-                    "Waiting for a block",
+                    "Waiting for inclusion",
                     "none",
                     &[q("ande_forced_waiting{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Age of the oldest",
+                    "Age of the oldest forced transaction",
                     "s",
                     &[q("ande_forced_oldest_age_seconds{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Due at the contract in",
+                    "Time to the inclusion deadline",
                     "s",
                     &[q("ande_forced_due_in_seconds{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Consumed per hour",
+                    "Processed per hour",
                     "none",
                     &[
                         q(

@@ -1,4 +1,4 @@
-//! How blocks come about.
+//! The consensus dashboard: rounds, proposers and the consensus network.
 
 use super::{Dashboard, Row, lines, q, stat, states};
 
@@ -7,27 +7,27 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
     title: "ANDE consensus",
     rows: &[
         Row {
-            title: "Now",
+            title: "Current status",
             panels: &[
                 stat("Epoch", "none", &[q("max(ande_consensus_epoch)", "epoch")]),
                 stat(
-                    "Windows since genesis",
+                    "Proposer windows since genesis",
                     "none",
                     &[q("max(ande_consensus_rotation_count)", "windows")],
                 ),
                 stat("Blocks per second", "none", &[q("ande:blocks:rate1m", "blocks/s")]),
                 stat(
-                    "Proposers passed over, last hour",
+                    "Round timeouts in the last hour",
                     "none",
                     &[q("max(increase(ande_consensus_timeout_events_total[1h]))", "timeouts")],
                 ),
                 stat(
-                    "Proofs of contradiction",
+                    "Equivocation evidence",
                     "none",
                     &[q("max(ande_consensus_equivocations_total)", "proofs")],
                 ),
                 stat(
-                    "Waits for a set",
+                    "Waiting for a validator set",
                     "none",
                     &[q("max(ande_consensus_waiting_for_set)", "waiting")],
                 ),
@@ -49,7 +49,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     &[q("ande_consensus_round{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Proposers passed over per minute",
+                    "Round timeouts per minute",
                     "none",
                     &[q(
                         "rate(ande_consensus_timeout_events_total{instance=~\"$instance\"}[$__rate_interval]) * 60",
@@ -65,7 +65,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Duration of a step",
+                    "Consensus step duration",
                     "s",
                     &[q(
                         "sum by (step) (rate(malachitebft_core_consensus_time_per_step_sum{instance=~\"$instance\"}[$__rate_interval])) / (sum by (step) (rate(malachitebft_core_consensus_time_per_step_count{instance=~\"$instance\"}[$__rate_interval])) > 0)",
@@ -73,7 +73,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Messages of later heights that wait",
+                    "Queued messages for future heights",
                     "none",
                     &[q(
                         "malachitebft_core_consensus_queue_size{instance=~\"$instance\"}",
@@ -86,19 +86,19 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
             title: "Roles",
             panels: &[
                 lines(
-                    "Windows since genesis",
+                    "Proposer windows since genesis",
                     "none",
                     &[q("ande_consensus_rotation_count{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 states(
-                    "Proposer as each node sees it (contract id)",
+                    "Proposer seen by each node (contract ID)",
                     &[q(
                         "ande_consensus_current_proposer{instance=~\"$instance\"}",
                         "{{instance}}",
                     )],
                 ),
                 lines(
-                    "Changes of the leader in 10 minutes",
+                    "Leader changes in 10 minutes",
                     "none",
                     &[
                         q("max(increase(ande_consensus_leader_changes_total[10m]))", "all"),
@@ -106,7 +106,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 lines(
-                    "Refused blocks in 10 minutes",
+                    "Rejected proposals in 10 minutes",
                     "none",
                     &[q(
                         "increase(ande_consensus_refusals_total{instance=~\"$instance\"}[10m])",
@@ -114,15 +114,15 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 states(
-                    "Leads",
+                    "Leader",
                     &[q("l2_leader_is_leader{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 states(
-                    "In the committee",
+                    "In the validator set",
                     &[q("ande_consensus_is_validator{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Epoch by node",
+                    "Proposer window by node",
                     "none",
                     &[q("l2_epoch_idx{instance=~\"$instance\"}", "{{instance}}")],
                 ),
@@ -136,7 +136,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                         q("ande_consensus_halted{instance=~\"$instance\"}", "{{instance}}"),
                         q(
                             "malachitebft_core_consensus_node_safety_failure{instance=~\"$instance\"}",
-                            "{{instance}} log",
+                            "{{instance}} WAL failure",
                         ),
                     ],
                 ),
@@ -167,7 +167,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Traffic of the consensus network",
+                    "Consensus network traffic",
                     "Bps",
                     &[q(
                         "sum by (instance, direction) (rate(malachitebft_network_libp2p_bandwidth_bytes_total{instance=~\"$instance\"}[$__rate_interval]))",
@@ -175,7 +175,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Round trip to peers",
+                    "Round-trip time to peers",
                     "s",
                     &[q(
                         "rate(malachitebft_network_libp2p_ping_rtt_seconds_sum{instance=~\"$instance\"}[5m]) / (rate(malachitebft_network_libp2p_ping_rtt_seconds_count{instance=~\"$instance\"}[5m]) > 0)",
@@ -183,7 +183,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Blocks asked of peers",
+                    "Block sync requests",
                     "ops",
                     &[q(
                         "rate(malachitebft_sync_value_requests_sent_total{instance=~\"$instance\"}[$__rate_interval])",

@@ -1,4 +1,4 @@
-//! What clients get.
+//! The RPC dashboard: JSON-RPC, the mempool and the load balancer.
 
 use super::{Dashboard, Row, lines, q, stat, states};
 
@@ -7,16 +7,16 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
     title: "ANDE RPC and load balancer",
     rows: &[
         Row {
-            title: "Now",
+            title: "Current status",
             panels: &[
                 stat(
                     "Calls per second",
                     "none",
                     &[q("sum(rate(ande_rpc_requests_total[1m]))", "calls/s")],
                 ),
-                stat("Slowest 99th percentile", "s", &[q("max(ande:rpc_latency:p99_5m)", "p99")]),
+                stat("Highest p99 latency", "s", &[q("max(ande:rpc_latency:p99_5m)", "p99")]),
                 stat(
-                    "Errors",
+                    "Error rate",
                     "percentunit",
                     &[q("max(ande:rpc_errors:ratio5m) or vector(0)", "worst node")],
                 ),
@@ -34,11 +34,11 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 stat(
-                    "Pool",
+                    "Mempool usage",
                     "percentunit",
                     &[q(
                         "max(l2_batcher_queue_depth / (l2_admission_queue_capacity > 0))",
-                        "fullest",
+                        "fullest node",
                     )],
                 ),
             ],
@@ -63,7 +63,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Time to answer",
+                    "Response time",
                     "s",
                     &[
                         q("ande:rpc_latency:p50_5m{instance=~\"$instance\"}", "{{instance}} p50"),
@@ -92,7 +92,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Messages pushed to subscribers",
+                    "Subscription notifications",
                     "ops",
                     &[q(
                         "sum by (topic) (rate(ande_rpc_notifications_total{instance=~\"$instance\"}[$__rate_interval]))",
@@ -108,7 +108,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Requests of other nodes",
+                    "Peer requests",
                     "ops",
                     &[q(
                         "sum by (route, outcome) (rate(ande_peer_requests_total{instance=~\"$instance\"}[$__rate_interval]))",
@@ -121,16 +121,16 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
             title: "Transactions",
             panels: &[
                 lines(
-                    "Taken and refused",
+                    "Accepted and rejected",
                     "ops",
                     &[
                         q(
                             "sum(rate(l2_tx_submitted_total{instance=~\"$instance\"}[$__rate_interval]))",
-                            "taken",
+                            "accepted",
                         ),
                         q(
                             "sum(rate(l2_tx_rejected_total{instance=~\"$instance\"}[$__rate_interval]))",
-                            "refused",
+                            "rejected",
                         ),
                     ],
                 ),
@@ -143,12 +143,12 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Forwarded since the start",
+                    "Forwarded since startup",
                     "none",
                     &[q("l2_tx_forwarded{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Refused by the pool",
+                    "Rejected by the mempool",
                     "ops",
                     &[q(
                         "sum by (reason) (rate(ande_pool_refused_total{instance=~\"$instance\"}[$__rate_interval])) or vector(0)",
@@ -156,7 +156,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Left the pool without a block",
+                    "Dropped from the mempool",
                     "ops",
                     &[q(
                         "sum by (reason) (rate(ande_pool_dropped_total{instance=~\"$instance\"}[$__rate_interval])) or vector(0)",
@@ -164,7 +164,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Did not get to a peer",
+                    "Dropped from gossip",
                     "ops",
                     &[q(
                         "rate(ande_gossip_dropped_total{instance=~\"$instance\"}[$__rate_interval])",
@@ -172,7 +172,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Signers confirmed by hints",
+                    "Senders verified with hints",
                     "ops",
                     &[q(
                         "rate(ande_gossip_confirmed_total{instance=~\"$instance\"}[$__rate_interval])",
@@ -180,7 +180,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Pool",
+                    "Mempool transactions",
                     "none",
                     &[
                         q("l2_batcher_queue_depth{instance=~\"$instance\"}", "{{instance}}"),
@@ -188,7 +188,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 lines(
-                    "Size of the pool",
+                    "Mempool size",
                     "bytes",
                     &[q("ande_pool_bytes{instance=~\"$instance\"}", "{{instance}}")],
                 ),
@@ -198,11 +198,11 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
             title: "Load balancer",
             panels: &[
                 states(
-                    "Nodes as the load balancer sees them",
+                    "Node health checks",
                     &[q("haproxy_server_status{proxy=\"be_write\", state=\"UP\"}", "{{server}}")],
                 ),
                 lines(
-                    "Answers to clients",
+                    "Responses by status code",
                     "reqps",
                     &[q(
                         "sum by (code) (rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\"}[$__rate_interval]))",
@@ -223,16 +223,16 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     &[
                         q(
                             "sum by (proxy) (rate(haproxy_backend_retry_warnings_total{proxy=~\"be_.*\"}[$__rate_interval]))",
-                            "{{proxy}} repeated",
+                            "{{proxy}} retried",
                         ),
                         q(
                             "sum by (proxy) (rate(haproxy_backend_redispatch_warnings_total{proxy=~\"be_.*\"}[$__rate_interval]))",
-                            "{{proxy}} elsewhere",
+                            "{{proxy}} redispatched",
                         ),
                     ],
                 ),
                 lines(
-                    "Time to answer",
+                    "Response time",
                     "s",
                     &[q(
                         "haproxy_backend_response_time_average_seconds{proxy=~\"be_.*\"}",
@@ -264,12 +264,12 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 lines(
-                    "Refused at the door",
+                    "Rejected requests (4xx)",
                     "reqps",
                     &[
                         q(
                             "rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\", code=\"4xx\"}[$__rate_interval])",
-                            "refused",
+                            "rejected",
                         ),
                         q(
                             "rate(haproxy_frontend_http_requests_total{proxy=\"fe_rpc\"}[$__rate_interval])",

@@ -1,4 +1,4 @@
-//! Is everything well?
+//! The overview dashboard: health of the chain and of the machines.
 
 use super::{Dashboard, Row, lines, q, stat, states, table};
 
@@ -7,7 +7,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
     title: "ANDE overview",
     rows: &[
         Row {
-            title: "Now",
+            title: "Current status",
             panels: &[
                 stat("Block height", "none", &[q("ande:chain_height:max", "height")]),
                 stat(
@@ -18,20 +18,16 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                 stat("Transactions per second", "none", &[q("ande:transactions:rate1m", "tx/s")]),
                 stat("Nodes up", "none", &[q("sum(up{job=\"sequencer\"})", "up")]),
                 stat(
-                    "Validators that work",
+                    "Validators online",
                     "none",
                     &[
-                        q("ande:validators:working", "working"),
+                        q("ande:validators:working", "online"),
                         q("ande:validators:expected", "in the set"),
                     ],
                 ),
+                stat("Fault tolerance", "none", &[q("ande:validators:tolerated", "validators")]),
                 stat(
-                    "Validators that may fail",
-                    "none",
-                    &[q("ande:validators:tolerated", "tolerated")],
-                ),
-                stat(
-                    "Proposer (contract id)",
+                    "Proposer (contract ID)",
                     "none",
                     &[q("max(ande_consensus_current_proposer)", "proposer")],
                 ),
@@ -67,9 +63,12 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     &[
                         q(
                             "ande_chain_sync_lag_blocks{instance=~\"$instance\"}",
-                            "{{instance}} says",
+                            "{{instance}} self-reported",
                         ),
-                        q("ande:chain_height:behind{instance=~\"$instance\"}", "{{instance}} is"),
+                        q(
+                            "ande:chain_height:behind{instance=~\"$instance\"}",
+                            "{{instance}} behind the highest node",
+                        ),
                     ],
                 ),
                 lines(
@@ -92,7 +91,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 lines(
-                    "Share of the time in the steps of blocks",
+                    "Share of time spent processing blocks",
                     "percentunit",
                     &[
                         q(
@@ -109,17 +108,17 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                         ),
                         q(
                             "rate(ande_block_build_parallel_seconds_sum{instance=~\"$instance\"}[$__rate_interval]) + rate(ande_block_validate_parallel_seconds_sum{instance=~\"$instance\"}[$__rate_interval])",
-                            "more cores could save {{instance}}",
+                            "parallelizable {{instance}}",
                         ),
                     ],
                 ),
                 lines(
-                    "Limit of the last own block",
+                    "Size limit of the last proposal",
                     "bytes",
                     &[q("ande_block_limit_bytes{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Pool",
+                    "Mempool",
                     "none",
                     &[
                         q(
@@ -130,7 +129,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 states(
-                    "Who proposes",
+                    "Proposer",
                     &[q("ande_consensus_is_proposer{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 states("Nodes up", &[q("up{job=\"sequencer\"}", "{{instance}}")]),
@@ -172,7 +171,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 lines(
-                    "Clock against Prometheus",
+                    "Clock offset from Prometheus",
                     "s",
                     &[q("ande:clock:offset_seconds{instance=~\"$instance\"}", "{{instance}}")],
                 ),
@@ -186,26 +185,26 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     &[q("ande_crypto_backend_info{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Wrong results of SIMD cryptography since the start",
+                    "SIMD cryptography mismatches since startup",
                     "none",
                     &[q("ande_crypto_mismatches_total{instance=~\"$instance\"}", "{{instance}}")],
                 ),
             ],
         },
         Row {
-            title: "External execution client, where a node has one",
+            title: "External execution client (if configured)",
             panels: &[
                 states(
-                    "Client answers",
+                    "Client up",
                     &[q("ande_execution_client_up{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Head of the client",
+                    "Client head",
                     "none",
                     &[q("ande_execution_client_head{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Failures and blocks given again, since the start",
+                    "Client failures and backfilled blocks since startup",
                     "none",
                     &[
                         q(
@@ -219,20 +218,20 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 lines(
-                    "Blocks that the client was to build, since the start",
+                    "Block building by the client since startup",
                     "none",
                     &[
                         q(
                             "ande_execution_client_blocks_taken_total{instance=~\"$instance\"}",
-                            "{{instance}} taken",
+                            "{{instance}} proposed unchanged",
                         ),
                         q(
                             "ande_execution_client_blocks_rebuilt_total{instance=~\"$instance\"}",
-                            "{{instance}} built again",
+                            "{{instance}} rebuilt",
                         ),
                         q(
                             "ande_execution_client_builds_failed_total{instance=~\"$instance\"}",
-                            "{{instance}} without the client",
+                            "{{instance}} failed",
                         ),
                     ],
                 ),

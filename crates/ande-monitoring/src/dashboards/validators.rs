@@ -1,4 +1,4 @@
-//! Who may vote, and what the contracts say.
+//! The validators dashboard: the validator set, L1 and hard forks.
 
 use super::{Dashboard, Row, lines, q, stat, states};
 
@@ -7,22 +7,26 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
     title: "ANDE validators and contracts",
     rows: &[
         Row {
-            title: "Now",
+            title: "Current status",
             panels: &[
                 stat(
                     "Validators in the set",
                     "none",
                     &[q("max(ande_consensus_active_validators)", "validators")],
                 ),
-                stat("May fail", "none", &[q("max(ande_consensus_fault_tolerance)", "validators")]),
-                stat("Missing", "none", &[q("ande:validators:missing", "validators")]),
+                stat(
+                    "Fault tolerance",
+                    "none",
+                    &[q("max(ande_consensus_fault_tolerance)", "validators")],
+                ),
+                stat("Validators missing", "none", &[q("ande:validators:missing", "validators")]),
                 stat(
                     "Active stake",
                     "none",
                     &[q("max(ande_l1_active_stake_wei) / 1e18", "tokens")],
                 ),
                 stat(
-                    "Epochs known ahead",
+                    "Future epochs with a final set",
                     "none",
                     &[q("max(ande_l1_frozen_epoch) - max(ande_consensus_epoch)", "epochs")],
                 ),
@@ -34,10 +38,10 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
             ],
         },
         Row {
-            title: "Set",
+            title: "Validator set",
             panels: &[
                 lines(
-                    "Committee",
+                    "Size and fault tolerance",
                     "none",
                     &[
                         q(
@@ -62,7 +66,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     "Epochs",
                     "none",
                     &[
-                        q("max(ande_consensus_epoch{instance=~\"$instance\"})", "running"),
+                        q("max(ande_consensus_epoch{instance=~\"$instance\"})", "current"),
                         q(
                             "max(ande_l1_frozen_epoch{instance=~\"$instance\"})",
                             "last with a final set",
@@ -78,11 +82,11 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 states(
-                    "Waits for a set",
+                    "Waiting for a validator set",
                     &[q("ande_consensus_waiting_for_set{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Proofs of contradiction",
+                    "Equivocation evidence",
                     "none",
                     &[
                         q(
@@ -91,18 +95,18 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                         ),
                         q(
                             "ande_evidence_reported_total{instance=~\"$instance\"}",
-                            "{{instance}} slashed by it",
+                            "{{instance}} led to slashing",
                         ),
                     ],
                 ),
             ],
         },
         Row {
-            title: "Settlement chain",
+            title: "Settlement chain (L1)",
             panels: &[
-                states("Readable", &[q("ande_l1_up{instance=~\"$instance\"}", "{{instance}}")]),
+                states("L1 reachable", &[q("ande_l1_up{instance=~\"$instance\"}", "{{instance}}")]),
                 lines(
-                    "Endpoints that agree",
+                    "L1 endpoints in agreement",
                     "none",
                     &[
                         q("ande_l1_endpoints_agreeing{instance=~\"$instance\"}", "{{instance}}"),
@@ -110,12 +114,12 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 lines(
-                    "Age of the last reading",
+                    "Age of the last L1 read",
                     "s",
                     &[q("ande_l1_view_age_seconds{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 lines(
-                    "Blocks",
+                    "L1 blocks",
                     "none",
                     &[
                         q("ande_l1_latest_block{instance=~\"$instance\"}", "{{instance}} latest"),
@@ -123,7 +127,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     ],
                 ),
                 lines(
-                    "Blocks until final",
+                    "L1 finality lag in blocks",
                     "none",
                     &[q(
                         "ande_l1_latest_block{instance=~\"$instance\"} - ande_l1_final_block{instance=~\"$instance\"}",
@@ -133,7 +137,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
             ],
         },
         Row {
-            title: "Forks",
+            title: "Hard forks",
             panels: &[
                 states(
                     "Ready for all forks",
@@ -143,7 +147,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 states(
-                    "Goes on at all forks",
+                    "Keeps voting through all forks",
                     &[q(
                         "ande_fork_stop_timestamp_seconds{instance=~\"$instance\"} == bool 0",
                         "{{instance}}",

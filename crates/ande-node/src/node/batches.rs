@@ -1,22 +1,27 @@
-//! How the blocks of a node get to the settlement chain.
+//! Starts the services of a chain with L1: the batcher, and the watchers of the bridge, the forced
+//! queue, hard forks and eras.
 
 use ande_batcher::{
     Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, Ledger, follow_cut_rules,
 };
+use ande_config::data_layer;
 use ande_l1::{BlobSource, TxConfig, TxManager};
+use ande_membership::{watch_departure, watch_era};
 use ande_peer::PeerClient;
 use ande_rpc::Draining;
+use ande_sync::is_held;
 
 use super::{
-    Node, alarm::Alarm, bridge_watch::BridgeWatch, chain::ChainServices, departure,
-    forced_watch::ForcedWatch, fork_contract, services::Services,
+    Node, bridge_watch::BridgeWatch, chain::ChainServices, forced_watch::ForcedWatch,
+    fork_contract, fraud_alarm::FraudAlarm, l1::Settlement, services::Services,
 };
-use crate::{data_layer, eras, error::NodeError, findings, settlement::Settlement};
+use crate::error::NodeError;
 
-/// Starts what reads the settlement chain and posts there. Gives what signs the batches of others.
+/// Starts the services that read from L1 and post to it. Returns the service that signs the batches
+/// of other validators.
 ///
 /// # Errors
-/// Endpoints that can never be asked; store or sign guard fail.
+/// An endpoint is invalid, or the database or the slashing protection file fails.
 pub(super) async fn start(
     node: &Node,
     chain: &ChainServices,
@@ -49,16 +54,16 @@ pub(super) async fn start(
             ..TxConfig::default()
         },
     );
-    // It will never vote again, so it must not tell the contracts that it is there.
-    let is_held = findings::is_held(&config.data_dir);
+    // A node that `rewind` has pinned never votes again, so it must not signal to the contracts.
+    let is_held = is_held(&config.data_dir);
     if !is_held {
         fork_contract::start(node, chain, transactions.clone(), services)?;
     }
     let voter = keys.signer().filter(|_| node.signer.is_some() && !is_held);
     if let Some(signer) = voter {
         let (l1, unseated) = (node.l1.clone(), node.directory.unseated());
-        let departure = departure::watch(signer, l1, unseated, store.clone(), node.stop.clone());
-        services.spawn("departure", departure);
+        let departure = watch_departure(signer, l1, unseated, store.clone(), node.stop.clone());
+        services.spawn("departure", async { NodeError::on_new_era(departure.await?) });
     }
     let batcher = Batcher::new(
         BatcherConfig { enabled: config.batcher.enabled && voter.is_some(), ..config.batcher },
@@ -76,10 +81,10 @@ pub(super) async fn start(
             metrics: node.metrics.clone(),
         },
     );
-    services.spawn("settlement reader", async move {
+    services.spawn("L1 reader", async move {
         match reader.await {
             Ok(ended) => ended.map_err(NodeError::from),
-            Err(_) => Err(NodeError::Service("settlement reader")),
+            Err(_) => Err(NodeError::Service("L1 reader")),
         }
     });
     services.spawn("deployment check", async move {
@@ -88,7 +93,7 @@ pub(super) async fn start(
     if let Some(watch) = ForcedWatch::of(node, chain) {
         services.spawn_steady("forced queue", watch.run(node.stop.clone()));
     }
-    let alarm = Alarm::of(node, draining);
+    let alarm = FraudAlarm::of(node, draining);
     let start = store.forced_start().await?;
     let watch =
         chain.execution.reader().and_then(|evm| BridgeWatch::of(node, evm, alarm.clone(), start));
@@ -108,8 +113,8 @@ pub(super) async fn start(
         }
     });
     if !is_held {
-        let era = eras::watch_era(node.l1.clone(), store.clone(), node.era, node.stop.clone());
-        services.spawn("era", era);
+        let era = watch_era(node.l1.clone(), store.clone(), node.era, node.stop.clone());
+        services.spawn_era_watch("era", era);
     }
     Ok(checkpoints)
 }

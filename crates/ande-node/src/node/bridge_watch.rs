@@ -1,7 +1,8 @@
-//! Holds what the bridge would pay by against this node's chain, and the chain's deposits against the queue.
+//! Detects bridge fraud. Compares the withdrawal roots on L1 with this node's chain, and the
+//! chain's deposits with the forced queue.
 //!
-//! A node follows what a quorum certified without asking the queue. So a forged deposit gives roots that
-//! agree with the own chain: only the second comparison finds it.
+//! A node follows certified blocks without consulting the queue. A forged deposit therefore gives
+//! roots that agree with the node's own chain, and only the second comparison detects it.
 
 use std::{
     collections::HashSet,
@@ -17,25 +18,25 @@ use ande_failpoint::corrupts;
 use ande_l1::{BridgeView, L1View};
 use ande_primitives::{Era, Height};
 use ande_store::{ForcedStart, Store};
+use ande_sync::Deposits;
 use ande_telemetry::Metrics;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
-use super::{Node, alarm::Alarm};
-use crate::deposits::Deposits;
+use super::{Node, fraud_alarm::FraudAlarm};
 
-const EVERY: Duration = Duration::from_secs(1);
-/// Entries of the queue that are read at once.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Number of queue entries that are read at a time.
 const PAGE: u64 = 256;
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
-/// The first entries of the forced queue.
+/// A prefix of the forced queue.
 #[derive(Clone, Copy)]
 struct Queue {
     entries: u64,
-    /// Those of the bridge.
+    /// The bridge's messages among these entries.
     deposits: Deposits,
 }
 
@@ -46,15 +47,16 @@ pub(super) struct BridgeWatch {
     era: Era,
     l1: watch::Receiver<L1View>,
     metrics: Metrics,
-    alarm: Alarm,
-    /// What the compared blocks consumed.
+    alarm: FraudAlarm,
+    /// The part of the queue that the blocks up to `checked` consumed.
     queue: Queue,
     /// Block up to which the deposits were compared.
     checked: u64,
     has_forged_deposit: bool,
     /// Heights and roots of the records that were compared.
     compared: HashSet<(u64, B256)>,
-    /// Since when messages wait for a record after the one with this root.
+    /// The last recorded root, and the time since which messages have been waiting for the next
+    /// record.
     waiting: Option<(B256, Instant)>,
 }
 
@@ -67,7 +69,7 @@ impl BridgeWatch {
     pub(super) fn of(
         node: &Node,
         evm: EvmReader,
-        alarm: Alarm,
+        alarm: FraudAlarm,
         start: ForcedStart,
     ) -> Option<Self> {
         let deposits = Deposits { count: start.deposits, hash: start.arrived_hash };
@@ -88,15 +90,15 @@ impl BridgeWatch {
     }
 
     pub(super) async fn run(mut self, stop: CancellationToken) {
-        while stop.run_until_cancelled(tokio::time::sleep(EVERY)).await.is_some() {
+        while stop.run_until_cancelled(tokio::time::sleep(CHECK_INTERVAL)).await.is_some() {
             let (view, queued) = {
                 let l1 = self.l1.borrow();
                 (l1.bridge.clone(), l1.queued)
             };
-            // A node that stops freezes too.
+            // A shutdown also freezes the engine.
             let is_alarmed = self.alarm.has_frozen() && !stop.is_cancelled();
             if let Err(error) = self.look(view.as_ref(), queued, is_alarmed).await {
-                warn!(%error, "the bridge cannot be compared with the chain");
+                warn!(%error, "cannot compare the bridge contract with the chain");
             }
             let Some(view) = view else { continue };
             let open =
@@ -114,10 +116,11 @@ impl BridgeWatch {
         let head = self.evm.head().number;
         let known = self.store.forced_end().await?.up_to;
         self.compare_deposits(self.last_within(known, head).await?).await?;
-        // So far it needs only what is stored.
+        // The check above needs only stored data. The checks below need L1.
         let Some(view) = view else { return Ok(()) };
-        // Entries that the queue lacks may mean that the endpoints are behind, but not when these have shown a forgery.
-        // The contract takes no true batch of such blocks, so one is shown before their ether can leave.
+        // If blocks consumed entries that the queue lacks, the endpoints may just be behind. Once
+        // they have shown a forgery, that explanation is ruled out. The contract accepts no honest
+        // batch of such blocks, so a forgery shows before their ether can leave.
         if is_alarmed && !self.has_forged_deposit {
             let honest = self.last_within(queued, head).await?;
             if honest < head && honest == self.checked {
@@ -151,7 +154,7 @@ impl BridgeWatch {
         Ok(())
     }
 
-    /// The last block up to `head` that has consumed at most so many entries.
+    /// Finds the last block up to `head` that has consumed at most `entries` queue entries.
     async fn last_within(&self, entries: u64, head: u64) -> Result<u64> {
         let is_beyond = async |height| -> Result<bool> {
             let commit = self.store.commit_at(Height(height)).await?;
@@ -172,7 +175,7 @@ impl BridgeWatch {
         Ok(within)
     }
 
-    /// Compares what has arrived up to a block whose entries are final here.
+    /// Compares the deposits up to a block whose queue entries are final on this node.
     async fn compare_deposits(&mut self, head: u64) -> Result<()> {
         if head == self.checked {
             return Ok(());
@@ -188,7 +191,7 @@ impl BridgeWatch {
         Ok(())
     }
 
-    /// Says where the forgery begins, which halving finds.
+    /// Finds the first forged block by binary search, and returns the finding.
     async fn first_forged(&self, mut forged: u64) -> String {
         let (mut honest, mut below, mut queue) = (self.checked, self.checked, self.queue);
         while below + 1 < forged {
@@ -203,7 +206,8 @@ impl BridgeWatch {
         forged_deposits(honest, forged)
     }
 
-    /// What a block has consumed, read on from `queue`, and whether just that has arrived.
+    /// Advances `queue` to the entries that the block at `height` has consumed. Also returns
+    /// whether exactly the deposits among them have arrived.
     async fn compare_at(&self, height: u64, mut queue: Queue) -> Result<Option<(Queue, bool)>> {
         let Some(commit) = self.store.commit_at(Height(height)).await? else { return Ok(None) };
         let arrived = self.ask(height, AndeGate::arrivedHashCall {}).await?;

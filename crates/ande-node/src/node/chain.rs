@@ -1,44 +1,44 @@
-//! The chain of a node, and the way of transactions into it.
+//! Opens the executor, the mempool and the chain of a node.
 
 use std::sync::Arc;
 
-use ande_consensus::{BatchRoom, View};
+use ande_config::{Genesis, NodeConfig};
+use ande_consensus_api::{BatchRoom, View};
 use ande_execution::MIN_CLIENT_BLOCK_TIME;
 use ande_forks::{Fork, ForkOutlook};
-use ande_pool::{Pool, PoolLimits};
 use ande_primitives::MAX_COMMITTEE;
 use ande_sequencer::{
-    Chain, ChainParts, Gossip, GossipPace, Ingress, Membership, SenderCache, SequencerConfig,
-    TransactionPool,
+    Chain, ChainParts, Gossip, GossipPace, Ingress, Membership, Ordering, SenderCache,
+    SequencerConfig, TransactionPool,
 };
+use ande_sync::{
+    Forks,
+    execution::{self, Execution},
+};
+use ande_txpool::{Pool, PoolLimits};
 use tokio::sync::watch;
 
 use super::{Node, forced_watch, fork_watch};
-use crate::{
-    config::NodeConfig,
-    error::NodeError,
-    execution::{self, Execution, Genesis},
-    forks::Forks,
-};
+use crate::error::NodeError;
 
 pub(super) struct ChainServices {
     pub(super) chain: Arc<Chain>,
     pub(super) ingress: Arc<Ingress>,
     pub(super) execution: Execution,
-    /// The forks of this node, as the contract adds to them.
+    /// The node's fork schedule, which the fork contract extends.
     pub(super) forks: watch::Sender<Forks>,
-    /// What comes of them among the validators.
+    /// The readiness of the validators for upcoming forks.
     pub(super) outlook: watch::Sender<ForkOutlook>,
-    /// Entries of the forced queue that the other validators know.
+    /// The number of forced queue entries that the other validators know.
     pub(super) shared_forced: watch::Sender<u64>,
-    /// What the next batch holds.
+    /// The capacity that is left in the next batch.
     pub(super) batch_room: watch::Sender<Option<BatchRoom>>,
 }
 
-/// Opens executor, pool and chain.
+/// Opens the executor, the mempool and the chain.
 ///
 /// # Errors
-/// What is stored is damaged or another chain's, or the execution client cannot be used.
+/// The stored data is damaged or belongs to another chain, or the execution client cannot be used.
 pub(super) async fn open(
     node: &Node,
     genesis: Genesis,
@@ -47,7 +47,7 @@ pub(super) async fn open(
     let Node { config, keys, store, metrics, .. } = node;
     let sequencer = sequencer_config(config, &genesis);
     let senders = Arc::new(SenderCache::new());
-    let client = execution::client(config, keys.client.clone())?;
+    let client = execution::client(config, keys.client.clone()).map_err(NodeError::Client)?;
     let for_blocks = store.clone().for_consensus();
     let execution = execution::open(genesis, client, config, &for_blocks, senders.clone()).await?;
     let limits = PoolLimits { block_gas_limit: execution.gas_limit, ..config.pool.clone() };
@@ -75,7 +75,7 @@ pub(super) async fn open(
     }
     if config.fee_recipient.is_some() && execution.forks.schedule().at(u64::MAX) < Fork::Prague {
         tracing::warn!(
-            "consensus.fee_recipient acts from Prague on; until then tips go to the signer"
+            "consensus.fee_recipient takes effect with Prague; until then tips go to the signer"
         );
     }
     let forks = watch::Sender::new(execution.forks.clone());
@@ -115,7 +115,11 @@ fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
         max_block_bytes: config.batcher.max_block_transaction_bytes(MAX_COMMITTEE),
         fill_from_bytes: config.fill_from_bytes,
         max_unposted_bytes: config.max_unposted_bytes,
-        ordering: genesis.ordering(),
+        // Validators can check the order inside a block only where tips have a meaning.
+        ordering: match genesis {
+            Genesis::Evm(..) => Ordering::TipDescending,
+            Genesis::None(_) => Ordering::Arrival,
+        },
         takes_unprotected: genesis.takes_unprotected(),
         bridge: genesis.bridge(),
         fee_recipient: config.fee_recipient,

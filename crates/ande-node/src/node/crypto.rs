@@ -4,7 +4,8 @@ use ande_simd::Backend;
 use ande_telemetry::{CryptoBackendLabels, Metrics};
 use tracing::info;
 
-/// Runs the known-answer tests of ECDSA and Keccak and logs the outcome. KZG tests itself at its first use.
+/// Runs the known-answer tests of ECDSA and Keccak and logs the outcome. KZG tests itself at its
+/// first use.
 pub(super) fn self_test() {
     let [ecdsa, keccak, kzg] = backends().map(|(_, backend)| backend.name());
     info!(ecdsa, keccak, kzg, mismatches = ande_simd::mismatches(), "cryptographic backends");

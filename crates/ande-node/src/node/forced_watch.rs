@@ -1,8 +1,9 @@
-//! Asks the other validators whether they know new entries of the forced queue, so that the next block
-//! can have them.
+//! Polls the other validators until they know the new entries of the forced queue, so that the next
+//! block can include them.
 //!
-//! Who does not know an entry cannot vote for its block, and the proposer would lose its window. So a quorum
-//! must say yes and nobody no: a false yes then changes nothing, and a false no delays by [`settling`].
+//! A validator that does not know an entry cannot vote for its block, and the proposer would lose
+//! its window. So a quorum must confirm the entry and no validator may deny it. A false
+//! confirmation then changes nothing, and a false denial delays the entry by [`settling`].
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
@@ -17,10 +18,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::{Node, chain::ChainServices};
 
-/// Who takes longer to answer counts as away.
-const PATIENCE: Duration = Duration::from_millis(750);
+/// A validator that takes longer to respond counts as offline.
+const HELLO_TIMEOUT: Duration = Duration::from_millis(750);
 
-/// Time after which every other reader of the settlement chain has looked.
+/// The time after which every other node has polled L1 too.
 pub(super) fn settling(config: &L1Config) -> Duration {
     config.idle_interval.max(config.poll_interval).saturating_mul(2)
 }
@@ -31,9 +32,9 @@ pub(super) struct ForcedWatch {
     client: Arc<PeerClient>,
     l1: watch::Receiver<L1View>,
     settling: Duration,
-    /// Between two questions to one node.
+    /// Delay between two requests to one node.
     pause: Duration,
-    /// What validators last answered, by their id.
+    /// The number of entries that each validator last reported, by validator id.
     answers: HashMap<u32, u64>,
     shared: watch::Sender<u64>,
 }
@@ -61,13 +62,14 @@ impl ForcedWatch {
                 }
                 tokio::time::sleep(self.pause).await;
             }
-            // The reader has ended, and says why.
+            // The L1 reader has ended, and its service reports the error.
             std::future::pending::<()>().await;
         };
         stop.run_until_cancelled(asking).await;
     }
 
-    /// The length of the final queue, once it has an entry that no block may have yet.
+    /// Waits until the final queue has an entry that blocks may not include yet. Returns the length
+    /// of the queue.
     async fn new_tail(&mut self) -> Option<u64> {
         let (shared, settling) = (*self.shared.borrow(), self.settling);
         let has_new = |view: &L1View| view.forced.tail > view.forced.settled(settling).max(shared);
@@ -93,7 +95,8 @@ impl ForcedWatch {
         }
         let validator = self.l1.borrow().endpoint_of(member)?.clone();
         let target = PeerTarget::new(validator.node_id, &validator.rpc_endpoint).ok()?;
-        let hello = tokio::time::timeout(PATIENCE, self.client.hello(&target.url, target.node_id));
+        let hello =
+            tokio::time::timeout(HELLO_TIMEOUT, self.client.hello(&target.url, target.node_id));
         Some(hello.await.ok()?.ok()?.forced.min(tail))
     }
 }

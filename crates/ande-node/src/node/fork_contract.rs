@@ -1,4 +1,5 @@
-//! Follows the contract that says when forks begin, and tells it when this validator is ready.
+//! Follows the fork contract, which schedules hard forks, and signals to it when this validator is
+//! ready.
 
 use std::time::Duration;
 
@@ -7,16 +8,18 @@ use ande_forks::date;
 use ande_l1::{ForkContract, L1Reader, L1View, TxError, TxManager};
 use ande_primitives::{Domain, ValidatorKey, with_causes};
 use ande_store::Store;
+use ande_sync::Forks;
 use tokio::sync::watch;
 use tracing::{info, warn};
 
 use super::{Node, chain::ChainServices, services::Services};
-use crate::{error::NodeError, forks::Forks};
+use crate::error::NodeError;
 
-/// Starts both, where the genesis names such a contract. Reading does not wait for a transaction.
+/// Starts the reader and the signaller, if the genesis names a fork contract. They are separate
+/// tasks, so that reading never waits for a transaction.
 ///
 /// # Errors
-/// Endpoints that can never be asked.
+/// The L1 endpoints are invalid.
 pub(super) fn start(
     node: &Node,
     chain: &ChainServices,
@@ -60,7 +63,8 @@ async fn follow(
         if !is_newer || !forks.read_again(&reader).await {
             continue;
         }
-        // On disk before a signal leaves, and in the EVM before the announcement no longer holds votes back.
+        // The schedule must be on disk before a signal is sent, and in the EVM before the
+        // announcement stops holding back votes.
         forks.store(&store).await?;
         evm.set_forks(forks.schedule());
         published.send_replace(forks.clone());
@@ -75,7 +79,7 @@ struct Signaller {
     transactions: TxManager,
     key: ValidatorKey,
     domain: Domain,
-    /// The chain, where an external execution client must follow the fork too.
+    /// Present if an external execution client must support the fork too.
     beside_client: Option<EvmReader>,
 }
 
@@ -84,7 +88,10 @@ impl Signaller {
         while forks.changed().await.is_ok() {
             let now = forks.borrow_and_update().clone();
             if let Err(error) = self.step(&now).await {
-                warn!(error = with_causes(&error), "a signal for a fork failed, trying again");
+                warn!(
+                    error = with_causes(&error),
+                    "cannot signal readiness for the fork; retrying"
+                );
             }
         }
     }
@@ -103,7 +110,8 @@ impl Signaller {
             warn!(
                 fork,
                 missing,
-                "this validator is not ready for the announced fork: its execution client needs more"
+                "this validator is not ready for the announced fork: the chain lacks something \
+                 that its execution client needs"
             );
             return Ok(());
         }

@@ -1,4 +1,5 @@
-//! Holds the forks of this node against those of the validators, and says what comes of it.
+//! Compares this node's fork schedule with those of the validators, and reports the result in
+//! warnings and metrics.
 
 use std::time::{Duration, Instant};
 
@@ -10,19 +11,19 @@ use ande_l1::L1View;
 use ande_primitives::{EpochSet, Member};
 use ande_rpc::PeerBook;
 use ande_store::Store;
+use ande_sync::Forks;
 use ande_telemetry::{Metrics, ValidatorLabels};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::{Node, chain::ChainServices};
-use crate::forks::Forks;
 
 const INTERVAL: Duration = Duration::from_millis(500);
 /// Time after which the same warning is logged again.
-const REMIND: Duration = Duration::from_secs(3_600);
+const REMINDER_INTERVAL: Duration = Duration::from_secs(3_600);
 
-/// What the outlook is made of, and where it goes.
+/// Keeps the [`ForkOutlook`] of a node current.
 pub(super) struct ForkWatch {
     name: String,
     signer: Option<Address>,
@@ -70,7 +71,8 @@ impl ForkWatch {
         let (mut shown, mut said, mut said_at) = (Vec::new(), None, Instant::now());
         let mut set = None;
         loop {
-            // Without a set there would be no stop: the last one stays.
+            // Keep the last known validator set: without one, the outlook could not stop the node
+            // at a fork.
             set = self.store.set_at(self.store.latest().next()).await.ok().flatten().or(set);
             let forks = self.forks.borrow().clone();
             let voters = set.as_ref().map(|set| self.voters(set, &forks)).unwrap_or_default();
@@ -78,7 +80,7 @@ impl ForkWatch {
             let outlook = outlook(&forks, head, set.as_deref(), &voters);
             shown = self.measure(&outlook, voters, &shown);
             let warning = outlook.warning(now_ms() / 1_000);
-            if warning != said || said_at.elapsed() >= REMIND {
+            if warning != said || said_at.elapsed() >= REMINDER_INTERVAL {
                 warning.iter().for_each(|warning| warn!("{warning}"));
                 (said, said_at) = (warning, Instant::now());
             }
@@ -100,7 +102,7 @@ impl ForkWatch {
                 (hello.and_then(|it| it.plain_name()), hello.map(|it| it.forks.clone()))
             };
             Voter {
-                // Anybody can take any name.
+                // Names are not unique, so add the id.
                 name: format!("{} (id {})", name.unwrap_or("validator"), member.id),
                 weight: member.weight,
                 schedule,
@@ -112,7 +114,7 @@ impl ForkWatch {
         members.into_iter().map(voter).collect()
     }
 
-    /// Moves the gauges, and returns the validators that have one now.
+    /// Updates the gauges, and returns the validators that have one.
     fn measure(
         &self,
         outlook: &ForkOutlook,
@@ -124,7 +126,7 @@ impl ForkWatch {
         let now: Vec<_> =
             voters.into_iter().map(|it| ValidatorLabels { validator: it.name }).collect();
         for labels in &now {
-            // What single validators make up raises no alert about the others.
+            // A fork that only a few validators claim must raise no alert about the others.
             let mut real = outlook.upgrades.iter().filter(|it| it.is_own || it.has_quorum);
             let missed = real.find(|upgrade| upgrade.not_ready.contains(&labels.validator));
             gauges.set(labels, missed.map_or(0, |upgrade| upgrade.time.max(1)));

@@ -1,26 +1,24 @@
 //! The keys of a node.
 
 use alloy_primitives::Address;
+use ande_config::{NodeConfig, data_layer};
 use ande_execution::JwtSecret;
+use ande_keys::{
+    random_node_key, random_validator_key, read_configured_key, read_jwt_secret, read_node_key,
+};
 use ande_primitives::{NodeKey, ValidatorKey};
 use zeroize::Zeroizing;
 
-use crate::{
-    config::NodeConfig,
-    data_layer,
-    error::NodeError,
-    keyfile::{random_node_key, random_validator_key, read_jwt_secret, read_node_key},
-    keystore::read_configured_key,
-};
+use crate::error::NodeError;
 
-/// All that is secret.
+/// All secrets of a node.
 pub(crate) struct Keys {
     /// None for a follower.
     pub(crate) validator: Option<ValidatorKey>,
     pub(crate) node: NodeKey,
-    /// Of this process alone where there is no validator: followers post nothing.
+    /// Pays for L1 transactions. A follower posts nothing, and gets a random key by default.
     pub(crate) poster: ValidatorKey,
-    /// Shared with the execution client, if there is one.
+    /// The JWT secret of the external execution client, if there is one.
     pub(crate) client: Option<JwtSecret>,
     /// Token of the Celestia node, if it asks for one.
     pub(crate) celestia: Option<Zeroizing<String>>,

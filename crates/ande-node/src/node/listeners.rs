@@ -1,4 +1,4 @@
-//! The ports of a node, but for that of the consensus engine.
+//! The listening sockets of a node, except that of the consensus engine.
 
 use std::{
     io,
@@ -8,45 +8,47 @@ use std::{
     sync::Arc,
 };
 
+use ande_config::NodeConfig;
 use command_fds::{CommandFdExt as _, FdMapping};
 use listenfd::ListenFd;
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpSocket};
 
-use crate::{config::NodeConfig, error::NodeError};
+use crate::error::NodeError;
 
-/// Connections that may wait to be accepted. A client whose connection finds no place among them is
-/// not told, and tries again after one second, then two, then four.
+/// The size of the accept queue. When it is full, a client gets no error and retries after one
+/// second, then two, then four.
 const BACKLOG: u32 = 4096;
-/// Number of the first socket that a process is given, and the variables that tell of them: those of systemd.
+/// The first file descriptor and the environment variables of systemd's socket activation protocol.
 const FIRST_FD: i32 = 3;
 const GIVEN: [&str; 3] = ["LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES"];
-/// What the sockets are called that a node gives. Those of others are left alone.
+/// The names under which a node passes on its sockets. Sockets with other names are ignored.
 const NAMES: &str = "ande-rpc:ande-ws:ande-ops";
 
-/// Bound before anything else, so that a taken port is the first thing told.
+/// The listeners are bound early, so that a port in use is reported first.
 pub(super) struct Listeners {
     pub(super) rpc: TcpListener,
     pub(super) ws: TcpListener,
     pub(super) ops: TcpListener,
-    /// Whether they are those of a process that this one replaces.
+    /// Whether the sockets were inherited from the process that this one replaced.
     pub(super) are_given: bool,
 }
 
-/// The same sockets, for the process that replaces this one: who connects meanwhile waits and is not refused.
+/// Duplicates of the listening sockets, for the process that replaces this one. Clients that
+/// connect during the restart wait instead of being rejected.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sockets(Arc<Mutex<Vec<OwnedFd>>>);
 
 impl Sockets {
-    /// Nobody replaces this process: who connects from now on goes elsewhere.
+    /// Closes the duplicates when no restart will follow, so that new clients go to another node.
     pub(super) fn close(&self) {
         self.0.lock().clear();
     }
 
-    /// Gives them to a process that replaces this one.
+    /// Passes the sockets to the process that replaces this one.
     ///
     /// # Errors
-    /// The system does not allow it.
+    /// The file descriptors cannot be mapped.
     pub(crate) fn give(&self, command: &mut Command) -> io::Result<()> {
         let sockets = std::mem::take(&mut *self.0.lock());
         let count = sockets.len().to_string();
@@ -59,7 +61,7 @@ impl Sockets {
 }
 
 impl Listeners {
-    /// Takes the sockets that the process was given, or makes them.
+    /// Adopts the inherited sockets, or binds new ones.
     pub(super) fn bind(config: &NodeConfig, sockets: &Sockets) -> Result<Self, NodeError> {
         let are_given = std::env::var(GIVEN[2]).is_ok_and(|names| names == NAMES);
         let mut given = if are_given { ListenFd::from_env() } else { ListenFd::empty() };
@@ -99,7 +101,7 @@ fn adopt(socket: StdListener) -> io::Result<TcpListener> {
 
 fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-    // A node that starts again takes its port back at once.
+    // Lets a restarted node bind its port at once.
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)

@@ -1,75 +1,74 @@
-//! Puts a node together, runs it, and takes it down in order.
+//! Assembles a node, runs it, and shuts it down in order.
 
-mod alarm;
 mod batches;
 mod bridge_watch;
 mod chain;
 mod consensus;
 mod crypto;
-mod departure;
-mod follow;
+mod follower;
 mod forced_watch;
 mod fork_contract;
 mod fork_watch;
-mod history;
+mod fraud_alarm;
 mod keys;
+mod l1;
 mod listeners;
 mod observe;
 mod peer_service;
+mod servers;
 mod services;
 mod share_links;
 mod shutdown;
-mod sign_guard;
+mod slashing_protection;
 mod storage;
-mod surface;
+mod tx_relay;
 
 use std::{sync::Arc, time::Duration};
 
-use ande_consensus::{ConsensusSigner, EnginePhase, NoSigner, Transfer, View};
+use ande_config::{ExecutorConfig, Genesis, NodeConfig};
+use ande_consensus_api::{ConsensusSigner, EnginePhase, NoSigner, Transfer, View};
 use ande_execution::Payload;
 use ande_l1::L1View;
+use ande_membership::{
+    Members, begin_contract_phase, begin_fallback, has_departed, switch_guard, watch_height,
+    watch_others,
+};
 use ande_peer::{PeerClient, PeerTimeouts};
 use ande_primitives::{Era, NodeId};
 use ande_sequencer::PeerDirectory;
 use ande_store::{GuardedSigner, Store};
+use ande_sync::{data_dir::remove_wal, is_held, pruner};
 use ande_telemetry::{Metrics, init_tracing};
 use bytes::Bytes;
-use chain::ChainServices;
-use fork_watch::ForkWatch;
-pub(crate) use keys::Keys;
-use listeners::Listeners;
-pub(crate) use listeners::Sockets;
-use observe::{Observed, observe};
-use services::Services;
-use shutdown::Shutdown;
-use storage::Storage;
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info, warn};
 
-use crate::{
-    cluster::Members,
-    config::{ExecutorConfig, NodeConfig},
-    contract_start,
-    error::NodeError,
-    execution::Genesis,
-    fallback,
-    findings::is_held,
-    phases,
-    settlement::Settlement,
+use self::{
+    chain::ChainServices,
+    fork_watch::ForkWatch,
+    l1::Settlement,
+    listeners::Listeners,
+    observe::{Observed, observe},
+    services::Services,
+    shutdown::Shutdown,
+    storage::Storage,
 };
+pub(crate) use self::{keys::Keys, listeners::Sockets};
+use crate::error::NodeError;
 
 /// Version shown to clients and peers.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Shares of blocks that wait for the consensus engine.
-const WAITING_SHARES: usize = 256;
+/// Capacity of the queue of block shares for the consensus engine.
+const SHARE_QUEUE_CAPACITY: usize = 256;
 
-/// How long a node whose engine has halted shows that to Prometheus, which asks every five seconds.
-const LAST_SCRAPE: Duration = Duration::from_secs(6);
+/// Time for which a node whose engine has halted keeps serving metrics. Prometheus scrapes every
+/// five seconds.
+const LAST_SCRAPE_DELAY: Duration = Duration::from_secs(6);
 
-/// Longest time between the order to stop and the end of the process.
-const STOP_LIMIT: Duration = Duration::from_secs(20);
+/// Maximum time between the order to stop and the end of the process.
+const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Runs a node until it is told to stop. `trusts_fallback` is the flag `--trust-fallback`.
 ///
@@ -96,25 +95,27 @@ pub(crate) async fn run(
     let Shutdown { asked, stop, .. } = shutdown.clone();
     let outcome = tokio::select! {
         outcome = assemble(config, trusts_fallback, keys, listeners, shutdown) => outcome,
-        // Stopped before the services were up: nothing is half-done. After a failure the supervisor must see one.
-        () = async { stop.cancelled().await; tokio::time::sleep(STOP_LIMIT).await } => {
+        // The node was stopped before its services were up, so nothing is half-done. After a
+        // failure the exit code must still show it.
+        () = async { stop.cancelled().await; tokio::time::sleep(STOP_TIMEOUT).await } => {
             if asked.is_cancelled() { Ok(()) } else { Err(NodeError::Service("a service")) }
         }
     };
     let outcome = match outcome {
-        // A fresh process would know nothing of the signal. The next start begins the era.
+        // A restarted process would not know of the signal, so exit. The next start begins the era.
         Err(NodeError::NewEra(_)) if asked.is_cancelled() => Ok(()),
         outcome => outcome,
     };
     match &outcome {
         Ok(()) => info!("stopped"),
-        Err(NodeError::NewEra(era)) => info!(era = era.0, "starting again in a new era"),
+        Err(NodeError::NewEra(era)) => info!(era = era.0, "restarting in a new era"),
         Err(error) => error!(%error, "stopped by a failure"),
     }
     outcome
 }
 
-/// Starts one service after the other, each with what the ones before gave.
+/// Starts the services in the order of their dependencies, and supervises them until the node
+/// stops.
 async fn assemble(
     config: NodeConfig,
     trusts_fallback: bool,
@@ -124,10 +125,11 @@ async fn assemble(
 ) -> Result<(), NodeError> {
     let Shutdown { draining, stop, .. } = shutdown;
     let configured = config.clone();
-    let config = contract_start::begin(config, &stop).await?;
+    let config = begin_contract_phase(config, &stop).await?;
     let is_held = is_held(&config.data_dir);
-    let config = if is_held { config } else { fallback::begin(config, trusts_fallback).await? };
-    phases::fit_guard(&configured, &config, keys.validator.as_ref())?;
+    let config =
+        if is_held { config } else { begin_fallback(config, trusts_fallback, remove_wal).await? };
+    switch_guard(&configured, &config, keys.validator.as_ref())?;
     let mut services = Services::new(stop.clone());
     let genesis = Genesis::read(&config)?;
     let block_zero = genesis.payload();
@@ -135,7 +137,7 @@ async fn assemble(
     let has_forgotten = storage.has_forgotten;
     let validators =
         Validators::open(&config, &keys, &genesis, &mut storage, &mut services, &stop).await?;
-    let (shares, handed) = mpsc::channel(WAITING_SHARES);
+    let (shares, handed) = mpsc::channel(SHARE_QUEUE_CAPACITY);
     let node = Node::new(config, keys, block_zero, storage, &validators, shares, stop.clone())?;
     let engine = consensus::engine(&node, handed)?;
     let view = engine.view();
@@ -148,7 +150,7 @@ async fn assemble(
     };
     start_steady(&node, &chain, view.clone(), &mut services);
     let is_successor = listeners.are_given;
-    let close_ops = surface::start(
+    let close_ops = servers::start(
         &node,
         &chain,
         view.clone(),
@@ -158,20 +160,21 @@ async fn assemble(
         &mut services,
     )?;
     if let Some(until) = node.config.until().filter(|_| !is_held) {
-        services.spawn("phase", phases::watch_height(node.store.clone(), until, stop.clone()));
+        services.spawn_era_watch("phase", watch_height(node.store.clone(), until, stop.clone()));
         if node.signer.is_some() {
             let (others, l1, store) = (node.directory.clone(), node.l1.clone(), node.store.clone());
-            services.spawn("others", phases::watch_others(others, l1, store, until, stop.clone()));
+            services
+                .spawn_era_watch("others", watch_others(others, l1, store, until, stop.clone()));
         }
     }
     consensus::start(&node, &chain, engine, is_successor, has_forgotten, &mut services)?;
 
     let outcome = services.supervise().await;
-    // What was committed is on disk before the process ends; what is not would be replayed.
+    // Flush the state before the process ends. Otherwise the next start replays blocks.
     chain.execution.close().await;
     if matches!(view.borrow().phase, EnginePhase::Halted(_)) {
         node.metrics.consensus_halted.set_flag(true);
-        tokio::time::sleep(LAST_SCRAPE).await;
+        tokio::time::sleep(LAST_SCRAPE_DELAY).await;
     }
     close_ops.await;
     node.store.close().await;
@@ -192,8 +195,8 @@ fn start_steady(
     if let (Some(evm), ExecutorConfig::Evm { blocks, .. }) =
         (chain.execution.reader(), &node.config.chain.executor)
     {
-        let keeping = history::keep(node.store.clone(), evm, *blocks, stop.clone());
-        services.spawn_steady("history", keeping);
+        let pruning = pruner::run(node.store.clone(), evm, *blocks, stop.clone());
+        services.spawn_steady("pruner", pruning);
     }
     let directory = node.directory.clone();
     if node.signer.is_none() {
@@ -206,14 +209,15 @@ fn start_steady(
     }
 }
 
-/// Who says who the validators are.
+/// The source of the validator sets.
 enum Validators {
     OfContract(Settlement),
     Configured(Arc<Members>),
 }
 
 impl Validators {
-    /// Takes the signer out of the `storage` of a node that is no member of its cluster, or whose validator has departed.
+    /// Removes the signer from `storage` if the node is not a member of its cluster, or if its
+    /// validator has departed.
     async fn open(
         config: &NodeConfig,
         keys: &Keys,
@@ -225,7 +229,7 @@ impl Validators {
         Ok(if config.settles() {
             let settlement = Settlement::connect(config, &storage.store, genesis, stop).await?;
             if let Some(signer) = keys.signer()
-                && departure::has_departed(&storage.store, signer).await?
+                && has_departed(&storage.store, signer).await?
             {
                 warn!("this validator has exited or was tombstoned: its node follows the chain");
                 storage.signer = None;
@@ -234,19 +238,20 @@ impl Validators {
         } else {
             let members = Arc::new(Members::open(config, storage.store.clone()).await?);
             let own = keys.signer().map(|signer| (signer, keys.node.id()));
-            if own.is_some_and(|(signer, node_id)| !members.has_place(signer, node_id)) {
+            if own.is_some_and(|(signer, node_id)| !members.has_seat(signer, node_id)) {
                 warn!(
-                    "no member of the cluster has the keys of this node: it follows until `ande cluster add` names it"
+                    "no member of the cluster has the keys of this node: it runs as a follower \
+                     until `ande cluster add` adds it"
                 );
                 storage.signer = None;
             }
-            services.spawn("members", members.clone().run(own, stop.clone()));
+            services.spawn_era_watch("members", members.clone().run(own, stop.clone()));
             Self::Configured(members)
         })
     }
 }
 
-/// What most services of a node need.
+/// The handles that most services of a node need.
 struct Node {
     config: NodeConfig,
     keys: Keys,
@@ -256,17 +261,17 @@ struct Node {
     era: Era,
     /// None for a follower.
     signer: Option<Arc<GuardedSigner>>,
-    /// Who the validators are, and what else the settlement chain says where there is one.
+    /// The validators, and the rest of the L1 view if the chain has an L1.
     l1: watch::Receiver<L1View>,
     /// None where a contract names the validators.
     members: Option<Arc<Members>>,
     peer_client: Arc<PeerClient>,
-    /// Where the other nodes are.
+    /// The addresses of the other nodes.
     directory: Arc<PeerDirectory>,
-    /// Takes the shares of blocks that they hand over.
+    /// Receives the block shares that other nodes send.
     shares: mpsc::Sender<(NodeId, Bytes)>,
     metrics: Metrics,
-    /// Asks the consensus engine to hand over.
+    /// Asks the consensus engine to hand over the lead.
     transfer: Transfer,
     /// Stops the consensus engine alone.
     freeze: CancellationToken,
@@ -311,7 +316,7 @@ impl Node {
         })
     }
 
-    /// Signs for the validator, or refuses to.
+    /// Returns the validator's signer, or for a follower a signer that rejects every request.
     fn signer(&self) -> Arc<dyn ConsensusSigner> {
         match &self.signer {
             Some(signer) => signer.clone(),

@@ -1,4 +1,5 @@
-//! Moves the gauges that mirror state: engine view, heads, settlement view, pool.
+//! Periodically updates the gauges that mirror the state of the engine, the chain, L1 and the
+//! mempool.
 
 use std::{
     path::PathBuf,
@@ -7,7 +8,7 @@ use std::{
 };
 
 use ande_clock::now_ms;
-use ande_consensus::{EnginePhase, Heads, TransactionIngress, View};
+use ande_consensus_api::{EnginePhase, Heads, TransactionIngress, View};
 use ande_execution::{ClientHealth, ClientStatus, EvmReader};
 use ande_l1::{EndpointStatus, ForcedBacklog, L1View, Standing, ValidatorStatus};
 use ande_peer::PeerClient;
@@ -21,7 +22,7 @@ use super::{Node, chain::ChainServices, crypto};
 
 const INTERVAL: Duration = Duration::from_millis(500);
 
-/// Life of a validator as the labels name it.
+/// The label value of each validator status.
 const STATUSES: [(ValidatorStatus, &str); 5] = [
     (ValidatorStatus::Active, "active"),
     (ValidatorStatus::Jailed, "jailed"),
@@ -30,7 +31,7 @@ const STATUSES: [(ValidatorStatus, &str); 5] = [
     (ValidatorStatus::Exited, "exited"),
 ];
 
-/// What is observed.
+/// The sources of the gauges.
 pub(super) struct Observed {
     metrics: Metrics,
     store: Store,
@@ -38,11 +39,11 @@ pub(super) struct Observed {
     heads: watch::Receiver<Heads>,
     l1: watch::Receiver<L1View>,
     ingress: Arc<dyn TransactionIngress>,
-    /// None without a state.
+    /// None with the executor `none`.
     evm: Option<EvmReader>,
     client: Option<watch::Receiver<ClientStatus>>,
     peer_client: Arc<PeerClient>,
-    /// Most transactions of the pool.
+    /// Maximum number of transactions in the mempool.
     pool_capacity: usize,
     data_dir: PathBuf,
 }

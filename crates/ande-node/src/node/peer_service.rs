@@ -1,11 +1,11 @@
-//! What this node does for other nodes: introduces itself, takes their transactions and shares of
-//! blocks, signs their checkpoints.
+//! Handles the requests of other nodes: hellos, transactions, block shares, and checkpoints to
+//! sign.
 
 use std::sync::Arc;
 
 use alloy_primitives::Bytes;
 use ande_batcher::CheckpointService;
-use ande_consensus::{SubmitError, TransactionIngress};
+use ande_consensus_api::{SubmitError, TransactionIngress};
 use ande_forks::ForkOutlook;
 use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, Hello, PeerHandler, PeerRefusal};
@@ -15,15 +15,15 @@ use async_trait::async_trait;
 use tokio::sync::{mpsc, watch};
 use tracing::debug;
 
-/// Answers peers.
+/// The handler of the peer API.
 pub(super) struct PeerService {
-    /// Introduction, with what changes still to be filled in.
+    /// The fixed fields of the hello. The others are filled in for each request.
     pub(super) hello: Hello,
     pub(super) l1: watch::Receiver<L1View>,
     pub(super) store: Store,
     pub(super) forks: watch::Receiver<ForkOutlook>,
     pub(super) ingress: Arc<dyn TransactionIngress>,
-    /// To the consensus engine.
+    /// The queue to the consensus engine.
     pub(super) shares: mpsc::Sender<(NodeId, bytes::Bytes)>,
     /// None where there are no batches.
     pub(super) checkpoints: Option<CheckpointService>,
@@ -56,9 +56,9 @@ impl PeerHandler for PeerService {
         for outcome in self.ingress.submit_from(from, raws).await {
             match outcome {
                 Ok(_) => {}
-                // Wrong for this node's pool, and no reason to have the rest sent again.
+                // One rejected transaction is no reason for the peer to send the others again.
                 Err(SubmitError::Rejected(reason)) => {
-                    debug!(peer = %from, reason, "transaction of a peer not taken");
+                    debug!(peer = %from, reason, "rejected a transaction from a peer");
                 }
                 Err(SubmitError::Unavailable(reason)) => {
                     return Err(PeerRefusal::Unavailable(reason));

@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
+use ande_primitives::Era;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tracing::{error, warn};
 
 use crate::error::NodeError;
 
-/// Time that services have to stop: more than the longest `rpc.grace_ms`. The rest of [`STOP_LIMIT`](super::STOP_LIMIT) is for
-/// what the node must do after them.
-const GRACE: Duration = Duration::from_secs(11);
+/// Time that services have to stop, which exceeds the maximum `rpc.grace_ms`. The rest of
+/// [`STOP_TIMEOUT`](super::STOP_TIMEOUT) is for the node's own clean-up.
+const SERVICE_STOP_TIMEOUT: Duration = Duration::from_secs(11);
 
 /// The services of a node, by name.
 pub(super) struct Services {
@@ -32,7 +33,7 @@ impl Services {
         self.running.spawn(async move { (name, service.await.map_err(Into::into)) });
     }
 
-    /// Starts a service that copes with everything.
+    /// Starts a service that handles its own errors.
     pub(super) fn spawn_steady(
         &mut self,
         name: &'static str,
@@ -44,22 +45,31 @@ impl Services {
         });
     }
 
-    /// Waits for all of them, and ends those that do not stop when they are told.
+    /// Starts a watcher that restarts the node when it returns an era.
+    pub(super) fn spawn_era_watch(
+        &mut self,
+        name: &'static str,
+        watch: impl Future<Output = Option<Era>> + Send + 'static,
+    ) {
+        self.spawn(name, async { NodeError::on_new_era(watch.await) });
+    }
+
+    /// Waits for all services, and aborts those that do not stop in time.
     ///
     /// # Errors
-    /// What ended the first one that was not told to.
+    /// The first failure of a service.
     pub(super) async fn supervise(mut self) -> Result<(), NodeError> {
         let mut failure = None;
         let stop = self.stop.clone();
         let mut too_late = std::pin::pin!(async {
             stop.cancelled().await;
-            tokio::time::sleep(GRACE).await;
+            tokio::time::sleep(SERVICE_STOP_TIMEOUT).await;
         });
         loop {
             let joined = tokio::select! {
                 joined = self.running.join_next() => joined,
                 () = &mut too_late => {
-                    warn!(services = self.running.len(), "services that do not stop are ended");
+                    warn!(services = self.running.len(), "aborting services that did not stop in time");
                     self.running.shutdown().await;
                     None
                 }
@@ -90,8 +100,6 @@ impl Services {
 
 #[cfg(test)]
 mod tests {
-    use ande_primitives::Era;
-
     use super::*;
 
     #[tokio::test(start_paused = true)]
@@ -99,7 +107,7 @@ mod tests {
         let mut services = Services::new(CancellationToken::new());
         services.spawn_steady("deaf", std::future::pending());
         services.spawn("eras", async { Err(NodeError::NewEra(Era(1))) });
-        let outcome = tokio::time::timeout(crate::node::STOP_LIMIT, services.supervise()).await;
+        let outcome = tokio::time::timeout(crate::node::STOP_TIMEOUT, services.supervise()).await;
         assert!(matches!(outcome, Ok(Err(NodeError::NewEra(Era(1))))), "{outcome:?}");
     }
 }

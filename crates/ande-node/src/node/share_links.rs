@@ -1,4 +1,4 @@
-//! Shares of large blocks go to single nodes by the signed HTTP between them.
+//! Sends the shares of large blocks to single nodes over the authenticated peer API.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -34,6 +34,6 @@ impl ShareLinks for PeerLinks {
         let target = self.targets.borrow().iter().find(|target| target.node_id == node).cloned();
         let Some(target) = target else { return false };
         let sent = self.client.send_share(&target, share.into()).await;
-        sent.inspect_err(|error| debug!(%node, %error, "a share was not taken")).is_ok()
+        sent.inspect_err(|error| debug!(%node, %error, "cannot send a block share")).is_ok()
     }
 }

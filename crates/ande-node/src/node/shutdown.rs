@@ -9,22 +9,22 @@ use tracing::{info, warn};
 
 use super::listeners::Sockets;
 
-/// Told in two steps: leave the load balancer, then stop.
+/// A shutdown has two steps: the node leaves the load balancer, and then it stops.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shutdown {
     /// Cancelled by the first signal.
     pub(super) asked: CancellationToken,
-    /// Told when the node should no longer get new clients.
+    /// Signals that the node should get no new clients.
     pub(super) draining: Draining,
     /// Cancelled when everything must stop.
     pub(super) stop: CancellationToken,
 }
 
 impl Shutdown {
-    /// Follows SIGTERM and SIGINT. A second signal ends the process with code 130.
+    /// Handles SIGTERM and SIGINT. A second signal ends the process with code 130.
     ///
     /// # Errors
-    /// When the signal handlers cannot be installed.
+    /// The signal handlers cannot be installed.
     pub(super) fn on_signals(&self, drain: Duration, sockets: Sockets) -> std::io::Result<()> {
         let mut terminate = signal(SignalKind::terminate())?;
         let mut interrupt = signal(SignalKind::interrupt())?;

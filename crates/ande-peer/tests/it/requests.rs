@@ -34,7 +34,7 @@ async fn shares_of_blocks_arrive_with_their_sender_unless_they_are_too_long() {
     let server = serve().await;
     client(2).send_share(&server.target, vec![1; 128 << 10]).await.unwrap();
     let refused = client(2).send_share(&server.target, vec![1; 161 << 10]).await.unwrap_err();
-    assert!(refused.to_string().contains("no share is that long"), "{refused}");
+    assert!(refused.to_string().contains("the share is too large"), "{refused}");
     assert!(*server.node.taken.lock().unwrap() == [(key(2).id(), vec![vec![1; 128 << 10].into()])]);
 }
 

@@ -14,7 +14,7 @@ use crate::{RpcError, context::Context};
 pub(crate) struct StateAt {
     /// The state after this block.
     pub(crate) number: u64,
-    /// Whether the pool counts too and calls run in the next block.
+    /// Whether the mempool counts too and calls run in the next block.
     pub(crate) pending: bool,
 }
 
@@ -24,7 +24,7 @@ impl Context {
         self.services
             .evm
             .as_ref()
-            .ok_or_else(|| RpcError::NotServed("this node executes nothing".into()))
+            .ok_or_else(|| RpcError::NotServed("this node runs without an executor".into()))
     }
 
     /// The state behind a block parameter.
@@ -85,7 +85,7 @@ where
         work()
     });
     done.await.unwrap_or_else(|error| {
-        tracing::error!(%error, "a read did not end");
-        Err(RpcError::Internal("the read did not end"))
+        tracing::error!(%error, "a state read task failed");
+        Err(RpcError::Internal("the state read failed"))
     })
 }

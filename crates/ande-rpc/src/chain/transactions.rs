@@ -18,15 +18,15 @@ pub(crate) struct Located {
     pub(crate) transactions: Transactions,
 }
 
-/// Where a transaction is.
+/// The location of a transaction.
 pub(crate) enum Found {
     Included(Located),
     Pooled(Bytes),
 }
 
-/// Finds a transaction in a block or in the pool.
+/// Finds a transaction in a block or in the mempool.
 pub(crate) async fn find(context: &Context, hash: B256) -> Result<Option<Found>, RpcError> {
-    // First: it may leave the pool for a block while the blocks are searched.
+    // Check the mempool first: the transaction may move into a block while the blocks are searched.
     let pooled = context.services.ingress.pending(hash).map(|raw| Found::Pooled(raw.into()));
     Ok(locate(context, hash).await?.map(Found::Included).or(pooled))
 }
@@ -47,8 +47,9 @@ pub(crate) async fn locate(context: &Context, hash: B256) -> Result<Option<Locat
             transactions: body.transactions,
         })),
         None => {
-            tracing::error!(%hash, %height, index, "the transaction index points to another one");
-            Err(RpcError::Internal("the transaction index is damaged"))
+            tracing::error!(%hash, %height, index, "the transaction index points to a different \
+                transaction");
+            Err(RpcError::Internal("the transaction index is corrupt"))
         }
     }
 }

@@ -1,9 +1,9 @@
-//! `admin_*`: who this node is, whom it knows, leaving the load balancer and the lead, pausing.
+//! `admin_*`: node identity, peers, draining, leadership transfer and pausing.
 
 use std::sync::Arc;
 
 use alloy_primitives::Address;
-use ande_consensus::Successor;
+use ande_consensus_api::Successor;
 use ande_primitives::{EpochSet, Height, NodeId};
 use serde::Serialize;
 
@@ -67,13 +67,13 @@ pub(crate) async fn peers(context: Arc<Context>, _: Args) -> Result<Vec<PeerView
 
 /// Tells load balancers and clients to leave, until [`undrain`] or the next start.
 pub(crate) async fn drain(context: Arc<Context>, _: Args) -> Result<bool, RpcError> {
-    tracing::info!("an operator takes this node out of the load balancer");
+    tracing::info!("draining at an operator's request: leaving the load balancer");
     Ok(context.services.draining.ask(true))
 }
 
 /// Takes clients again. True if the node is out all the same: it stops.
 pub(crate) async fn undrain(context: Arc<Context>, _: Args) -> Result<bool, RpcError> {
-    tracing::info!("an operator gives this node back to the load balancer");
+    tracing::info!("draining cancelled by an operator: rejoining the load balancer");
     Ok(context.services.draining.ask(false))
 }
 
@@ -96,19 +96,21 @@ pub(crate) async fn resume(context: Arc<Context>, _: Args) -> Result<bool, RpcEr
 /// Returns whether the node is paused now.
 async fn set_paused(context: &Context, paused: bool) -> Result<bool, RpcError> {
     let store = &context.services.store;
-    // A node that was paused before strangers came must be able to go on.
+    // A node that was paused before the chain switched to mode contract must be able to resume.
     let goes_on = *store.paused().borrow() && !paused;
     if !goes_on && !is_operators(context.current_set().await?.as_deref()) {
-        let reason = "in mode contract the guardian pauses, in the contract, and no node by itself";
+        let reason = "in mode contract only the guardian pauses the chain, in the contract; a \
+            node cannot pause itself";
         return Err(RpcError::Failed(reason.to_owned()));
     }
     store.set_paused(paused).await?;
-    tracing::info!(paused, "an operator decides whether this node makes blocks");
+    tracing::info!(paused, "an operator paused or resumed block production on this node");
     Ok(paused)
 }
 
-/// Lets another validator propose from the next block on: the next in the schedule or, where one operator
-/// has all of them, the one with this address or name. True, or an error that says why not.
+/// Transfers leadership from the next block on, to the next validator in the schedule. If one
+/// operator runs all validators, the caller may choose one by address or name. Returns true, or an
+/// error with the reason.
 pub(crate) async fn transfer(context: Arc<Context>, args: Args) -> Result<bool, RpcError> {
     let wanted: Option<String> = args.optional(0)?;
     let me = context.services.info.signer;
@@ -127,7 +129,7 @@ pub(crate) async fn transfer(context: Arc<Context>, args: Args) -> Result<bool, 
     let may_choose = is_operators(set.as_deref());
     let successor = match wanted {
         Some(_) if !may_choose => {
-            let reason = "here only the next validator in the schedule can take over";
+            let reason = "in this mode only the next validator in the schedule can take over";
             return Err(RpcError::Failed(reason.to_owned()));
         }
         Some(wanted) => {
@@ -144,7 +146,7 @@ pub(crate) async fn transfer(context: Arc<Context>, args: Args) -> Result<bool, 
         None if others().next().is_some() => Successor::Next,
         None => return Err(RpcError::Failed("this node is the only validator".to_owned())),
     };
-    tracing::info!(?successor, "an operator lets another validator lead");
+    tracing::info!(?successor, "transferring leadership at an operator's request");
     context.services.transfer.ask(successor);
     Ok(true)
 }

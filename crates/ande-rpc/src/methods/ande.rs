@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::B256;
-use ande_consensus::Parent;
+use ande_consensus_api::Parent;
 use ande_primitives::{Epoch, EpochSet, Era, Height, Skip, inclusion_proof};
 use serde_json::Value;
 

@@ -8,7 +8,8 @@ use serde_json::Value;
 
 use crate::{RpcError, chain::Reference};
 
-/// Most values in the parameters of one call. A parsed value takes up to a hundred times its text.
+/// Maximum number of JSON values in the parameters of one call. A parsed value takes up to a
+/// hundred times the size of its text.
 pub(crate) const MAX_VALUES: usize = 1 << 17;
 
 /// The parameters of one call: absent, `null` and `[]` are the same.
@@ -162,7 +163,7 @@ pub(crate) fn invalid(index: usize, what: &str) -> RpcError {
     RpcError::InvalidParams(format!("invalid argument {index}: {what}"))
 }
 
-/// A place in the storage of an account: up to 32 bytes in hexadecimal digits, with or without `0x`.
+/// Parses a storage slot: up to 32 bytes in hex, with or without `0x`.
 pub(crate) fn storage_key(value: &Value, index: usize) -> Result<JsonStorageKey, RpcError> {
     let Some(text) = value.as_str() else {
         let number = value.as_u64().ok_or_else(|| invalid(index, "not a storage key"))?;
@@ -173,7 +174,7 @@ pub(crate) fn storage_key(value: &Value, index: usize) -> Result<JsonStorageKey,
         return Err(invalid(index, "storage key too long (want at most 32 bytes)"));
     }
     if !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
-        return Err(invalid(index, "storage key has other than hexadecimal digits"));
+        return Err(invalid(index, "storage key has non-hexadecimal digits"));
     }
     let key = U256::from_str_radix(&format!("0{digits}"), 16)
         .map_err(|_| invalid(index, "not a storage key"))?;

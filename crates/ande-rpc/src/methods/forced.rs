@@ -52,7 +52,9 @@ pub(super) async fn entry(context: &Context, index: u64) -> Result<Option<Forced
     let first = commit.block.header.forced_up_to.saturating_sub(outcomes.len() as u64);
     let place = usize::try_from(index.saturating_sub(first)).unwrap_or(usize::MAX);
     let Some(outcome) = outcomes.get(place).copied() else {
-        return Err(RpcError::Internal("a stored block does not say what became of it"));
+        return Err(RpcError::Internal(
+            "a stored block lacks the outcome of the forced transaction",
+        ));
     };
     if outcome == ForcedOutcome::Included {
         // A message of the bridge gets its transaction in the block.
@@ -69,9 +71,9 @@ pub(super) async fn entry(context: &Context, index: u64) -> Result<Option<Forced
     Ok(Some(view))
 }
 
-/// What the chain had consumed when this node began with the state of another one.
+/// Returns the error for an entry that the chain consumed before this node's state sync.
 pub(super) fn not_kept(what: &str) -> RpcError {
-    RpcError::Pruned(format!("{what} is older than the state with which this node began"))
+    RpcError::Pruned(format!("{what} is older than the state that this node synced from"))
 }
 
 /// The block that consumed an entry: the position in the queue never goes back, so it is found by

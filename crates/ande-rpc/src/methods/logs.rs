@@ -17,7 +17,7 @@ use crate::{
     context::Context,
 };
 
-/// Most addresses, and most topics of one position, as in geth.
+/// Maximum number of addresses, and of topics per position, as in geth.
 const MAX_ALTERNATIVES: usize = 1000;
 /// Size of a log in JSON beside its data.
 const LOG_OVERHEAD: usize = 700;
@@ -97,7 +97,8 @@ pub(crate) async fn search(context: &Context, filter: &LogFilter) -> Result<Vec<
         }
         FilterBlockOption::Range { from_block, to_block } => {
             let range = range_of(context, from_block, to_block)?;
-            // An empty answer would tell an indexer behind a load balancer that there are no logs.
+            // An empty response would tell an indexer behind a load balancer that there are no
+            // logs.
             if *range.end() > context.heads().latest.0 {
                 let text = "block range extends beyond current head block";
                 return Err(RpcError::InvalidParams(text.into()));
@@ -106,7 +107,7 @@ pub(crate) async fn search(context: &Context, filter: &LogFilter) -> Result<Vec<
         }
     };
     let most = context.services.limits.log_blocks.max(1);
-    // As reth counts, whose words clients read: with decimal numbers.
+    // Count as reth does, and use its message with decimal numbers, which clients parse.
     if range.end() - range.start() > most {
         return Err(RpcError::TooLarge(format!(
             "query exceeds max block range {most}, retry with the range {}-{}",
@@ -128,11 +129,12 @@ pub(crate) async fn search(context: &Context, filter: &LogFilter) -> Result<Vec<
     }
 }
 
-/// No narrower range helps with this block. By the words in brackets Subsquid knows to ask for receipts.
+/// Returns the error for a single block whose logs are too large. Subsquid matches the words in
+/// parentheses and then requests receipts instead.
 pub(crate) fn too_large(block: u64) -> RpcError {
     RpcError::TooLarge(format!(
-        "the logs of block {block:#x} are larger than an answer may be: ask for fewer addresses or topics, or a node \
-         with more rpc.answer_bytes (response is too big)"
+        "the logs of block {block:#x} are larger than a response may be: ask for fewer addresses \
+         or topics, or use a node with a larger rpc.answer_bytes (response is too big)"
     ))
 }
 
@@ -166,11 +168,11 @@ pub(crate) async fn scan(
         let wanted = filter.clone();
         let mut logs: Vec<Log> = tokio::task::spawn_blocking(move || {
             let logs = matching_logs(&wanted, &body.sealed, body.transactions.hashes(), &receipts);
-            // So many are too large already.
+            // This many logs already exceed the limit.
             logs.take(most_bytes / LOG_OVERHEAD + 1).collect()
         })
         .await
-        .map_err(|_| RpcError::Internal("the search did not end"))?;
+        .map_err(|_| RpcError::Internal("the log search failed"))?;
         bytes += logs.iter().map(|log| LOG_OVERHEAD + 2 * log.data().data.len()).sum::<usize>();
         // The logs of one block are never too many, only too large.
         let many = !found.logs.is_empty() && found.logs.len() + logs.len() > limits.logs;

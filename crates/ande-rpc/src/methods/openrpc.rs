@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 /// Version of the described interface: raised when a method or a field changes or goes.
 const VERSION: &str = "1.0.0";
 
-/// A member of an object: name, schema, and whether it is always there and not null.
+/// An object field: name, schema, and whether it is required and non-null.
 type Field = (&'static str, Value, bool);
 
 /// The [OpenRPC](https://spec.open-rpc.org) description of every `ande_*` method.
@@ -15,8 +15,8 @@ pub fn openrpc() -> Value {
         "openrpc": "1.3.2",
         "info": {
             "title": "ANDE JSON-RPC",
-            "description": "What Ethereum's methods cannot say: certificates, validator sets, the \
-                            proposer schedule and batches on the settlement chain.",
+            "description": "ANDE's extensions to Ethereum's JSON-RPC: certificates, validator \
+                sets, the proposer schedule, L1 batches, forced transactions and bridge messages.",
             "version": VERSION,
             "license": { "name": "MIT OR Apache-2.0" },
         },
@@ -27,13 +27,19 @@ pub fn openrpc() -> Value {
 
 fn methods() -> Vec<Value> {
     vec![
-        method("ande_status", "State of the node, as `/status` gives it", &[], component("Status")),
+        method(
+            "ande_status",
+            "Returns the node's status, the same document as `/status`",
+            &[],
+            component("Status"),
+        ),
         method(
             "ande_getCertificate",
-            "Header and certificate of a block; null for genesis and unknown blocks",
+            "Returns a block's consensus header and certificate; null for genesis and unknown \
+             blocks",
             &[(
                 "block",
-                "Hash, number or tag; the latest block if left out",
+                "Block hash, number or tag; defaults to the latest block",
                 component("Block"),
                 false,
             )],
@@ -41,12 +47,13 @@ fn methods() -> Vec<Value> {
         ),
         method(
             "ande_getValidators",
-            "The frozen validator set of an epoch; null while it is unknown",
+            "Returns the frozen validator set of an epoch; null if the node does not know it yet",
             &[
-                ("epoch", "The epoch being decided if left out", component("Count"), false),
+                ("epoch", "Defaults to the current epoch", component("Count"), false),
                 (
                     "era",
-                    "The last one with that epoch if left out; a relaunch freezes it anew",
+                    "Defaults to the latest era that has this epoch; a relaunch freezes the \
+                     epoch's set again",
                     component("Count"),
                     false,
                 ),
@@ -55,53 +62,64 @@ fn methods() -> Vec<Value> {
         ),
         method(
             "ande_getSchedule",
-            "Scheduled proposers from a height on, as far as the sets are known",
+            "Returns the scheduled proposers from a height on, as far as validator sets are known",
             &[
-                ("height", "The next height if left out", component("Count"), false),
-                ("count", "1 if left out, at most 1000", component("Count"), false),
+                ("height", "First height; defaults to the next height", component("Count"), false),
+                (
+                    "count",
+                    "Number of heights; defaults to 1, at most 1000",
+                    component("Count"),
+                    false,
+                ),
             ],
             list(component("ScheduleEntry")),
         ),
         method(
             "ande_getBatch",
-            "A batch by its number, its hash or `latest`; null for unknown ones",
-            &[("batch", "Number, hash or `latest`", component("Block"), true)],
+            "Returns a batch; null if it is unknown",
+            &[("batch", "Batch number, batch hash or `latest`", component("Block"), true)],
             nullable(component("Batch")),
         ),
         method(
             "ande_getBatches",
-            "Batches from a number on, ascending",
+            "Returns consecutive batches in ascending order",
             &[
-                ("from", "1 if left out", component("Count"), false),
-                ("limit", "20 if left out, at most 100", component("Count"), false),
+                ("from", "First batch number; defaults to 1", component("Count"), false),
+                (
+                    "limit",
+                    "Maximum number of batches; defaults to 20, at most 100",
+                    component("Count"),
+                    false,
+                ),
             ],
             list(component("Batch")),
         ),
         method(
             "ande_getTransactionProof",
-            "Proof that a transaction is in a batch, for `verifyInclusion` of the coordinator \
-             contract; null while it is in none",
-            &[("transaction", "Hash of the transaction", component("Hash"), true)],
+            "Returns the Merkle proof that a transaction is in a batch, for the coordinator \
+             contract's `verifyInclusion`; null until the transaction is in a batch",
+            &[("transaction", "Transaction hash", component("Hash"), true)],
             nullable(component("TransactionProof")),
         ),
         method(
             "ande_forcedTransaction",
-            "An entry of the forced queue of the settlement chain and what became of it; null while \
-             it is not final there",
-            &[("index", "Place in the queue, from 0", component("Count"), true)],
+            "Returns a forced transaction from the L1 queue and its outcome; null until it is \
+             final on L1",
+            &[("index", "Index in the queue, from 0", component("Count"), true)],
             nullable(component("ForcedTransaction")),
         ),
         method(
             "ande_getDeposit",
-            "A message of the bridge to the rollup; null while it is not final on the settlement chain",
-            &[("number", "Number of the message, from 0", component("Count"), true)],
+            "Returns a bridge message from L1 to the rollup and its status; null until it is \
+             final on L1",
+            &[("number", "Message number, from 0", component("Count"), true)],
             nullable(component("Deposit")),
         ),
         method(
             "ande_getMessageProof",
-            "A message of the rollup to the settlement chain, with the input of `record` or `claim` \
-             for the bridge; null for unknown ones",
-            &[("number", "Number of the message, from 0", component("Count"), true)],
+            "Returns a bridge message from the rollup to L1, with the calldata for the bridge's \
+             `record` or `claim`; null if it is unknown",
+            &[("number", "Message number, from 0", component("Count"), true)],
             nullable(component("MessageProof")),
         ),
     ]
@@ -172,9 +190,10 @@ fn schemas() -> Value {
     json!({
         "Hash": hex("32 bytes", "^0x[0-9a-fA-F]{64}$"),
         "Address": hex("20 bytes", "^0x[0-9a-fA-F]{40}$"),
-        "Bytes": hex("Any bytes", "^0x([0-9a-fA-F]{2})*$"),
+        "Bytes": hex("Arbitrary bytes", "^0x([0-9a-fA-F]{2})*$"),
         "Count": {
-            "description": "A number, as JSON number, decimal or 0x string",
+            "description": "A non-negative integer: a JSON number, a decimal string or a \
+                0x-prefixed hex string",
             "oneOf": [
                 { "type": "integer", "minimum": 0 },
                 { "type": "string", "pattern": "^(0x[0-9a-fA-F]+|[0-9]+)$" },
@@ -190,7 +209,7 @@ fn schemas() -> Value {
                 },
             ],
         },
-        "Header": object("The consensus header, whose hash is voted on", vec![
+        "Header": object("The consensus header, whose hash validators vote on", vec![
             ("l2ChainId", number(), true),
             ("era", number(), true),
             ("epoch", number(), true),
@@ -218,12 +237,12 @@ fn schemas() -> Value {
             ("signer", address(), true),
             ("signature", bytes(), true),
         ]),
-        "Member": object("A validator of a set", vec![
+        "Member": object("A member of a validator set", vec![
             ("signer", address(), true),
             ("weight", number(), true),
             ("id", number(), true),
         ]),
-        "Committee": object("The frozen set of an epoch", vec![
+        "Committee": object("The frozen validator set of an epoch", vec![
             ("era", number(), true),
             ("epoch", number(), true),
             ("startHeight", number(), true),
@@ -237,7 +256,7 @@ fn schemas() -> Value {
             ("members", list(component("Member")), true),
             ("l1Block", number(), true),
         ]),
-        "ScheduleEntry": object("Whose turn a height is", vec![
+        "ScheduleEntry": object("The scheduled proposer of a height", vec![
             ("height", number(), true),
             ("epoch", number(), true),
             ("window", number(), true),
@@ -245,7 +264,7 @@ fn schemas() -> Value {
             ("proposer", address(), true),
             ("validatorId", number(), true),
         ]),
-        "BatchHeader": object("The header that the settlement contract checks", vec![
+        "BatchHeader": object("The batch header that the L1 contract verifies", vec![
             ("era", number(), true),
             ("epoch", number(), true),
             ("batchIndex", number(), true),
@@ -284,7 +303,7 @@ fn schemas() -> Value {
             ("txHash", hash(), true),
             ("proof", list(hash()), true),
         ]),
-        "ForcedTransaction": object("Entry of the forced queue", vec![
+        "ForcedTransaction": object("A transaction in the L1 forced inclusion queue", vec![
             ("index", number(), true),
             ("sender", address(), true),
             ("txHash", hash(), true),
@@ -297,14 +316,15 @@ fn schemas() -> Value {
             ("blockNumber", number(), false),
             ("blockHash", hash(), false),
         ]),
-        "Message": object("Ether for an account, or data for a contract", vec![
+        "Message": object("A bridge message: ether for an account, or data for a contract", vec![
             ("number", number(), true),
             ("from", address(), true),
             ("to", address(), true),
             ("amount", hex("Wei", "^0x[0-9a-f]+$"), true),
             ("payload", bytes(), true),
         ]),
-        "Deposit": object("A message to the rollup; `retry` is input for the gate", vec![
+        "Deposit": object("A message from L1 to the rollup; `retry` is calldata for the gate \
+            contract", vec![
             ("message", component("Message"), true),
             ("entry", number(), true),
             ("blockNumber", number(), false),
@@ -312,7 +332,8 @@ fn schemas() -> Value {
             ("delivered", flag(), true),
             ("retry", bytes(), false),
         ]),
-        "MessageProof": object("A message to the settlement chain, claimed or not", vec![
+        "MessageProof": object("A message from the rollup to L1, whether or not it has been \
+            claimed", vec![
             ("message", component("Message"), true),
             ("blockNumber", number(), true),
             ("state", json!({ "type": "string", "enum": ["sent", "posted", "recorded", "ready"] }), true),
@@ -320,7 +341,7 @@ fn schemas() -> Value {
             ("record", bytes(), false),
             ("claim", bytes(), false),
         ]),
-        "Status": object("State of the node", vec![
+        "Status": object("The status of the node", vec![
             ("service", any(), true),
             ("node", any(), true),
             ("mode", text(), true),

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use alloy::rpc::types::TransactionReceipt;
 use alloy_primitives::{B256, Bytes};
-use ande_consensus::SubmitError;
+use ande_consensus_api::SubmitError;
 use ande_primitives::MAX_TRANSACTION_BYTES;
 use tokio::{
     sync::broadcast::error::RecvError,

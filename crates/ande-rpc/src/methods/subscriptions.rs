@@ -31,7 +31,7 @@ use crate::{
     context::Context,
 };
 
-/// Pause between looks whether the node is still behind.
+/// Interval for checking whether the node is still syncing.
 const SYNC_POLL: Duration = Duration::from_secs(1);
 
 /// Names of the subscriptions.
@@ -51,17 +51,17 @@ impl IdProvider for HexIds {
 }
 
 impl Context {
-    /// Transactions as the pool takes them.
+    /// Subscribes to the transactions that the mempool accepts.
     pub(crate) fn arrivals(&self) -> Result<broadcast::Receiver<B256>, RpcError> {
         let allowed = self.services.apis.pending_transactions;
         let arrivals = allowed.then(|| self.services.ingress.arrivals()).flatten();
         arrivals.ok_or_else(|| {
-            RpcError::NotServed("pending transactions are not shown by this node".into())
+            RpcError::NotServed("this node does not expose pending transactions".into())
         })
     }
 }
 
-/// What a client wants to hear.
+/// The topic of a subscription.
 enum Topic {
     Heads,
     Logs(Box<LogFilter>),
@@ -128,7 +128,7 @@ enum Ended {
     TooSlow,
     /// The client took messages more slowly than they came.
     Lagging,
-    /// A large message found no room to wait for the client.
+    /// A large message did not fit into the budget for unread responses.
     Full,
     Stopping,
     Failed,
@@ -195,7 +195,8 @@ pub(crate) async fn subscribe(
     }
     context.services.metrics.rpc_subscriptions_ended.inc(&ended.labels());
     tracing::debug!(reason = ?ended, "a subscription ended");
-    // As geth does. Libraries take a notification of an error for an event, or wait for ever after it.
+    // Close the connection, as geth does. Client libraries mistake an error notification for an
+    // event, or hang after it.
     hangup.now();
     Ok(())
 }
@@ -244,7 +245,8 @@ const fn lost(error: &RecvError) -> Ended {
 
 /// Blocks that are new to a subscriber.
 struct Blocks {
-    /// The last one. At first the head when it subscribed: whoever could ask for a block is not told of it.
+    /// The last block reported. Initially the head at subscription time, so blocks that the client
+    /// could already request are not reported.
     seen: Height,
     feed: broadcast::Receiver<Arc<Fresh>>,
 }

@@ -1,4 +1,4 @@
-//! `trace_*`: what transactions call, in Parity's form. Indexers that have no use for geth's ask so.
+//! `trace_*`: call traces in Parity's format, for indexers that do not use geth's.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::{
     context::Context,
 };
 
-/// Most blocks of one search, as in reth: all their transactions run again.
+/// Maximum number of blocks per search, as in reth. All their transactions are re-executed.
 const MAX_BLOCKS: u64 = 100;
 
 /// The calls of a block's transactions, or those of `only` one.
@@ -125,7 +125,7 @@ pub(crate) async fn filter(context: Arc<Context>, args: Args) -> Result<Vec<Trac
             }
             bytes += serde_json::to_vec(&trace).map_or(0, |json| json.len());
             if bytes > context.services.limits.answer_bytes as usize {
-                let text = "the traces are larger than an answer may be, retry with fewer blocks";
+                let text = "the traces are larger than a response may be, retry with fewer blocks";
                 return Err(RpcError::TooLarge(text.into()));
             }
             found.push(trace);

@@ -7,7 +7,7 @@ use alloy_primitives::Address;
 use alloy_rpc_types_txpool::{
     TxpoolContent, TxpoolContentFrom, TxpoolInspect, TxpoolInspectSummary, TxpoolStatus,
 };
-use ande_consensus::PooledEntry;
+use ande_consensus_api::PooledEntry;
 
 use super::args::Args;
 use crate::{

@@ -1,4 +1,4 @@
-//! What happens around every call: limits, metrics, batches.
+//! Middleware around every JSON-RPC call: limits, metrics and batches.
 
 use std::{borrow::Cow, collections::HashSet, future::Future, sync::Arc, time::Duration};
 
@@ -20,26 +20,26 @@ use crate::{
     methods::{SEND, SUBSCRIBE, UNSUBSCRIBE, WAITING},
 };
 
-/// Text of geth where a subscription is impossible.
+/// geth's message for a subscription over HTTP.
 const NO_NOTIFICATIONS: &str = "notifications not supported";
-/// Text for an answer that has no room to wait for its client.
-pub(crate) const NO_ROOM: &str = "too many large answers wait for their clients";
-/// Text for what is refused because too much is going on.
+/// Message for a response that does not fit into the budget for unread responses.
+pub(crate) const NO_ROOM: &str = "too many large responses are waiting for their clients";
+/// Message for a request that is rejected because of overload.
 pub(crate) const TOO_MANY: &str = "too many requests at the same time";
 
-/// What takes transactions.
+/// The methods that submit transactions.
 const WRITES: [&str; 2] = [SEND, WAITING];
-/// Text for a transaction where clients may only read: that of IPPAN-L2's followers.
+/// Message for a transaction sent to a read-only node. IPPAN-L2's followers use the same text.
 const READS_ONLY: &str = "not leader - reads only";
 
-/// Marks the answer to a single call that this node never does for clients.
+/// Marks the response to a single call that this node never serves to clients.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Forbidden;
 
-/// What the calls of all clients share.
+/// State shared by the calls of all clients.
 pub(crate) struct Calls {
     pub(crate) methods: HashSet<&'static str>,
-    /// A WebSocket client may send calls without waiting for answers: these bound all clients.
+    /// Bounds the admitted calls of all clients, because a WebSocket client may pipeline calls.
     pub(crate) admitted: Semaphore,
     pub(crate) working: Semaphore,
     pub(crate) parameters: ParameterBudget,
@@ -73,8 +73,8 @@ impl Calls {
     }
 }
 
-/// Wraps the dispatcher for one HTTP request or one WebSocket: metrics, a time limit, geth's text for
-/// unknown methods, and batches whose calls overlap.
+/// Wraps the dispatcher for one HTTP request or one WebSocket: metrics, a time limit, geth's text
+/// for unknown methods, and batches whose calls overlap.
 #[derive(Clone)]
 pub(crate) struct CallMiddleware<S> {
     pub(crate) inner: S,
@@ -82,7 +82,7 @@ pub(crate) struct CallMiddleware<S> {
     /// This bounds the one client, so that none takes the place of all others.
     pub(crate) own: Arc<Semaphore>,
     pub(crate) client: Client,
-    /// The answers that wait for the WebSocket; none over HTTP.
+    /// The responses queued for the WebSocket; `None` over HTTP.
     pub(crate) socket: Option<Unsent>,
 }
 
@@ -145,7 +145,7 @@ where
         self.socket.as_ref().map_or_else(|| self.client.room(), Unsent::room)
     }
 
-    /// Has a whole answer count until its client takes it.
+    /// Counts a complete response against the budget until its client has read it.
     fn queued(&self, mut answer: MethodResponse, room: Room) -> MethodResponse {
         match &self.socket {
             // It has gone out by itself.
@@ -156,7 +156,7 @@ where
         answer
     }
 
-    /// Counts the answer to a call as soon as it is there. Else what the client gets in its place.
+    /// Counts a call's response against the budget, or returns the error that replaces it.
     fn kept(
         &self,
         id: Id<'_>,
@@ -191,7 +191,7 @@ where
         let (limits, mut notified) = (self.all.limits(), false);
         let most = limits.answer_bytes as usize;
         let mut answers = BatchResponseBuilder::new_with_limit(most);
-        // Started in order and answered in order; those in between overlap.
+        // Calls start in order and their responses keep that order, but they run concurrently.
         let mut entries = batch.into_iter();
         let mut calls = FuturesOrdered::new();
         let mut marks = self.all.context.filters.marks();
@@ -229,7 +229,7 @@ where
         room: &Room,
     ) -> Option<MethodResponse> {
         let (error, id) = match entry {
-            // The answer to a subscription goes out by itself, not in the batch.
+            // The response to a subscription is sent separately, not in the batch.
             Ok(BatchEntry::Call(request)) if request.method == SUBSCRIBE => {
                 (error(error_codes::NOT_SERVED, NO_NOTIFICATIONS.into()), request.id)
             }
@@ -245,11 +245,11 @@ where
         Some(answer)
     }
 
-    /// Does what a call without an id asks for, and answers nothing. Over WebSocket the library also takes
-    /// calls for such ones whose ids are neither texts nor whole numbers.
+    /// Runs a notification (a call without an id) and sends no response. Over WebSocket, jsonrpsee
+    /// also treats a call as a notification if its id is neither a string nor an integer.
     async fn without_id(&self, call: Notification<'_>) {
         let Notification { jsonrpc, method, params, extensions } = call;
-        // Its answer would go out by itself.
+        // A subscription would send its response separately.
         if method != SUBSCRIBE {
             let request = Request { jsonrpc, id: Id::Null, method, params, extensions };
             self.observed(request, &self.room()).await;
@@ -284,7 +284,7 @@ where
     async fn limited(&self, id: Id<'_>, request: Request<'_>) -> MethodResponse {
         let work = async {
             let _parameters = self.all.parameters.reserve(request.params().as_str()).await;
-            // Those that wait for a block are bounded on their own and keep nobody from working.
+            // Calls that wait for a block have their own limit and do not take a work permit.
             let _working = match request.method.as_ref() {
                 WAITING => None,
                 _ => self.all.working.acquire().await.ok(),
@@ -292,7 +292,7 @@ where
             let subscribes = [SUBSCRIBE, UNSUBSCRIBE].contains(&request.method.as_ref());
             let id = request.id.clone().into_owned();
             let answer = self.inner.call(request).await;
-            // Over HTTP there is nobody to notify.
+            // HTTP cannot deliver notifications.
             if subscribes && answer.as_error_code() == Some(error_codes::INTERNAL) {
                 return failure(id, error_codes::NOT_SERVED, NO_NOTIFICATIONS.into());
             }

@@ -10,7 +10,7 @@ use std::{
     thread,
 };
 
-use ande_cores::Priority;
+use ande_parallel::Priority;
 use tokio::runtime::{Builder, Handle, Runtime};
 
 /// Stack of a thread, of which only the used part takes memory. Deeply nested calls and traces need several MiB.

@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 use alloy_primitives::{B256, hex};
-use ande_consensus::ListIngress;
+use ande_consensus_api::ListIngress;
 use ande_primitives::MAX_TRANSACTION_BYTES;
 use axum::body::Bytes;
 use jsonrpsee::{

@@ -1,52 +1,53 @@
-//! Whether a node should get clients, and why.
+//! The readiness checks behind `/readyz` and `/lbz`.
 
 use std::time::Duration;
 
 use ande_clock::now_ms;
-use ande_consensus::EnginePhase;
+use ande_consensus_api::EnginePhase;
 use ande_execution::ClientHealth;
 use ande_primitives::{EpochSet, Member};
 use serde::Serialize;
 
 use crate::context::Context;
 
-/// Time for the database to answer.
+/// Timeout for the database probe.
 const DB_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The single checks behind [`Readiness`].
+/// The individual checks behind [`Readiness`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Checks {
-    /// The database answers.
+    /// The database responds.
     pub(crate) db: bool,
-    /// Not more blocks behind than the limit.
+    /// The node's lag is within the limit.
     pub(crate) synced: bool,
-    /// The engine runs.
+    /// The consensus engine is running.
     pub(crate) engine: bool,
-    /// The clock is near enough to those of the other validators for them to take its transactions.
+    /// The clock is close enough to the other validators' clocks for them to accept this node's
+    /// requests.
     pub(crate) clock: bool,
-    /// The settlement chain was read lately, or there is none. Only warns: blocks and reads go on
-    /// without it, and taking every node out of the load balancer because of it would be the real
-    /// outage.
+    /// L1 was read recently, or the chain has no L1. A failure only warns: blocks and reads
+    /// continue without L1, and taking every node out of the load balancer would cause an outage.
     pub(crate) l1: bool,
-    /// The external execution client gives verdicts, or there is none. Only warns: without it the
-    /// node does not vote, but it follows the chain and answers.
+    /// The external execution client works, or there is none. A failure only warns: the node does
+    /// not vote, but it follows the chain and serves clients.
     pub(crate) execution_client: bool,
     /// The node is about to stop, or an operator took it out of the load balancer.
     pub(crate) draining: bool,
-    /// An operator has paused the node. Only warns: it follows the chain and answers.
+    /// An operator has paused the node. This only warns: the node follows the chain and serves
+    /// clients.
     pub(crate) paused: bool,
 }
 
 /// Whether the node should get clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Readiness {
-    /// The answer.
+    /// Whether all required checks pass.
     pub(crate) ready: bool,
-    /// Why.
+    /// The individual results.
     pub(crate) checks: Checks,
-    /// Blocks between the highest height known of and the latest block here.
+    /// Distance from the latest local block to the highest known height.
     pub(crate) lag_blocks: u64,
-    /// What an operator should look at although the node is ready.
+    /// Problems that an operator should look at even if the node is ready.
     pub(crate) warnings: Vec<String>,
 }
 
@@ -62,25 +63,27 @@ impl Readiness {
             context.known_height(set.as_deref()).0.saturating_sub(context.heads().latest.0);
         let mut warnings = Vec::new();
         let engine = match &services.view.borrow().phase {
-            // It has what the process before had, and serves as that did.
+            // A process that replaced its predecessor has the same data, and keeps serving.
             EnginePhase::Starting => services.info.is_successor,
             EnginePhase::Halted(reason) => {
-                warnings.push(format!("the engine stopped: {reason}"));
+                warnings.push(format!("the consensus engine stopped: {reason}"));
                 false
             }
             EnginePhase::CutOff => {
-                warnings.push("no source of blocks answers: there may be newer ones".into());
+                warnings.push("no block source responds: this node may be behind".into());
                 false
             }
             EnginePhase::WaitingForSet => {
-                warnings.push("the next validator set is not final on the settlement chain".into());
+                warnings.push("the next validator set is not final on L1".into());
                 true
             }
             EnginePhase::Idle | EnginePhase::Deciding | EnginePhase::Following => true,
         };
         let clock = set.as_ref().is_none_or(|set| has_their_time(context, set));
         if !clock {
-            warnings.push("most validators refuse this node: its clock is far from theirs".into());
+            warnings.push(
+                "most validators reject this node's requests: its clock is far from theirs".into(),
+            );
         }
         let l1 = !services.info.settles || reads_settlement(context, &mut warnings);
         if let Some(set) = set.filter(|_| services.info.signer.is_some()) {
@@ -91,12 +94,13 @@ impl Readiness {
             match services.client.as_ref().map(|client| client.borrow().health.clone()) {
                 None | Some(ClientHealth::Up) => true,
                 Some(ClientHealth::Starting) => {
-                    warnings.push("the execution client was not asked yet".into());
+                    warnings.push("the execution client has not been contacted yet".into());
                     false
                 }
                 Some(ClientHealth::Down(reason)) => {
                     warnings.push(format!(
-                        "this node does not vote: its execution client gives no verdicts: {reason}"
+                        "this node does not vote: its execution client cannot validate blocks: \
+                         {reason}"
                     ));
                     false
                 }
@@ -107,7 +111,7 @@ impl Readiness {
             };
         let paused = *services.store.paused().borrow();
         if paused {
-            warnings.push("paused: this node makes no blocks until `ande resume`".into());
+            warnings.push("paused: this node produces no blocks until `ande resume`".into());
         }
         warnings.extend(services.forks.borrow().warning(now_ms() / 1_000));
         let synced = lag_blocks <= limits.ready_lag;
@@ -121,31 +125,32 @@ impl Readiness {
     }
 }
 
-/// Whether the settlement chain was read of late. Warns of each part of it that is not.
+/// Returns whether L1 was read recently, and adds a warning for each kind of L1 read that fails.
 fn reads_settlement(context: &Context, warnings: &mut Vec<String>) -> bool {
     let services = &context.services;
     let view = services.l1.borrow();
     let fresh = view.last_ok.is_some_and(|at| at.elapsed() <= services.limits.l1_stale_after);
     if !fresh {
         let reason = view.error.as_deref().unwrap_or("not read yet");
-        warnings.push(format!("the settlement chain is not read: {reason}"));
+        warnings.push(format!("cannot read L1: {reason}"));
     }
     if let Some(reason) = &view.final_error {
         warnings.push(format!(
-            "what is final on the settlement chain is not read, and no new validator set \
-             comes: {reason}; use an endpoint that keeps older states"
+            "cannot read the final L1 state, so no new validator set arrives: {reason}; use an \
+             endpoint that keeps older states"
         ));
     }
     if let Some(reason) = &view.forced_error {
         warnings.push(format!(
-            "the forced queue is not read, and blocks with its next entry get no vote: {reason}; use \
-             endpoints that keep the logs of the contracts"
+            "cannot read the forced transaction queue, so this node cannot vote for blocks with \
+             its next transaction: {reason}; use endpoints that keep the contracts' logs"
         ));
     }
     fresh
 }
 
-/// Whether at least half of the stake takes requests of this node, as far as clocks go. A follower sends none.
+/// Returns whether validators with at least half of the stake accept this node's clock. Always true
+/// for a follower, which sends no signed requests.
 fn has_their_time(context: &Context, set: &EpochSet) -> bool {
     let services = &context.services;
     let (l1, peers) = (services.l1.borrow(), services.peers.borrow());

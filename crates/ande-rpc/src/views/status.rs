@@ -1,7 +1,7 @@
 //! `/status`: everything an operator asks first. Names of earlier systems are kept.
 
 use ande_clock::now_ms;
-use ande_consensus::{EnginePhase, View};
+use ande_consensus_api::{EnginePhase, View};
 use ande_execution::ClientHealth;
 use ande_l1::ForcedBacklog;
 use ande_primitives::{EpochSet, Term};

@@ -190,7 +190,7 @@ async fn a_node_that_waits_for_a_set_names_the_height_and_its_epoch() {
         node.block(vec![]).await;
     }
     node.view.send_modify(|view| {
-        (view.phase, view.height) = (ande_consensus::EnginePhase::WaitingForSet, Height(0));
+        (view.phase, view.height) = (ande_consensus_api::EnginePhase::WaitingForSet, Height(0));
     });
     let consensus = &node.call("ande_status", json!([])).await.unwrap()["consensus"];
     assert_eq!((&consensus["height"], &consensus["epoch"]), (&json!(12), &json!(1)));

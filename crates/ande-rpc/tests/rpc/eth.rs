@@ -6,7 +6,7 @@ use alloy::{
     rpc::types::BlockTransactions,
 };
 use alloy_primitives::{B256, Bytes, U256, keccak256};
-use ande_consensus::SubmitError;
+use ande_consensus_api::SubmitError;
 use ande_primitives::{EpochSet, Height, QuorumFraction};
 use serde_json::{Value, json};
 

@@ -16,7 +16,7 @@ use alloy::{
     signers::{SignerSync as _, local::PrivateKeySigner},
 };
 use alloy_primitives::{Address, B256, Bytes, TxKind, U256, keccak256};
-use ande_consensus::{
+use ande_consensus_api::{
     EnginePhase, ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress, Transfer,
     View,
 };

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use ande_consensus::{EnginePhase, Successor};
+use ande_consensus_api::{EnginePhase, Successor};
 use ande_l1::{BatchTip, L1View};
 use ande_primitives::{EpochSet, Height, QuorumFraction};
 use serde_json::{Value, json};

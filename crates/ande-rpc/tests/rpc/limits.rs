@@ -177,7 +177,7 @@ async fn validators_connect_while_clients_of_their_address_hold_all_connections(
             0
         );
         let response = exchange(&node, forged.as_bytes()).await;
-        assert!(response.contains("the signature does not fit"), "{response}");
+        assert!(response.contains("the signature is not valid for this request"), "{response}");
 
         validator_is_served(&node).await;
     }

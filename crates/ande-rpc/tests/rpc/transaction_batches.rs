@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ande_consensus::SubmitError;
+use ande_consensus_api::SubmitError;
 use ande_primitives::MAX_TRANSACTION_BYTES;
 use ande_rpc::{RpcApis, RpcLimits};
 use futures::SinkExt as _;

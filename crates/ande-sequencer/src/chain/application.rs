@@ -1,8 +1,8 @@
-//! What consensus engines ask of the chain.
+//! The chain's implementation of the consensus API.
 
 use std::{ops::RangeInclusive, time::Instant};
 
-use ande_consensus::{
+use ande_consensus_api::{
     AppError, Application, Candidate, Evidence, Parent, StartHeight, Turn, Verdict,
 };
 use ande_primitives::{Block, Commit, Height, with_causes};
@@ -23,7 +23,8 @@ impl Application for Chain {
             let parent = self.tip.lock().parent;
             let height = parent.height.next();
             let is_ours = self.parts.until.is_none_or(|until| height < until);
-            // Of a later era than the opened one there is no further height here.
+            // Once the store has a later era than this chain was opened in, no further height
+            // starts.
             if is_ours
                 && (self.parts.membership.is_some() || self.parts.store.era() == self.parts.era)
                 && let Some(set) = self
@@ -40,11 +41,11 @@ impl Application for Chain {
                 warn!(
                     height = height.0,
                     final_l1_block = l1.borrow().final_block,
-                    "the validator set of this height is not final on the settlement chain; waiting"
+                    "the validator set of this height is not final on L1; waiting"
                 );
             }
             if l1.changed().await.is_err() {
-                return Err(AppError::Unavailable("the settlement reader stopped".into()));
+                return Err(AppError::Unavailable("the L1 reader stopped".into()));
             }
         }
     }
@@ -77,9 +78,9 @@ impl Application for Chain {
 
     async fn validate(&self, start: &StartHeight, candidate: &Candidate) -> Verdict {
         let metrics = &self.parts.metrics;
-        let judging =
-            timed(&metrics.block_validate, self.judge(start, candidate, Stage::Candidate));
-        match self.parallel_timed(&metrics.block_validate_parallel, judging).await {
+        let validating =
+            timed(&metrics.block_validate, self.validate_block(start, candidate, Stage::Candidate));
+        match self.parallel_timed(&metrics.block_validate_parallel, validating).await {
             Ok(()) => Verdict::Valid,
             Err(verdict) => {
                 warn!(
@@ -87,7 +88,7 @@ impl Application for Chain {
                     round = candidate.round.0,
                     proposer = %candidate.proposer,
                     ?verdict,
-                    "candidate not voted for"
+                    "not voting for the proposed block"
                 );
                 verdict
             }
@@ -95,18 +96,18 @@ impl Application for Chain {
     }
 
     async fn adopt(&self, start: &StartHeight, candidate: &Candidate) -> Verdict {
-        match self.judge(start, candidate, Stage::Certified).await {
+        match self.validate_block(start, candidate, Stage::Certified).await {
             Ok(()) => Verdict::Valid,
             Err(verdict) => {
                 let height = candidate.block.header.height.0;
-                warn!(height, ?verdict, "certified block not taken");
+                warn!(height, ?verdict, "cannot import the certified block");
                 verdict
             }
         }
     }
 
     async fn candidates(&self, height: Height) -> Result<Vec<Candidate>, AppError> {
-        self.parts.store.candidates(height).await.map_err(fatal("reading candidates"))
+        self.parts.store.candidates(height).await.map_err(fatal("reading proposed blocks"))
     }
 
     async fn commit(&self, commit: Commit) -> Result<(), AppError> {
@@ -127,7 +128,7 @@ impl Application for Chain {
 
     async fn misbehaviour(&self, evidence: Evidence) {
         if !evidence.is_proof(&self.parts.domain) {
-            warn!(signer = %evidence.signer, "evidence that proves nothing was dropped");
+            warn!(signer = %evidence.signer, "dropped invalid equivocation evidence");
             return;
         }
         warn!(
@@ -135,7 +136,7 @@ impl Application for Chain {
             height = evidence.first.vote.height.0,
             round = evidence.first.vote.round.0,
             kind = ?evidence.first.vote.kind,
-            "a validator signed two contradicting messages"
+            "equivocation: a validator signed two conflicting messages"
         );
         self.parts.metrics.consensus_equivocations.inc();
         if let Err(error) = self.parts.store.put_evidence(&evidence).await {
@@ -145,7 +146,8 @@ impl Application for Chain {
 }
 
 impl Chain {
-    /// Rivals that are executed at the same time count each other's time.
+    /// Records the parallelizable time of a step. Competing blocks that execute concurrently count
+    /// each other's time.
     async fn parallel_timed<T>(&self, times: &Histogram, step: impl Future<Output = T>) -> T {
         let before = self.parts.executor.parallel_time();
         let result = step.await;
@@ -156,7 +158,7 @@ impl Chain {
 
 async fn timed<T>(durations: &Histogram, step: impl Future<Output = T>) -> T {
     let start = Instant::now();
-    // Also when it is given up: those are the slowest.
+    // Also record cancelled steps, which are the slowest.
     scopeguard::defer!(durations.observe(start.elapsed()));
     step.await
 }

@@ -1,11 +1,11 @@
-//! Building a block: forced entries first, then what the pool has for it.
+//! Builds a block: forced transactions first, then transactions from the mempool.
 
 use std::time::Instant;
 
 use alloy_primitives::{B256, map::B256Set};
 use alloy_rlp::Encodable as _;
 use ande_clock::now_ms;
-use ande_consensus::{AppError, Candidate, Turn};
+use ande_consensus_api::{AppError, Candidate, Turn};
 use ande_execution::{Attributes, Payload};
 use ande_failpoint::failpoint;
 use ande_forks::Fork;
@@ -18,19 +18,19 @@ use super::{
     client_block::Material,
     fatal,
     forced_entries::{ForcedPlan, count_included},
-    ordering::{judge_order, reorder},
+    ordering::{reorder, validate_order},
     pace::{LITTLE_GAS, Pace},
     tip::{Tip, earliest_after},
     unavailable,
     unposted::room,
 };
 
-/// Blocks built for one turn before it gets an empty one.
+/// Maximum number of build attempts in one turn before the block gets no mempool transactions.
 const MAX_PROPOSALS: usize = 3;
 
 impl Chain {
-    /// The block of a turn: the one that was built for it before, or a new one, which is stored before
-    /// anybody sees it.
+    /// Returns the block that was already built for this turn, or builds one. A new block is stored
+    /// before it is returned, so a restart cannot lead to a second proposal.
     pub(super) async fn build_once(
         &self,
         turn: &Turn,
@@ -57,7 +57,8 @@ impl Chain {
         Ok(candidate.block)
     }
 
-    /// Builds a new block, and learns how large the next may be, also when the engine gives it up.
+    /// Builds a new block, and adjusts the size limit of the next blocks, even if the consensus
+    /// engine cancels the build.
     async fn build_until(&self, turn: &Turn, deadline: Instant) -> Result<Block, AppError> {
         self.timely_bytes.lock().begin_turn(turn.start.height, turn.round);
         let pace = Pace::of(turn, deadline, &self.timely_bytes.lock());
@@ -111,8 +112,9 @@ impl Chain {
         Ok(Block { header, execution: payload.header, transactions: payload.transactions })
     }
 
-    /// Chooses the forced entries and executes them alone: what their senders cannot pay for takes no room from others.
-    /// Gives that payload too when there may be no time to execute them again.
+    /// Selects the forced transactions and executes them alone, so that those whose senders cannot
+    /// pay take no block space. Also returns that payload if there may be no time to execute them
+    /// again.
     async fn begin_block(
         &self,
         turn: &Turn,
@@ -135,7 +137,8 @@ impl Chain {
             if forced.gas >= LITTLE_GAS || Instant::now() >= grows_until {
                 break;
             }
-            // Else entries that only ask for much gas would hold up the queue, a block each.
+            // Without this, forced transactions with a high gas limit and little gas use would hold
+            // up the queue for one block each.
             let longer = plan(forced.inputs.len() + 1).await?;
             if longer.inputs.len() <= forced.inputs.len() {
                 break;
@@ -156,12 +159,13 @@ impl Chain {
             warn!(
                 unposted,
                 limit,
-                "posting is behind by more than batcher.max_unposted_bytes, so blocks have less room until it catches up; \
-                 check the settlement chain, the fee limits and the load of the processors"
+                "posting is behind by more than batcher.max_unposted_bytes, so DA throttling \
+                 shrinks blocks until posting catches up; check L1, the fee limits and the CPU \
+                 load"
             );
         }
         if room < config.max_block_bytes {
-            debug!(unposted, room, "block gets smaller: batches wait for the settlement chain");
+            debug!(unposted, room, "DA throttling shrinks the block: batches are waiting for L1");
         }
         room.min(pace.bytes)
     }
@@ -315,15 +319,15 @@ impl Chain {
                 .check_transactions(&payload.transactions)
                 .await
                 .map_err(AppError::Unavailable)?;
-            match judge_order(&included[first..], base_fee) {
+            match validate_order(&included[first..], base_fee) {
                 Ok(()) => return Ok((payload, first)),
-                Err(reason) => debug!(reason, "building the block again in its order"),
+                Err(reason) => debug!(reason, "rebuilding the block in tip order"),
             }
             chosen = reorder(&included[first..], &payload.transactions[first..], base_fee)
                 .cloned()
                 .collect();
         }
-        warn!("no order of the pooled transactions holds; the block has none of them");
+        warn!("found no valid order for the mempool transactions; the block includes none of them");
         self.propose(attributes, forced, Transactions::default(), pace).await
     }
 

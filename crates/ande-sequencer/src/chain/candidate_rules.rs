@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ande_consensus::{BuiltIn, Candidate, StartHeight, Verdict};
+use ande_consensus_api::{BuiltIn, Candidate, StartHeight, Verdict};
 use ande_primitives::{EARLIEST_AHEAD_FACTOR, ForcedPosition, MAX_FORCED_PER_BATCH};
 
 /// Checks what a candidate's header and parts say on `start`, except which forced transactions it
@@ -17,7 +17,7 @@ pub(crate) fn check_candidate(
     start
         .check_header(l2_chain_id, header, BuiltIn::UpTo(candidate.round))
         .map_err(|error| Verdict::Invalid(error.to_string()))?;
-    // Which entries are consumed is judged with the queue.
+    // `validate_forced` checks the consumed transactions against the queue.
     let consumed = header.forced_up_to.checked_sub(forced.up_to);
     let moves = match consumed {
         Some(0) => header.forced_acc == forced.acc,
@@ -75,7 +75,7 @@ mod tests {
     use std::sync::Arc;
 
     use alloy_primitives::{Address, B256, Bytes, keccak256};
-    use ande_consensus::Parent;
+    use ande_consensus_api::Parent;
     use ande_primitives::{
         Block, Committee, Epoch, EpochSet, Era, Header, Height, Member, QuorumFraction, Round,
         ScheduleMode, ScheduleRules, Skip,

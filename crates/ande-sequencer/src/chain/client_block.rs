@@ -1,4 +1,4 @@
-//! What the builder of the execution client is good for in a proposal.
+//! Uses the block that an external execution client builds as the basis of a proposal.
 
 use alloy_rlp::Encodable as _;
 use ande_execution::{Attributes, Payload, PayloadStatus};
@@ -7,33 +7,32 @@ use tracing::{info, warn};
 
 use super::{
     Chain,
-    ordering::{base_fee, judge_order, reorder},
+    ordering::{base_fee, reorder, validate_order},
 };
 
-/// What a block is made of.
+/// The input from which a proposal is made.
 #[derive(Debug)]
 pub(crate) enum Material {
-    /// A block of the execution client which every validator takes.
+    /// A block from the execution client that passes validation.
     Block(Payload),
     /// Transactions, for the embedded EVM to build a block of.
     Transactions(Transactions),
 }
 
-/// What came of a block of the client.
-enum Judged {
+/// The result of validating a block from the execution client.
+enum ClientBlockVerdict {
     Good(Payload),
-    /// It breaks a rule of the chain; its transactions are in their order.
+    /// The block breaks a rule of the chain. Holds its transactions in valid order, and the reason.
     Rebuild(Transactions, String),
 }
 
 impl Chain {
-    /// Asks the builder of the execution client, if there is one, and holds its block against
-    /// everything that validators hold against a proposal.
+    /// Requests a block from the execution client, if the client is configured to build, and
+    /// validates the block as the other validators will.
     ///
-    /// Whoever builds a block chooses what is in it, not where it stands: a client that has another
-    /// order, or that puts into the header what this chain does not have there, has chosen all the
-    /// same, and the block is built again out of its transactions. Only without such a choice does
-    /// `chosen` go into the block.
+    /// A builder chooses the transactions of a block, but not their order. If the client's order or
+    /// header breaks a rule of this chain, the block is rebuilt from the client's transactions.
+    /// `chosen` goes into the block only if the client gives no usable selection.
     pub(crate) async fn ask_client(
         &self,
         attributes: &Attributes,
@@ -41,43 +40,50 @@ impl Chain {
         room: usize,
     ) -> Material {
         let metrics = &self.parts.metrics;
-        let judged = match self.parts.executor.client_block(attributes, &chosen).await {
+        let outcome = match self.parts.executor.client_block(attributes, &chosen).await {
             Ok(None) => return Material::Transactions(chosen),
             Ok(Some(payload)) => {
-                self.judge_client(attributes, payload, !chosen.is_empty(), room).await
+                self.validate_client_block(attributes, payload, !chosen.is_empty(), room).await
             }
             Err(error) => Err(with_causes(&error)),
         };
         let height = attributes.number;
-        match judged {
-            Ok(Judged::Good(payload)) => {
+        match outcome {
+            Ok(ClientBlockVerdict::Good(payload)) => {
                 metrics.client_blocks_taken.inc();
                 Material::Block(payload)
             }
-            Ok(Judged::Rebuild(transactions, reason)) => {
+            Ok(ClientBlockVerdict::Rebuild(transactions, reason)) => {
                 metrics.client_blocks_rebuilt.inc();
-                info!(height, reason, "the execution client's block is built again");
+                info!(
+                    height,
+                    reason, "rebuilding the execution client's block with the embedded EVM"
+                );
                 Material::Transactions(transactions)
             }
             Err(reason) => {
                 metrics.client_builds_failed.inc();
-                warn!(height, reason, "no block of the execution client; the embedded EVM builds");
+                warn!(
+                    height,
+                    reason,
+                    "the execution client gave no usable block; building with the embedded EVM"
+                );
                 Material::Transactions(chosen)
             }
         }
     }
 
     /// # Errors
-    /// Why the block is of no use.
-    async fn judge_client(
+    /// The reason why the block is unusable.
+    async fn validate_client_block(
         &self,
         attributes: &Attributes,
         payload: Payload,
         some_wait: bool,
         limit: usize,
-    ) -> Result<Judged, String> {
+    ) -> Result<ClientBlockVerdict, String> {
         if payload.transactions.is_empty() && some_wait {
-            return Err("its block is empty and transactions wait".into());
+            return Err("its block is empty although transactions are pending".into());
         }
         let bytes = payload.transactions.length();
         if bytes > limit {
@@ -85,13 +91,15 @@ impl Chain {
         }
         let known = self.parts.pool.check_transactions(&payload.transactions).await?;
         let base_fee = base_fee(&payload).map_err(|error| error.to_string())?;
-        if let Err(reason) = judge_order(&known, base_fee) {
+        if let Err(reason) = validate_order(&known, base_fee) {
             let ordered = reorder(&known, &payload.transactions, base_fee);
-            return Ok(Judged::Rebuild(ordered.cloned().collect(), reason));
+            return Ok(ClientBlockVerdict::Rebuild(ordered.cloned().collect(), reason));
         }
         match self.parts.executor.validate(attributes, &payload).await {
-            Ok(PayloadStatus::Valid) => Ok(Judged::Good(payload)),
-            Ok(PayloadStatus::Invalid(reason)) => Ok(Judged::Rebuild(payload.transactions, reason)),
+            Ok(PayloadStatus::Valid) => Ok(ClientBlockVerdict::Good(payload)),
+            Ok(PayloadStatus::Invalid(reason)) => {
+                Ok(ClientBlockVerdict::Rebuild(payload.transactions, reason))
+            }
             Ok(PayloadStatus::Syncing(reason)) => Err(reason),
             Err(error) => Err(with_causes(&error)),
         }

@@ -1,11 +1,11 @@
 //! Making a certified block part of the chain.
 
 use alloy_rlp::Encodable as _;
-use ande_consensus::AppError;
+use ande_consensus_api::AppError;
 use ande_execution::Payload;
 use ande_failpoint::failpoint;
-use ande_pool::is_set_code;
 use ande_primitives::{Commit, with_causes};
+use ande_txpool::is_set_code;
 use tracing::info;
 
 use super::{Chain, fatal, forced_entries::count_included, tip::Tip};

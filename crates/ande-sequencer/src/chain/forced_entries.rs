@@ -1,40 +1,41 @@
-//! Forced transactions in blocks: which entries of the queue a block consumes, and which it must.
+//! Forced inclusion: which transactions of the forced queue a block consumes, and which it must.
 
 use std::time::{Duration, Instant};
 
 use alloy_rlp::Encodable as _;
-use ande_consensus::{AppError, Verdict};
+use ande_consensus_api::{AppError, Verdict};
 use ande_execution::{COURIER_BYTES, COURIER_GAS, ForcedInput, Payload};
 use ande_failpoint::corrupts;
 use ande_forks::Fork;
-use ande_pool::{BlockRoom, PoolError, PooledTransaction, check_type};
 use ande_primitives::{
     ForcedOutcome, ForcedPosition, ForcedTransaction, Header, Height, MAX_FORCED_PER_BATCH,
     with_causes,
 };
+use ande_txpool::{BlockRoom, PoolError, PooledTransaction, check_type};
 use parking_lot::Mutex;
 
 use super::{Chain, pace::QUICK_GAS, unavailable};
 
-/// How long blocks that leave out a due entry are refused at one position in the queue. Some honest
-/// proposer had its turn by then: if its block did not get through, too many validators do not know
-/// the entry yet, and an opinion about it must not stop the chain. The contract's deadline stays.
-const INSISTENCE: Duration = Duration::from_secs(60);
+/// How long this node withholds its vote from blocks that omit a due forced transaction, at one
+/// position in the queue. By then an honest proposer has had its turn. If that block was not
+/// certified, too many validators have not read the transaction yet, and this disagreement must not
+/// stall the chain. The contract's deadline still applies.
+const INCLUSION_GRACE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Entries that a block consumes.
+/// The forced transactions that a block consumes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ForcedPlan {
-    /// For the executor.
+    /// The inputs for the executor.
     pub(crate) inputs: Vec<ForcedInput>,
-    /// Position after them; none without entries.
+    /// The queue position after the block; `None` if the block consumes nothing.
     pub(crate) position: Option<ForcedPosition>,
-    /// Most bytes and gas that they take of the block.
+    /// The maximum size and gas that the forced transactions use in the block.
     pub(crate) bytes: usize,
     pub(crate) gas: u64,
 }
 
 impl ForcedPlan {
-    /// What they leave of the room of a block.
+    /// Returns the block space that remains after the forced transactions.
     pub(super) const fn rest_of(&self, room: BlockRoom) -> BlockRoom {
         BlockRoom {
             bytes: room.bytes.saturating_sub(self.bytes),
@@ -43,8 +44,8 @@ impl ForcedPlan {
         }
     }
 
-    /// Adds an entry if it fits into a block after those before; false when it does not. One that
-    /// could not be in any block is consumed without being executed.
+    /// Adds a forced transaction, or returns `false` if it does not fit after the earlier ones. A
+    /// transaction that no block could include is consumed without being executed.
     pub(crate) fn take(
         &mut self,
         entry: ForcedTransaction,
@@ -64,8 +65,9 @@ impl ForcedPlan {
         self.add(&entry, ForcedInput::Skipped(skipped), (0, 0), room)
     }
 
-    /// The same for an entry of the bridge, which is never skipped. B5: it must fit into the target of EIP-1559, half of
-    /// the block. Its sender pays no base fee, and could otherwise raise that until the courier has nothing left.
+    /// Adds a bridge message, which is never skipped. By rule B5 it must fit into the EIP-1559 gas
+    /// target, half of the block. Its sender pays no base fee, and could otherwise raise the base
+    /// fee until the bridge system account runs out of funds.
     fn take_message(&mut self, entry: &ForcedTransaction, room: &BlockRoom) -> bool {
         let size = (entry.raw.len() + COURIER_BYTES, COURIER_GAS);
         let target = BlockRoom { gas: room.gas / 2, ..*room };
@@ -91,7 +93,7 @@ impl ForcedPlan {
     }
 }
 
-/// Why bytes that are no transaction of this chain are skipped.
+/// Maps the reason why the bytes are not a valid transaction to the outcome in the header.
 fn outcome_of(error: &PoolError) -> ForcedOutcome {
     match error {
         PoolError::ChainId { .. } | PoolError::Unprotected => ForcedOutcome::WrongChain,
@@ -107,21 +109,22 @@ fn outcome_of(error: &PoolError) -> ForcedOutcome {
     }
 }
 
-/// The position in the queue at which this node insists on due entries, and since when. Candidates
-/// that leave out different entries share the time, so that no proposer can make it begin again.
+/// The queue position at which this node first saw a due forced transaction omitted, and when. All
+/// proposals at one position share the timer, so no proposer can restart it.
 #[derive(Debug, Default)]
-pub(crate) struct Insistence(Mutex<Option<(u64, Instant)>>);
+pub(crate) struct InclusionGrace(Mutex<Option<(u64, Instant)>>);
 
-impl Insistence {
-    /// Whether a block on `position` that leaves out a due entry is refused at `now`.
-    pub(crate) fn refuses(&self, position: u64, now: Instant) -> bool {
-        let mut insisted = self.0.lock();
-        match *insisted {
+impl InclusionGrace {
+    /// Whether this node still withholds its vote at `now` from a block on `position` that omits a
+    /// due forced transaction.
+    pub(crate) fn withholds_vote(&self, position: u64, now: Instant) -> bool {
+        let mut started = self.0.lock();
+        match *started {
             Some((known, since)) if known == position => {
-                now.saturating_duration_since(since) < INSISTENCE
+                now.saturating_duration_since(since) < INCLUSION_GRACE_TIMEOUT
             }
             _ => {
-                *insisted = Some((position, now));
+                *started = Some((position, now));
                 true
             }
         }
@@ -129,26 +132,29 @@ impl Insistence {
 }
 
 impl Chain {
-    /// The forced entries that a candidate consumes; `Err` is the verdict when they are not the next
-    /// ones of the queue, or when it leaves out one that is due.
+    /// Returns the forced transactions that a proposed block consumes. `Err` is the verdict if they
+    /// are not the next ones in the queue, or if the block omits one that is due.
     ///
-    /// What this node does not know yet it cannot judge: neither an entry that is there, nor that
-    /// one is left out. Knowing grows, so a verdict that depends on it is never for ever.
-    pub(crate) async fn judge_forced(
+    /// This node can check only the part of the queue that it has read from L1. It can neither
+    /// verify an unread transaction nor notice its omission. The node keeps reading, so a block
+    /// that it cannot check yet is `Unknown`, never `Invalid`, and is validated again in a later
+    /// round.
+    pub(crate) async fn validate_forced(
         &self,
         before: ForcedPosition,
         header: &Header,
         fork: Fork,
     ) -> Result<Vec<ForcedInput>, Verdict> {
         let from = before.up_to;
-        // Where no contract counts, nobody need take what one may have left.
+        // A chain without contracts consumes nothing, even if earlier contracts left a queue
+        // behind.
         if self.parts.membership.is_some() {
             let takes_none = header.forced_up_to == from;
             let wrong = || Verdict::Invalid("a chain without contracts has no forced queue".into());
             return takes_none.then(Vec::new).ok_or_else(wrong);
         }
         let count = usize::try_from(header.forced_up_to.saturating_sub(from)).unwrap_or(usize::MAX);
-        // In the era that an escape batch began everybody knows what it consumed.
+        // In an era that an escape batch began, every validator knows what that batch consumed.
         let owed = self.parts.store.escaped_up_to(header.height).saturating_sub(from) as usize;
         let entries = self
             .parts
@@ -159,7 +165,7 @@ impl Chain {
         if entries.len() < count.max(owed) {
             let first = from + entries.len() as u64;
             return Err(Verdict::Unknown(format!(
-                "forced transaction {first} is not final on the settlement chain here yet"
+                "forced transaction {first} is not final on L1 for this node yet"
             )));
         }
         let acc = count.checked_sub(1).and_then(|last| entries.get(last)).map(|entry| entry.acc);
@@ -186,7 +192,7 @@ impl Chain {
         if let Some((index, due_at_ms)) = next
             && forced.len() > count
             && header.timestamp_ms >= due_at_ms
-            && self.insistence.refuses(from, Instant::now())
+            && self.inclusion_grace.withholds_vote(from, Instant::now())
         {
             return Err(Verdict::Unknown(format!(
                 "forced transaction {index} is due and left out"
@@ -196,13 +202,14 @@ impl Chain {
         Ok(forced)
     }
 
-    /// Entries that the others can vote for: they say so, or have had the time to read them.
+    /// Returns how far into the queue the other validators can vote: they report having read that
+    /// far, or have had enough time to do so.
     fn proposable(&self) -> u64 {
         let settled = self.parts.l1.borrow().forced.settled(self.parts.config.forced_settling);
         settled.max(*self.parts.shared_forced.borrow())
     }
 
-    /// What the next block consumes of the forced queue: see [`plan_forced`](Self::plan_forced).
+    /// Plans the forced transactions of the next block: see [`plan_forced`](Self::plan_forced).
     pub(crate) async fn next_forced(
         &self,
         before: ForcedPosition,
@@ -221,15 +228,16 @@ impl Chain {
         let next = before.up_to + entries.len() as u64;
         if next < escaped.min(before.up_to + waiting) {
             let reason =
-                format!("forced transaction {next} is in an escape batch and not read yet");
+                format!("forced transaction {next} is in an escape batch and not read from L1 yet");
             return Err(AppError::Unavailable(reason));
         }
         self.plan_forced(entries, at_least, fork).await.map_err(AppError::Unavailable)
     }
 
-    /// What a block makes of entries of the forced queue, as far as their bytes say: as many as fit into one
-    /// block, but beyond the first and `at_least` only within [`QUICK_GAS`], so that nobody can queue a block that takes
-    /// too long. Equal on all validators, whose limits are.
+    /// Selects forced transactions without executing them: the longest prefix that fits into one
+    /// block. Beyond the first one and beyond `at_least`, they must also stay within [`QUICK_GAS`],
+    /// so that nobody can queue a block that takes too long. All validators have the same limits
+    /// and get the same plan.
     async fn plan_forced(
         &self,
         entries: Vec<ForcedTransaction>,
@@ -260,7 +268,7 @@ impl Chain {
         Ok(forced)
     }
 
-    /// Resolves when a block could consume entries of the forced queue after `consumed`.
+    /// Resolves when a block could consume forced transactions after position `consumed`.
     pub(crate) async fn wait_for_forced(&self, consumed: u64) {
         let mut l1 = self.parts.l1.clone();
         let mut shared = self.parts.shared_forced.clone();
@@ -279,7 +287,8 @@ impl Chain {
     }
 }
 
-/// Checks that a block says what became of each forced entry that it consumes; how many it includes.
+/// Checks that the block has an outcome for each forced transaction that it consumes. Returns how
+/// many of them it includes.
 pub(crate) fn check_outcomes(
     before: ForcedPosition,
     header: &Header,
@@ -307,7 +316,7 @@ pub(crate) fn count_included(outcomes: &[ForcedOutcome]) -> usize {
 #[cfg(test)]
 mod tests {
     use alloy_primitives::{Address, B256, Bytes, keccak256};
-    use ande_pool::UnrecoveredTransaction;
+    use ande_txpool::UnrecoveredTransaction;
     use proptest::prelude::*;
 
     use super::*;
@@ -348,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_block_could_hold_is_skipped_and_the_rest_waits() {
+    fn oversized_forced_transactions_are_skipped_and_those_beyond_a_full_block_wait() {
         let mut forced = ForcedPlan::default();
         assert!(forced.take(entry(0, 100), Err(PoolError::Unprotected), &ROOM));
         assert!(forced.take(entry(1, 2_000), Ok(transaction(21_000)), &ROOM));
@@ -368,18 +377,18 @@ mod tests {
     }
 
     #[test]
-    fn due_entries_are_insisted_on_for_a_while_at_each_position() {
-        let insistence = Insistence::default();
+    fn the_inclusion_grace_expires_and_restarts_at_each_queue_position() {
+        let inclusion_grace = InclusionGrace::default();
         let start = Instant::now();
-        assert!(insistence.refuses(3, start));
-        assert!(insistence.refuses(3, start + INSISTENCE / 2));
-        assert!(!insistence.refuses(3, start + INSISTENCE));
-        assert!(!insistence.refuses(3, start + 2 * INSISTENCE));
-        assert!(insistence.refuses(4, start + 2 * INSISTENCE));
+        assert!(inclusion_grace.withholds_vote(3, start));
+        assert!(inclusion_grace.withholds_vote(3, start + INCLUSION_GRACE_TIMEOUT / 2));
+        assert!(!inclusion_grace.withholds_vote(3, start + INCLUSION_GRACE_TIMEOUT));
+        assert!(!inclusion_grace.withholds_vote(3, start + 2 * INCLUSION_GRACE_TIMEOUT));
+        assert!(inclusion_grace.withholds_vote(4, start + 2 * INCLUSION_GRACE_TIMEOUT));
     }
 
     proptest! {
-        /// More entries never change what becomes of the first ones, the first one is always
+        /// A longer queue never changes the outcome of its first items, the first item is always
         /// consumed, and the limits hold.
         #[test]
         fn the_plan_is_the_longest_prefix_that_fits(
@@ -388,9 +397,9 @@ mod tests {
             let plan = |count: usize| {
                 let mut forced = ForcedPlan::default();
                 for (index, (bytes, gas, good)) in sizes.iter().take(count).enumerate() {
-                    let judged =
+                    let outcome =
                         if *good { Ok(transaction(*gas)) } else { Err(PoolError::InvalidSender) };
-                    if !forced.take(entry(index as u64, *bytes), judged, &ROOM) {
+                    if !forced.take(entry(index as u64, *bytes), outcome, &ROOM) {
                         break;
                     }
                 }

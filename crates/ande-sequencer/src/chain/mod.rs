@@ -1,8 +1,9 @@
-//! The chain of this node, behind the [`Application`](ande_consensus::Application) that every
-//! consensus engine talks to.
+//! This node's chain, which implements the [`Application`](ande_consensus_api::Application) trait
+//! for the consensus engine.
 //!
-//! A block is built ([`build`]) or judged ([`validate`]) on the tip, committed with its certificate
-//! ([`commit`]), and executed again when the executor has missed it ([`startup`], [`replay`]).
+//! A block is built ([`build`]) or validated ([`validate`]) on the tip, and committed with its
+//! certificate ([`commit`]). Blocks that the executor has missed are replayed ([`startup`],
+//! [`replay`]).
 
 mod application;
 mod build;
@@ -22,7 +23,7 @@ mod validate;
 use std::sync::Arc;
 
 use alloy_primitives::Address;
-use ande_consensus::{AppError, BatchRoom};
+use ande_consensus_api::{AppError, BatchRoom};
 use ande_execution::Executor;
 use ande_forks::{Fork, ForkOutlook};
 use ande_l1::L1View;
@@ -41,19 +42,19 @@ pub use startup::recover;
 pub use store_index::StoreIndex;
 
 use crate::{SequencerConfig, SequencerError, TransactionPool};
-use forced_entries::Insistence;
+use forced_entries::InclusionGrace;
 use pace::TimelyBytes;
 use tip::Tip;
 use unposted::Unposted;
 
-/// Who makes the next blocks, where blocks say it.
+/// Tracks the validator set in the modes without contracts, where blocks announce its changes.
 #[async_trait]
 pub trait Membership: Send + Sync {
-    /// Takes what a committed block says of it, before the next height begins.
+    /// Applies the membership changes of a committed block, before the next height begins.
     async fn follow(&self, block: &Block) -> Result<(), AppError>;
 }
 
-/// What the chain is made of.
+/// The settings and services that a [`Chain`] needs.
 #[derive(Clone)]
 pub struct ChainParts {
     /// Settings.
@@ -64,24 +65,26 @@ pub struct ChainParts {
     pub domain: Domain,
     /// Durable state.
     pub store: Store,
-    /// The last era for which void blocks were dropped from the store. What is above the beginning
-    /// of a later one is void, so the chain ends when there is one.
+    /// The last era for which reorged blocks were dropped from the store. A later era reorgs out
+    /// the blocks above its start, so this chain stops when the store has a later era.
     pub era: Era,
-    /// First height that is not for this process: somebody else names its validators.
+    /// The first height of the chain's next phase, which has another source of validator sets. This
+    /// process stops before that height.
     pub until: Option<Height>,
     /// Executor.
     pub executor: Arc<dyn Executor>,
-    /// The rules of blocks by their time, and from when on this node takes no part.
+    /// The hard fork schedule, and the time from which this node stops taking part.
     pub forks: watch::Receiver<ForkOutlook>,
-    /// Pool of pending transactions.
+    /// The mempool.
     pub pool: Arc<TransactionPool>,
-    /// Settlement chain as last read; wakes waits for the set of an epoch.
+    /// The latest view of L1. A change wakes tasks that wait for an epoch's validator set.
     pub l1: watch::Receiver<L1View>,
-    /// Entries of the forced queue that the other validators say they know.
+    /// The number of forced transactions that the other validators report having read.
     pub shared_forced: watch::Receiver<u64>,
-    /// What the next batch holds, if that is known.
+    /// The capacity of the next batch, if known.
     pub batch_room: watch::Receiver<Option<BatchRoom>>,
-    /// The members, where no contract names them. Their eras make nothing void while the node runs.
+    /// The source of validator sets in the modes without contracts. Its eras reorg no blocks out
+    /// while the node runs.
     pub membership: Option<Arc<dyn Membership>>,
     /// Metrics.
     pub metrics: Metrics,
@@ -93,13 +96,13 @@ impl std::fmt::Debug for ChainParts {
     }
 }
 
-/// The chain of this node: the [`Application`](ande_consensus::Application) behind every engine.
+/// The chain of this node: the [`Application`](ande_consensus_api::Application) behind every engine.
 pub struct Chain {
     parts: ChainParts,
     tip: Mutex<Tip>,
     unposted: Mutex<Unposted>,
     timely_bytes: Mutex<TimelyBytes>,
-    insistence: Insistence,
+    inclusion_grace: InclusionGrace,
 }
 
 impl std::fmt::Debug for Chain {
@@ -112,7 +115,7 @@ impl Chain {
     /// Opens the stored chain and brings the executor to its tip.
     ///
     /// # Errors
-    /// [`SequencerError`] when database and executor cannot be brought together.
+    /// [`SequencerError`] if the executor cannot be brought to the stored tip.
     pub async fn open(parts: ChainParts) -> Result<Self, SequencerError> {
         let parts = ChainParts { store: parts.store.for_consensus(), ..parts };
         let tip = startup::catch_up(&parts.store, &*parts.executor).await?;
@@ -124,23 +127,24 @@ impl Chain {
             tip: Mutex::new(tip),
             unposted: Mutex::new(unposted),
             timely_bytes: Mutex::new(TimelyBytes::ANY),
-            insistence: Insistence::default(),
+            inclusion_grace: InclusionGrace::default(),
         })
     }
 
-    /// The rules of a block of this time; `Err` says why this node takes no part in it.
+    /// Returns the fork that is active at this time. `Err` says why this node cannot take part in
+    /// it.
     fn fork_at(&self, timestamp_ms: u64) -> Result<Fork, String> {
         let (forks, timestamp) = (self.parts.forks.borrow(), timestamp_ms / 1_000);
         forks.refusal(timestamp).map_or_else(|| Ok(forks.schedule.at(timestamp)), Err)
     }
 }
 
-/// An error after which the local state is doubtful.
+/// Wraps an error after which the local state cannot be trusted.
 fn fatal<E: std::error::Error>(doing: &'static str) -> impl FnOnce(E) -> AppError {
     move |error| AppError::Fatal(format!("{doing}: {}", with_causes(&error)))
 }
 
-/// An error that may pass.
+/// Wraps a transient error.
 fn unavailable<E: std::error::Error>(error: E) -> AppError {
     AppError::Unavailable(with_causes(&error))
 }

@@ -2,12 +2,13 @@
 
 use alloy_primitives::B256;
 use ande_execution::{Payload, PayloadError};
-use ande_pool::{Rank, TransactionSummary, check_order, order_by_tip};
+use ande_txpool::{Rank, TransactionSummary, check_order, order_by_tip};
 
-/// Which order the transactions of a block have.
+/// The ordering rule for the transactions of a block.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Ordering {
-    /// As the proposer's pool gives them: by tip and turn. Nobody else can check that.
+    /// The order of the proposer's mempool: by tip, then round robin. Other validators cannot check
+    /// it.
     #[default]
     Arrival,
     /// *Tip-descending, nonce-respecting*, see [`check_order`]: a proposal in another order is
@@ -37,8 +38,8 @@ pub(crate) fn reorder<'a, T>(
 /// Checks the order of the transactions of a block with this base fee.
 ///
 /// # Errors
-/// Says which transaction is in the wrong place.
-pub(crate) fn judge_order(
+/// Names the first transaction that is out of order.
+pub(crate) fn validate_order(
     transactions: &[(B256, TransactionSummary)],
     base_fee: u128,
 ) -> Result<(), String> {

@@ -3,9 +3,9 @@
 
 use std::time::{Duration, Instant};
 
-use ande_consensus::Turn;
-use ande_pool::PooledTransaction;
+use ande_consensus_api::Turn;
 use ande_primitives::{Height, MAX_TRANSACTION_BYTES, Round};
+use ande_txpool::PooledTransaction;
 use tracing::info;
 
 /// The most gas of one transaction from Osaka on: a round must have time for so much, however it is used.
@@ -28,7 +28,7 @@ const GROWTH: usize = 16;
 /// the execution, and for transfers most of the work comes before and after that.
 pub(super) struct TimelyBytes {
     limit: usize,
-    /// Height, round and bytes of the last block that came to be judged.
+    /// The height, round and size of the last proposed block that reached validation.
     proposed: Option<(Height, Round, usize)>,
 }
 
@@ -52,7 +52,7 @@ impl TimelyBytes {
             info!(
                 bytes,
                 next_bytes = self.limit,
-                "a block lost its round, the next blocks are limited"
+                "a block was not certified in its round; limiting the size of the next blocks"
             );
         }
     }
@@ -64,7 +64,11 @@ impl TimelyBytes {
         // A small block was late for another reason.
         if is_late && bytes > LEAST_BYTES {
             self.limit = fitting.max(LEAST_BYTES);
-            info!(bytes, next_bytes = self.limit, "building was slow, the next blocks are limited");
+            info!(
+                bytes,
+                next_bytes = self.limit,
+                "block building was slow; limiting the size of the next blocks"
+            );
         } else if !is_late && round == Round(0) {
             // In later rounds the node is quicker, since it has finished with the block before.
             self.limit = fitting.clamp(

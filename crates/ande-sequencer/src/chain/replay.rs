@@ -1,6 +1,6 @@
 //! Executes certified blocks one after the other.
 
-use ande_batch::Outline;
+use ande_batch_codec::Outline;
 use ande_execution::{Executor, Payload, PayloadStatus};
 use ande_failpoint::failpoint;
 use ande_primitives::{Block, Certificate, Commit, Header, Height};
@@ -72,8 +72,9 @@ impl<'a, E: Executor + ?Sized> Replay<'a, E> {
             last.clone()
         } else {
             return Err(SequencerError::Inconsistent(format!(
-                "the blocks up to {} do not execute to what was certified: compare the forks of the genesis file \
-                 with those of the validators, and begin again without the unfinished directory",
+                "the blocks up to {} do not execute to what was certified: compare the fork times \
+                 in the genesis file with the validators' fork times, remove the unfinished \
+                 directory and start again",
                 last.height
             )));
         };

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use alloy_primitives::{Address, B256};
-use ande_consensus::Parent;
+use ande_consensus_api::Parent;
 use ande_execution::{Attributes, Payload};
 use ande_primitives::{ForcedPosition, Header};
 

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use alloy_rlp::Encodable as _;
-use ande_consensus::BatchRoom;
+use ande_consensus_api::BatchRoom;
 use ande_primitives::Height;
 use ande_store::{Store, StoreError};
 

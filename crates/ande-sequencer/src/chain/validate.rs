@@ -1,35 +1,35 @@
-//! Judging the blocks of others.
+//! Validates the blocks that other validators propose or have certified.
 
 use alloy_rlp::Encodable as _;
 use ande_clock::now_ms;
-use ande_consensus::{Candidate, StartHeight, Verdict};
+use ande_consensus_api::{Candidate, StartHeight, Verdict};
 use ande_execution::{ExecutionError, ForcedInput, Payload, PayloadStatus};
 use ande_failpoint::{corrupts, failpoint};
 use ande_forks::Fork;
-use ande_pool::check_type;
 use ande_primitives::{Block, Header, MAX_FORCED_PER_BATCH, with_causes};
 use ande_store::StoreError;
+use ande_txpool::check_type;
 
 use super::{
     Chain, ChainParts, Ordering,
     candidate_rules::{check_candidate, check_time},
     forced_entries::check_outcomes,
-    ordering::{base_fee, judge_order},
+    ordering::{base_fee, validate_order},
     tip::{Tip, earliest_after},
 };
 
-/// What is being judged.
+/// The stage at which a block is validated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// A block to vote on.
+    /// A proposed block, on which this node may vote.
     Candidate,
-    /// A block that is final.
+    /// A block that a quorum has already certified.
     Certified,
 }
 
 impl Chain {
-    /// Checks a block on the tip, executes it and stores it; `Err` is the verdict to give.
-    pub(super) async fn judge(
+    /// Validates a block on the tip, executes it and stores it. `Err` is the verdict to return.
+    pub(super) async fn validate_block(
         &self,
         start: &StartHeight,
         candidate: &Candidate,
@@ -44,7 +44,7 @@ impl Chain {
             && corrupts("judge-lighter")
             && weight(candidate.block.header.proposer) < weight(self.parts.signer)
         {
-            return Err(Verdict::Invalid("its proposer weighs less".to_owned()));
+            return Err(Verdict::Invalid("its proposer has less weight than this node".to_owned()));
         }
         let config = &self.parts.config;
         check_candidate(config.l2_chain_id, start, tip.forced, candidate)?;
@@ -52,9 +52,11 @@ impl Chain {
             let time = candidate.block.header.timestamp_ms;
             let earliest = earliest_after(tip.time_before(time), config.own_second);
             check_time(candidate, now_ms(), earliest, config.clock_tolerance)?;
-            // Certified, it would stop every execution client at this height for good.
+            // If certified, such a block would permanently stop every execution client at this
+            // height.
             if config.own_second && !tip.shares_seconds && time < earliest {
-                let reason = "the block is in its parent's second: chain.block_time_ms is a second or more here; is it equal on all validators?";
+                let reason = "the block is in its parent's second, but chain.block_time_ms is a second or \
+                     more on this node; set the same value on all validators";
                 return Err(Verdict::Invalid(reason.into()));
             }
         }
@@ -67,7 +69,7 @@ impl Chain {
                     config.max_block_bytes
                 )));
             }
-            // Before the verdict, which may come after this node's own turn has begun.
+            // Record the size first: the verdict may come after this node's own turn has begun.
             self.timely_bytes.lock().note_proposed(start.height, candidate.round, bytes);
         }
         let header = &candidate.block.header;
@@ -75,11 +77,13 @@ impl Chain {
         let types = candidate.block.transactions.iter().try_for_each(|raw| check_type(raw, fork));
         types.map_err(|error| Verdict::Invalid(error.to_string()))?;
         let payload = Payload::of_block(&candidate.block);
-        // Programs that know only Cancun take no other.
+        // Versions that support only Cancun accept no other beneficiary.
         if fork < Fork::Prague
             && tip.attributes_of(header, &payload).fee_recipient != header.proposer
         {
-            return Err(Verdict::Invalid("before Prague the beneficiary is the proposer".into()));
+            return Err(Verdict::Invalid(
+                "before Prague the beneficiary must be the proposer".into(),
+            ));
         }
         let included = check_outcomes(tip.forced, header, &payload).map_err(Verdict::Invalid)?;
         let check = || self.check_body(&tip, header, &payload, (fork, included), stage);
@@ -103,7 +107,7 @@ impl Chain {
         stage: Stage,
     ) -> Result<(), Verdict> {
         let forced = match stage {
-            Stage::Candidate => Some(self.judge_forced(tip.forced, header, fork).await?),
+            Stage::Candidate => Some(self.validate_forced(tip.forced, header, fork).await?),
             Stage::Certified => None,
         };
         let transactions = self.parts.pool.check_transactions(&payload.transactions).await;
@@ -111,7 +115,7 @@ impl Chain {
         if self.parts.config.ordering == Ordering::TipDescending {
             let base_fee =
                 base_fee(payload).map_err(|error| Verdict::Invalid(error.to_string()))?;
-            judge_order(&transactions[included..], base_fee).map_err(Verdict::Invalid)?;
+            validate_order(&transactions[included..], base_fee).map_err(Verdict::Invalid)?;
         }
         failpoint("validate-before-execute").await;
         self.execute(tip, header, payload, forced).await
@@ -142,7 +146,8 @@ impl Chain {
         if pool.corrections() == corrections { verdict } else { check().await }
     }
 
-    /// Rivals do not keep a certified block out.
+    /// Stores the block. If its round is full of competing proposals, a certified block displaces
+    /// one.
     async fn store_candidate(&self, candidate: &Candidate, stage: Stage) -> Result<(), StoreError> {
         let store = &self.parts.store;
         loop {
@@ -157,8 +162,8 @@ impl Chain {
         }
     }
 
-    /// Executes the payload of a block on the tip; `Err` is the verdict to give. Without the forced
-    /// entries that it consumes, what its header says of them is believed: it is certified.
+    /// Executes the payload of a block on the tip. `Err` is the verdict to return. `forced` is
+    /// `None` for a certified block, whose forced transaction outcomes are taken from its header.
     pub(super) async fn execute(
         &self,
         tip: &Tip,
@@ -176,7 +181,7 @@ impl Chain {
             Ok(PayloadStatus::Valid) => Ok(()),
             Ok(PayloadStatus::Invalid(reason)) => Err(Verdict::Invalid(reason)),
             Ok(PayloadStatus::Syncing(reason)) => Err(Verdict::Unknown(reason)),
-            // Damage does not mend itself, and the node cannot go on without this block.
+            // State corruption is permanent, and the node cannot continue without this block.
             Err(error @ ExecutionError::State(_)) if is_certified => {
                 Err(Verdict::Damaged(with_causes(&error)))
             }

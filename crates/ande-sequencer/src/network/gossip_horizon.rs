@@ -6,7 +6,7 @@
 //! journal of the node that took it until its turn comes near.
 
 use alloy_primitives::{B256, Bytes};
-use ande_pool::{Pool, Prospect};
+use ande_txpool::{GossipPriority, Pool};
 
 use super::hinted;
 
@@ -25,7 +25,7 @@ pub(crate) struct GossipHorizon {
     /// Transactions of a block.
     block: usize,
     /// The chances of the last one within reach; none when all are.
-    horizon: Option<Prospect>,
+    horizon: Option<GossipPriority>,
     /// What was beyond it, in the order of arrival.
     postponed: Vec<B256>,
 }
@@ -39,7 +39,8 @@ impl GossipHorizon {
 
     /// Whether the next blocks reach a pooled transaction.
     pub(crate) fn covers(&self, pool: &Pool, hash: &B256) -> bool {
-        self.horizon.is_none_or(|horizon| pool.prospect(hash).is_some_and(|own| own >= horizon))
+        self.horizon
+            .is_none_or(|horizon| pool.gossip_priority(hash).is_some_and(|own| own >= horizon))
     }
 
     /// Keeps in mind to pass a transaction on later.
@@ -82,7 +83,7 @@ impl GossipHorizon {
 mod tests {
     use std::{sync::Arc, time::Duration};
 
-    use ande_pool::{PoolLimits, PooledTransaction, UnknownAccounts};
+    use ande_txpool::{PoolLimits, PooledTransaction, UnknownAccounts};
 
     use super::*;
     use crate::network::test_support::transaction;

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use ande_consensus::View;
+use ande_consensus_api::View;
 use tokio::{
     sync::watch,
     task::JoinHandle,

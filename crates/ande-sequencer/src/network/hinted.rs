@@ -2,8 +2,8 @@
 
 use alloy_primitives::Bytes;
 use ande_ecdsa::Hint;
-use ande_pool::PooledTransaction;
 use ande_primitives::MAX_TRANSACTION_BYTES;
+use ande_txpool::PooledTransaction;
 
 /// Stands before a hint. No transaction begins with it (EIP-2718).
 const MARK: u8 = 0x80;

@@ -1,5 +1,4 @@
-//! What this node has to do with the others besides consensus: passing transactions on, how many
-//! each peer may bring, and where the peers are.
+//! Networking outside consensus: transaction gossip, per-peer quotas and peer discovery.
 
 mod gossip;
 mod gossip_horizon;
@@ -16,5 +15,5 @@ pub use gossip::Gossip;
 pub(crate) use gossip_horizon::GossipHorizon;
 pub use gossip_pace::GossipPace;
 pub use peer_directory::PeerDirectory;
-pub(crate) use peer_quota::{PeerQuotas, Worth};
+pub(crate) use peer_quota::{GossipOutcome, PeerQuotas};
 pub(crate) use regossip::Regossip;

@@ -25,7 +25,7 @@ use std::{
 };
 
 use alloy_primitives::Address;
-use ande_consensus::PeerAddress;
+use ande_consensus_api::PeerAddress;
 use ande_l1::{L1View, ValidatorInfo};
 use ande_peer::{Hello, MemberClaims, PeerClient, PeerTarget};
 use ande_primitives::{Height, NodeId};
@@ -258,7 +258,7 @@ impl PeerDirectory {
         if role == Role::Validator
             && self.known.lock().insert(node_id, address.clone()).as_ref() != Some(&address)
         {
-            info!(peer = %node_id, address, "peer listens");
+            info!(peer = %node_id, address, "learned the consensus address of a peer");
             let store = self.store.clone();
             // In its own task, so that a change of the roster does not cancel the write.
             tokio::spawn(async move {
@@ -274,7 +274,9 @@ impl PeerDirectory {
     async fn greet(&self, target: &PeerTarget) -> Option<Hello> {
         let peer = target.node_id;
         let hello = self.client.hello(&target.url, peer).await;
-        let hello = hello.inspect_err(|error| debug!(%peer, %error, "peer did not greet")).ok()?;
+        let hello = hello
+            .inspect_err(|error| debug!(%peer, %error, "the hello request to a peer failed"))
+            .ok()?;
         self.book.send_modify(|book| drop(book.insert(peer, hello.clone())));
         Some(hello)
     }

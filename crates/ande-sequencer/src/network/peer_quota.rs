@@ -1,4 +1,4 @@
-//! How many transactions each peer may bring.
+//! Per-peer rate limits (token buckets) for gossiped transactions.
 
 use std::{collections::HashMap, time::Instant};
 
@@ -10,27 +10,27 @@ use parking_lot::Mutex;
 const PER_SECOND: u32 = 20_000;
 /// Recoveries that one peer may cause in a burst: enough to fill a mempool.
 const BURST: u32 = 40_000;
-/// Peers remembered before those that are full again are forgotten.
+/// Number of tracked peers above which peers with a full bucket are forgotten.
 const MAX_PEERS: usize = 1024;
 /// Cost of a new transaction: the recovery of its sender.
 const NEW: f64 = 1.0;
-/// Cost of a transaction that was here already.
+/// Cost of a transaction that this node already has.
 const DUPLICATE: f64 = 0.1;
-/// Cost of bytes that no honest node passes on.
+/// Cost of a malformed transaction, which no honest node would gossip.
 const MALFORMED: f64 = 200.0;
 
-/// What a peer's transaction turned out to be.
+/// The outcome of a gossiped transaction, which sets its cost in the peer's quota.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Worth {
-    /// Taken, or refused by the state of this pool.
+pub(crate) enum GossipOutcome {
+    /// The transaction was accepted, or was rejected only because of this mempool's state.
     New,
-    /// Here already.
+    /// This node already has the transaction.
     Duplicate,
-    /// Wrong in itself.
+    /// The transaction is invalid in any state.
     Malformed,
 }
 
-impl Worth {
+impl GossipOutcome {
     const fn cost(self) -> f64 {
         match self {
             Self::New => NEW,
@@ -61,8 +61,8 @@ impl PeerQuotas {
     }
 
     /// Corrects the charge for reserved transactions once their outcome is known.
-    pub(crate) fn settle(&self, peer: NodeId, brought: impl Iterator<Item = Worth>) {
-        self.charge(peer, brought.map(|worth| worth.cost() - NEW).sum());
+    pub(crate) fn settle(&self, peer: NodeId, brought: impl Iterator<Item = GossipOutcome>) {
+        self.charge(peer, brought.map(|outcome| outcome.cost() - NEW).sum());
     }
 
     /// Charges the recovery of EIP-7702 authorizations.
@@ -84,20 +84,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rubbish_costs_a_peer_its_allowance_and_time_gives_it_back() {
+    fn malformed_transactions_exhaust_a_peers_quota_which_refills_over_time() {
         let (quotas, start) = (PeerQuotas::default(), Instant::now());
         let (bad, good) = (NodeId([1; 32].into()), NodeId([2; 32].into()));
-        let bring = |peer, worth| {
+        let bring = |peer, outcome| {
             let granted = quotas.reserve(peer, 1, start);
-            quotas.settle(peer, std::iter::repeat_n(worth, granted));
+            quotas.settle(peer, std::iter::repeat_n(outcome, granted));
             granted == 1
         };
-        assert_eq!((0..1_000).filter(|_| bring(bad, Worth::Malformed)).count(), 200);
-        assert_eq!((0..50_000).filter(|_| bring(good, Worth::New)).count(), 40_000);
+        assert_eq!((0..1_000).filter(|_| bring(bad, GossipOutcome::Malformed)).count(), 200);
+        assert_eq!((0..50_000).filter(|_| bring(good, GossipOutcome::New)).count(), 40_000);
         let left = |now| [bad, good].map(|peer| quotas.reserve(peer, usize::MAX, now));
         assert_eq!(left(start), [0, 0]);
         assert_eq!(left(start + Duration::from_millis(10)), [200, 200]);
-        assert!((0..50_000).all(|_| bring(NodeId([3; 32].into()), Worth::Duplicate)));
+        assert!((0..50_000).all(|_| bring(NodeId([3; 32].into()), GossipOutcome::Duplicate)));
     }
 
     #[test]

@@ -14,7 +14,7 @@ use alloy_primitives::{
     B256, Bytes,
     map::{AddressSet, B256Map, B256Set},
 };
-use ande_pool::{BlockRoom, Pool, PooledTransaction};
+use ande_txpool::{BlockRoom, Pool, PooledTransaction};
 
 /// Transactions looked at: those that the next blocks should take, within these bounds. Who is not one of them has time.
 const LOOKED_AT: RangeInclusive<usize> = 128..=1_000;
@@ -121,7 +121,7 @@ fn for_peers(due: impl IntoIterator<Item = Bytes>, peers: usize) -> impl Iterato
 mod tests {
     use alloy_primitives::{Address, U256};
     use ande_forks::Fork;
-    use ande_pool::{Account, AccountError, AccountSource, PoolLimits};
+    use ande_txpool::{Account, AccountError, AccountSource, PoolLimits};
 
     use super::*;
     use crate::network::test_support::transaction;

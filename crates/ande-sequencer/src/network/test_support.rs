@@ -5,7 +5,7 @@ use alloy::{
     eips::eip2718::Encodable2718 as _,
 };
 use alloy_primitives::{Address, Bytes, Signature, U256, keccak256};
-use ande_pool::{PooledTransaction, UnrecoveredTransaction};
+use ande_txpool::{PooledTransaction, UnrecoveredTransaction};
 
 /// Of this sender as far as the pool is told, whoever the signature belongs to.
 pub(crate) fn transaction(sender: u8, nonce: u64) -> PooledTransaction {

@@ -1,19 +1,20 @@
-//! Taking transactions into the pool: signature recovery off the lock, journal, acknowledgement.
+//! Admits transactions to the mempool: recovers signatures outside the lock, inserts, journals and
+//! acknowledges.
 //!
-//! All of it works on lists. A client may bring one transaction at a time, another validator hundreds,
-//! and what each step costs besides its transactions is then paid once.
+//! Every step works on lists. A client may send one transaction and a validator hundreds, and the
+//! fixed cost of each step is paid once per list.
 
 use std::sync::Arc;
 
 use alloy_primitives::{B256, Bytes};
 use alloy_rlp::Encodable as _;
-use ande_consensus::SubmitError;
+use ande_consensus_api::SubmitError;
 use ande_ecdsa::Hint;
 use ande_failpoint::failpoint;
 use ande_keccak::hash_all;
-use ande_pool::{InsertKind, Inserted, PoolError, PooledTransaction};
 use ande_store::StoreError;
 use ande_telemetry::PoolRefusalLabels;
+use ande_txpool::{InsertKind, Inserted, PoolError, PooledTransaction};
 use tracing::warn;
 
 use super::{
@@ -24,28 +25,28 @@ use super::{
 /// Transactions inserted under one hold of the lock.
 const CHUNK: usize = 64;
 
-/// The hash of a transaction and what it is to the pool, or why it was not taken.
-pub type Taken = Result<(B256, Novelty), Refusal>;
+/// The hash and insert outcome of an accepted transaction, or the reason for its rejection.
+pub type Taken = Result<(B256, InsertOutcome), Refusal>;
 
-/// What a transaction is to the pool that took it.
+/// The outcome of inserting an accepted transaction, which decides when it is gossiped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Novelty {
-    /// Here already, or in the chain.
+pub enum InsertOutcome {
+    /// The transaction is already in the mempool or in the chain.
     Known,
-    /// New, and the one of its sender that goes into a block next.
+    /// The transaction is new, and is its sender's next to be included.
     Next,
-    /// New, behind others of its sender.
+    /// The transaction is new, and follows other transactions of its sender.
     Behind,
-    /// New, and beyond what the next blocks reach: it is passed on later.
+    /// The transaction is new, but the next blocks will not reach it, so its gossip is postponed.
     Beyond,
 }
 
-/// Why a transaction was not taken.
+/// The reason why a transaction was rejected.
 #[derive(Clone, Debug)]
 pub enum Refusal {
-    /// A rule of the pool.
+    /// The transaction breaks a mempool rule.
     Pool(PoolError),
-    /// This node.
+    /// This node cannot accept the transaction at the moment.
     Node(String),
 }
 
@@ -71,54 +72,56 @@ impl From<Refusal> for SubmitError {
     }
 }
 
-/// Who brings transactions.
+/// The origin of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
-    /// They are in the journal before the answer.
+    /// A client's transactions are journaled before the response.
     Client,
-    /// They are in the journal of the peer, and get into ours [later](super::copies), if at all.
+    /// A peer's transactions are in that peer's journal. This node journals them
+    /// [later](super::copies), if at all.
     Peer,
 }
 
 /// A transaction on its way into the pool.
 #[derive(Clone, Debug)]
 struct Arrival {
-    /// Where in the list its outcome belongs.
+    /// The index of the transaction's outcome in the list.
     place: usize,
     hash: B256,
     raw: Bytes,
     hint: Option<Hint>,
-    novelty: Novelty,
+    insert_outcome: InsertOutcome,
 }
 
-/// What became of arrivals in the pool.
+/// The results of inserting a list into the mempool.
 struct Placed<'a> {
-    /// New there.
+    /// The newly inserted transactions.
     new: Vec<Arrival>,
-    /// There already.
+    /// The transactions that the mempool already had.
     duplicates: Vec<Arrival>,
     refused: Vec<(Arrival, PoolError)>,
-    /// What had to leave.
+    /// The transactions that were evicted or replaced.
     left: Vec<B256>,
     /// The new ones of clients, which are not acknowledged before they are in the journal.
     journaling: Option<Journaling<'a>>,
 }
 
 impl Held {
-    /// What a new transaction is, which has just got its place.
-    fn place(&self, hash: B256) -> Novelty {
+    /// Classifies a transaction that has just been inserted.
+    fn place(&self, hash: B256) -> InsertOutcome {
         if !self.gossip_horizon.covers(&self.pool, &hash) {
-            Novelty::Beyond
+            InsertOutcome::Beyond
         } else if self.pool.is_next(&hash) {
-            Novelty::Next
+            InsertOutcome::Next
         } else {
-            Novelty::Behind
+            InsertOutcome::Behind
         }
     }
 }
 
 impl TransactionPool {
-    /// Checks transactions of clients, takes them and makes them durable; one outcome for each, in order.
+    /// Validates and inserts clients' transactions, and makes them durable. Returns one outcome for
+    /// each, in order.
     pub async fn take(&self, raws: Vec<Bytes>) -> Vec<Taken> {
         let raws = raws.into_iter().map(|raw| (raw, None)).collect();
         self.take_from(Origin::Client, raws, &|_| ()).await
@@ -144,11 +147,17 @@ impl TransactionPool {
         let mut waiting = Vec::with_capacity(raws.len());
         let hashes = hash_all(raws.iter().map(|(raw, _)| &raw[..]));
         for (place, ((raw, hint), hash)) in raws.into_iter().zip(hashes).enumerate() {
-            outcomes.push(Ok((hash, Novelty::Known)));
+            outcomes.push(Ok((hash, InsertOutcome::Known)));
             if let Err(error) = self.check_size(&raw) {
                 outcomes[place] = Err(error.into());
             } else {
-                waiting.push(Arrival { place, hash, raw, hint, novelty: Novelty::Known });
+                waiting.push(Arrival {
+                    place,
+                    hash,
+                    raw,
+                    hint,
+                    insert_outcome: InsertOutcome::Known,
+                });
             }
         }
         // What somebody else was bringing at the same time, without success, is tried again.
@@ -246,8 +255,8 @@ impl TransactionPool {
         if !new.is_empty() {
             self.arrived.notify_waiters();
         }
-        for Arrival { place, hash, novelty, .. } in new {
-            outcomes[place] = Ok((hash, novelty));
+        for Arrival { place, hash, insert_outcome, .. } in new {
+            outcomes[place] = Ok((hash, insert_outcome));
             if self.arrivals.receiver_count() > 0 {
                 // The last listener may leave meanwhile.
                 let _ = self.arrivals.send(hash);
@@ -263,7 +272,7 @@ impl TransactionPool {
     /// What was here already may be a peer's copy.
     async fn journal_known(&self, outcomes: &mut [Taken]) {
         let known = |outcome: &Taken| match outcome {
-            Ok((hash, Novelty::Known)) => Some(*hash),
+            Ok((hash, InsertOutcome::Known)) => Some(*hash),
             _ => None,
         };
         let hashes: Vec<B256> = outcomes.iter().filter_map(known).collect();
@@ -317,7 +326,7 @@ impl TransactionPool {
                             journaling.add(&mut held, arrival.hash, &left);
                         }
                         placed.left.extend(left.iter().map(|it| it.hash()));
-                        arrival.novelty = held.place(arrival.hash);
+                        arrival.insert_outcome = held.place(arrival.hash);
                         placed.new.push(arrival);
                     }
                     Err(error) => placed.refused.push((arrival, error)),
@@ -349,7 +358,7 @@ impl TransactionPool {
         match self.are_included(&refused).await {
             Ok(included) => {
                 for (arrival, _) in refused.iter().zip(included).filter(|(_, included)| *included) {
-                    outcomes[arrival.place] = Ok((arrival.hash, Novelty::Known));
+                    outcomes[arrival.place] = Ok((arrival.hash, InsertOutcome::Known));
                 }
             }
             Err(refusal) => refuse(&refused, &refusal, outcomes),
@@ -366,8 +375,8 @@ impl TransactionPool {
 }
 
 fn unwritten(error: &StoreError) -> Refusal {
-    warn!(%error, "the pool journal cannot be written");
-    Refusal::Node("the pool journal cannot be written".into())
+    warn!(%error, "the mempool journal cannot be written");
+    Refusal::Node("the mempool journal cannot be written".into())
 }
 
 fn refuse(arrivals: &[Arrival], refusal: &Refusal, outcomes: &mut [Taken]) {

@@ -10,7 +10,7 @@ use alloy_primitives::{B256, Bytes};
 use ande_store::StoreError;
 use tracing::debug;
 
-use super::{Novelty, Taken, TransactionPool, admission::Origin, screening::Charge};
+use super::{InsertOutcome, Taken, TransactionPool, admission::Origin, screening::Charge};
 use crate::network::hinted;
 
 /// A copy that is still in the pool after so long gets into the journal.
@@ -28,7 +28,10 @@ impl TransactionPool {
         let list = list.into_iter().map(hinted::split);
         let list = list.map(|(raw, hint)| (raw, hint.filter(|_| uses_hints)));
         let taken = self.take_from(Origin::Peer, list.collect(), charge).await;
-        let new = taken.iter().flatten().filter(|(_, novelty)| *novelty != Novelty::Known);
+        let new = taken
+            .iter()
+            .flatten()
+            .filter(|(_, insert_outcome)| *insert_outcome != InsertOutcome::Known);
         let new: Vec<B256> = new.map(|(hash, _)| *hash).collect();
         if !new.is_empty() {
             let pool = Arc::downgrade(self);
@@ -37,7 +40,7 @@ impl TransactionPool {
                 if let Some(pool) = pool.upgrade()
                     && let Err(error) = pool.journal_pooled(&new).await
                 {
-                    debug!(%error, "transactions of a peer stay in memory only");
+                    debug!(%error, "cannot journal gossiped transactions; they stay in memory only");
                 }
             });
         }

@@ -3,7 +3,7 @@
 use alloy_primitives::{Address, B256, map::AddressMap};
 use ande_execution::EvmReader;
 use ande_forks::Fork;
-use ande_pool::{Account, AccountError, AccountSource};
+use ande_txpool::{Account, AccountError, AccountSource};
 use parking_lot::Mutex;
 
 /// Most accounts remembered of one head.

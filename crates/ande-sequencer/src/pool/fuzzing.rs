@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Bytes, keccak256};
-use ande_pool::{PooledTransaction, SigningChain};
 use ande_telemetry::Counter;
+use ande_txpool::{PooledTransaction, SigningChain};
 
 use super::signers::{Arrived, Found, Recovered, Signers};
 use crate::network::hinted;

@@ -1,4 +1,4 @@
-//! When clients are told that what they send would not be in the chain to stay.
+//! Rejects clients' transactions when this node cannot get them into the chain permanently.
 
 use std::time::Duration;
 
@@ -6,9 +6,10 @@ use ande_l1::L1View;
 use ande_primitives::NodeId;
 use tokio::sync::watch;
 
-/// Validators take transactions from each other only. And blocks that are in no batch become void in a
-/// new era, which can begin a day after the last batch, or after the halt timeout: so no transaction is acknowledged when posting has
-/// stood still for too long.
+/// Rejects transactions in two cases. Validators accept gossip only from each other, so an
+/// unregistered node cannot pass a transaction on. And a new era, which can begin a day after the
+/// last batch or after the halt timeout, reorgs out unposted blocks, so no transaction is
+/// acknowledged when posting has stalled for too long.
 #[derive(Debug)]
 pub(crate) struct Inclusion {
     pub(crate) l1: watch::Receiver<L1View>,
@@ -17,15 +18,15 @@ pub(crate) struct Inclusion {
 }
 
 impl Inclusion {
-    /// Why no transaction is taken now; none when they are.
+    /// Returns the reason for rejecting transactions, or `None` while they are accepted.
     pub(crate) fn refusal(&self) -> Option<String> {
         let view = self.l1.borrow();
         if !view.validators.is_empty()
             && !view.validators.iter().any(|validator| validator.node_id == self.me)
         {
             return Some(
-                "this node belongs to no registered validator, so nobody would take the transaction from \
-                 it; send it to a validator's node"
+                "this node belongs to no registered validator, so no validator would accept the \
+                 transaction from it; send it to a validator's node"
                     .to_owned(),
             );
         }
@@ -33,8 +34,8 @@ impl Inclusion {
         let limit = limit_before(halt_timeout, self.limit);
         let since = since_last_batch(&view).filter(|since| *since > limit)?;
         Some(format!(
-            "as far as this node knows the settlement chain has accepted no batch for {} minutes, so what is sent now could become \
-             void; send it again when batches are accepted",
+            "as far as this node knows, L1 has accepted no batch for {} minutes, so a new era \
+             could reorg the transaction out; send it again when batches are accepted",
             since.as_secs() / 60
         ))
     }

@@ -6,7 +6,7 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256};
-use ande_consensus::{ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress};
+use ande_consensus_api::{ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress};
 use ande_l1::L1View;
 use ande_primitives::NodeId;
 use async_trait::async_trait;
@@ -16,11 +16,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     TransactionPool,
-    admission::{Novelty, Refusal, Taken},
+    admission::{InsertOutcome, Refusal, Taken},
     inclusion::Inclusion,
     submit_queue::SubmitQueue,
 };
-use crate::network::{Gossip, PeerQuotas, Regossip, Worth};
+use crate::network::{Gossip, GossipOutcome, PeerQuotas, Regossip};
 
 /// Time between two looks for what the other validators lack.
 const REGOSSIP_INTERVAL: Duration = Duration::from_secs(1);
@@ -106,7 +106,7 @@ impl TransactionIngress for Ingress {
             let list = allowed.iter().cloned().map(Into::into).collect();
             let charge = |count| self.quotas.charge_authorizations(peer, count);
             let taken = self.pool.take_copies(list, &charge).await;
-            self.quotas.settle(peer, taken.iter().map(worth));
+            self.quotas.settle(peer, taken.iter().map(gossip_outcome));
             outcomes.extend(taken.into_iter().map(|taken| match taken {
                 Ok((hash, _)) => Ok(hash),
                 Err(Refusal::Node(reason)) => Err(SubmitError::Unavailable(reason)),
@@ -119,7 +119,7 @@ impl TransactionIngress for Ingress {
             }
         }
         outcomes.resize_with(raws.len(), || {
-            Err(SubmitError::Unavailable("too many transactions of this peer".into()))
+            Err(SubmitError::Unavailable("too many transactions from this peer".into()))
         });
         outcomes
     }
@@ -146,10 +146,10 @@ impl TransactionIngress for Ingress {
 }
 
 /// What a peer's transaction turned out to be.
-const fn worth(taken: &Taken) -> Worth {
+const fn gossip_outcome(taken: &Taken) -> GossipOutcome {
     match taken {
-        Ok((_, Novelty::Known)) => Worth::Duplicate,
-        Err(Refusal::Pool(error)) if error.is_malformed() => Worth::Malformed,
-        _ => Worth::New,
+        Ok((_, InsertOutcome::Known)) => GossipOutcome::Duplicate,
+        Err(Refusal::Pool(error)) if error.is_malformed() => GossipOutcome::Malformed,
+        _ => GossipOutcome::New,
     }
 }

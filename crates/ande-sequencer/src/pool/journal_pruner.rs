@@ -54,7 +54,7 @@ impl JournalPruner {
         };
         tokio::spawn(async move {
             if let Err(error) = store.journal_prune(still_gone).await {
-                warn!(%error, "the pool journal cannot be pruned");
+                warn!(%error, "the mempool journal cannot be pruned");
             }
         });
     }

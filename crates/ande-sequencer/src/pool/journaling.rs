@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alloy_primitives::B256;
-use ande_pool::PooledTransaction;
+use ande_txpool::PooledTransaction;
 use tokio::sync::watch;
 
 use super::{Held, TransactionPool};

@@ -28,16 +28,16 @@ use std::{
 
 use alloy_primitives::{Address, B256, Bytes, map::B256Map};
 use alloy_rlp::Encodable as _;
-use ande_consensus::{PoolStatus, PooledEntry};
-use ande_pool::{BlockRoom, InsertKind, Pool, PooledTransaction, TransactionSummary};
+use ande_consensus_api::{PoolStatus, PooledEntry};
 use ande_primitives::Transactions;
 use ande_store::Store;
 use ande_telemetry::{Metrics, PoolDropLabels};
+use ande_txpool::{BlockRoom, InsertKind, Pool, PooledTransaction, TransactionSummary};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, broadcast, watch};
 use tracing::{info, warn};
 
-pub use admission::{Novelty, Refusal, Taken};
+pub use admission::{InsertOutcome, Refusal, Taken};
 pub use evm_accounts::EvmAccounts;
 pub use ingress::Ingress;
 pub use sender_cache::SenderCache;
@@ -155,7 +155,7 @@ impl TransactionPool {
                     Ok(InsertKind::Replaced(old)) => gone.push(old.hash()),
                     Ok(InsertKind::New | InsertKind::Duplicate) => {}
                     Err(reason) => {
-                        warn!(%hash, %reason, "a journaled transaction is not taken back");
+                        warn!(%hash, %reason, "cannot restore a journaled transaction to the mempool");
                         gone.push(*hash);
                     }
                 }
@@ -163,7 +163,7 @@ impl TransactionPool {
         }
         self.store.journal_prune(|| gone).await?;
         let PoolStatus { pending, queued, .. } = self.status();
-        info!(transactions = pending + queued, "pool refilled from its journal");
+        info!(transactions = pending + queued, "restored the mempool from its journal");
         Ok(())
     }
 
@@ -290,16 +290,18 @@ impl TransactionPool {
     /// Keeps in mind to pass the other new ones on later.
     fn pass_on<'a>(
         &self,
-        taken: impl Iterator<Item = &'a (B256, Novelty)>,
+        taken: impl Iterator<Item = &'a (B256, InsertOutcome)>,
     ) -> Vec<(Arc<PooledTransaction>, bool)> {
         let (mut held, mut now) = (self.held.lock(), Vec::new());
-        for (hash, novelty) in taken {
-            match novelty {
-                Novelty::Next | Novelty::Behind => {
-                    now.extend(held.pool.get(hash).map(|it| (it, *novelty == Novelty::Next)));
+        for (hash, insert_outcome) in taken {
+            match insert_outcome {
+                InsertOutcome::Next | InsertOutcome::Behind => {
+                    now.extend(
+                        held.pool.get(hash).map(|it| (it, *insert_outcome == InsertOutcome::Next)),
+                    );
                 }
-                Novelty::Beyond => held.gossip_horizon.postpone(*hash),
-                Novelty::Known => {}
+                InsertOutcome::Beyond => held.gossip_horizon.postpone(*hash),
+                InsertOutcome::Known => {}
             }
         }
         now

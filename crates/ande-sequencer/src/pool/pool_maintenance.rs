@@ -67,7 +67,7 @@ impl TransactionPool {
             warn!(
                 transactions = impossible.len(),
                 first = ?impossible.first(),
-                "pooled transactions whose nonces are used were dropped"
+                "dropped mempool transactions whose nonces are already used"
             );
         }
         self.count_dropped("impossible", impossible.len());
@@ -75,7 +75,7 @@ impl TransactionPool {
         if !evicted.is_empty() {
             warn!(
                 transactions = evicted.len(),
-                "the journal had more than the pool holds; the rest was dropped"
+                "the journal exceeds the mempool's capacity; dropped the excess transactions"
             );
         }
         self.count_dropped("evicted", evicted.len());
@@ -136,7 +136,7 @@ impl TransactionPool {
             }
         }
         for hash in &unfit {
-            warn!(%hash, "the execution refuses a pooled transaction; it was dropped");
+            warn!(%hash, "dropped a mempool transaction that the executor rejects");
         }
         self.count_dropped("unfit", unfit.len());
         self.count_dropped("impossible", impossible.len());

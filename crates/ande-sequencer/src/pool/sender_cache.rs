@@ -4,8 +4,8 @@ use std::{num::NonZeroUsize, sync::Arc};
 
 use alloy_primitives::{Address, B256, map::B256Map};
 use ande_execution::SenderSource;
-use ande_pool::TransactionSummary;
 use ande_primitives::Transactions;
+use ande_txpool::TransactionSummary;
 use parking_lot::Mutex;
 
 /// Transactions remembered at least: more than a pool holds, so that what left the pool for a block is known for

@@ -6,10 +6,10 @@
 use std::sync::{Arc, atomic::Ordering};
 
 use alloy_primitives::{B256, Bytes};
-use ande_cores::on_all_cores;
 use ande_ecdsa::{AT_ONCE, Signed, recover_all, report_mismatch};
-use ande_pool::{PoolError, SigningChain, TransactionSummary, UnrecoveredTransaction};
+use ande_parallel::on_all_cores;
 use ande_primitives::Transactions;
+use ande_txpool::{PoolError, SigningChain, TransactionSummary, UnrecoveredTransaction};
 use tracing::error;
 
 use super::TransactionPool;

@@ -4,8 +4,8 @@
 
 use std::{collections::VecDeque, sync::Arc};
 
-use ande_cores::Priority;
 use ande_ecdsa::AT_ONCE;
+use ande_parallel::Priority;
 use ande_telemetry::Metrics;
 use parking_lot::{Condvar, Mutex};
 use tokio::sync::oneshot;
@@ -207,7 +207,7 @@ mod tests {
 
     use alloy_primitives::{B256, Bytes};
     use ande_ecdsa::Hint;
-    use ande_pool::PooledTransaction;
+    use ande_txpool::PooledTransaction;
 
     use super::*;
     use crate::network::test_support::transaction;

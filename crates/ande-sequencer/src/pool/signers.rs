@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address, B256, Bytes};
-use ande_cores::on_all_cores;
 use ande_ecdsa::{AT_ONCE, Hint, LANES, Signed, confirm_all, recover_with_hints};
-use ande_pool::{
+use ande_parallel::on_all_cores;
+use ande_primitives::Transactions;
+use ande_telemetry::Counter;
+use ande_txpool::{
     AdmissionPolicy, PoolError, PooledTransaction, SigningChain, TransactionSummary,
     UnrecoveredTransaction,
 };
-use ande_primitives::Transactions;
-use ande_telemetry::Counter;
 use rayon::prelude::*;
 
 use super::SenderCache;

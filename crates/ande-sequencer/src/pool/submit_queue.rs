@@ -6,8 +6,8 @@
 use std::sync::{Arc, Weak};
 
 use alloy_primitives::{B256, Bytes};
-use ande_consensus::SubmitError;
-use ande_pool::is_set_code;
+use ande_consensus_api::SubmitError;
+use ande_txpool::is_set_code;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use super::{TransactionPool, admission::Taken};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use alloy::{consensus::Header, sol_types::SolCall as _};
 use alloy_primitives::{Address, B256, Bytes, TxKind, U256, bytes};
-use ande_consensus::{Application as _, Verdict};
+use ande_consensus_api::{Application as _, Verdict};
 use ande_contracts::AndeGate;
 use ande_execution::{
     COURIER,
@@ -22,7 +22,7 @@ use tempfile::TempDir;
 
 use crate::{
     fixture::{Admit as _, BRIDGE, GWEI, L2_CHAIN, Node, TIPS, certify, courier, key, wallet},
-    forced::{built, final_on, judged, now, outcomes, queue_of, reason},
+    forced::{built, final_on, now, outcomes, queue_of, reason, verdict_on},
 };
 
 const NEWCOMER: Address = Address::repeat_byte(0x77);
@@ -57,12 +57,12 @@ fn changed(mut block: Block, change: impl FnOnce(&mut Header)) -> Block {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_the_bridge_speaks_through_the_courier() {
+async fn only_bridge_messages_become_deposit_transactions() {
     let ((a, _a), (b, _b)) = (node(Fork::Osaka).await, node(Fork::Osaka).await);
     let (own, authorization) = (courier().tip(0, 1), wallet(1).delegate(&courier(), L2_CHAIN));
     for raw in [&own, &authorization] {
         let refusal = a.pool.admit(raw.clone()).await.unwrap_err().to_string();
-        assert!(refusal.contains("signs for the bridge alone"), "{refusal}");
+        assert!(refusal.contains("may sign only deposit transactions"), "{refusal}");
     }
     let (forged, first, second) = (message(0, 1_000), message(0, 7), message(1, 2));
     let queued = [
@@ -77,7 +77,7 @@ async fn only_the_bridge_speaks_through_the_courier() {
     final_on(&b, &entries).await;
     let (start, block) = a.build(Round(0)).await;
     assert_eq!(outcomes(&block), [Refused, Refused, Malformed, Included, Included]);
-    assert_eq!(judged(&b, &start, block.clone()).await, Verdict::Valid);
+    assert_eq!(verdict_on(&b, &start, block.clone()).await, Verdict::Valid);
     b.chain.commit(certify(block.clone(), Round(0))).await.unwrap();
     assert_eq!(b.account(NEWCOMER).1, U256::from(9));
     let burnt = U256::from(header(&block).gas_used * header(&block).base_fee_per_gas.unwrap());
@@ -101,26 +101,26 @@ async fn proposers_cannot_leave_out_double_reorder_or_alter_a_message() {
         vec![Message(message(0, 8))],
     ] {
         let (start, block) = built(&a, inputs.len(), &entries, inputs.clone()).await;
-        assert!(reason(judged(&b, &start, block).await).0, "{inputs:?}");
+        assert!(reason(verdict_on(&b, &start, block).await).0, "{inputs:?}");
     }
     let (start, block) = built(&a, 2, &entries, vec![first, second]).await;
-    assert_eq!(judged(&b, &start, block).await, Verdict::Valid);
+    assert_eq!(verdict_on(&b, &start, block).await, Verdict::Valid);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_block_has_the_couriers_key_elsewhere_not_even_a_certified_one() {
+async fn other_uses_of_the_bridge_system_account_invalidate_even_a_certified_block() {
     let ((a, _a), (b, _b)) = (node(Fork::Osaka).await, node(Fork::Osaka).await);
     let (start, genuine) = built(&a, 0, &[], vec![Message(message(0, 7))]).await;
     for (raw, forced, words) in [
-        (genuine.transactions[0].clone(), 0, "no message of the bridge"),
-        (courier().tip(0, 1), 0, "no message of the bridge"),
-        (courier().tip(0, 1), 1, "no message of the bridge"),
-        (wallet(1).delegate(&courier(), L2_CHAIN), 0, "authorization of the courier"),
+        (genuine.transactions[0].clone(), 0, "is not a valid deposit transaction"),
+        (courier().tip(0, 1), 0, "is not a valid deposit transaction"),
+        (courier().tip(0, 1), 1, "is not a valid deposit transaction"),
+        (wallet(1).delegate(&courier(), L2_CHAIN), 0, "authorization of the bridge system account"),
     ] {
         let block = Block { transactions: vec![raw].into(), ..genuine.clone() };
         let block =
             changed(block, |header| header.extra_data = vec![Included as u8; forced].into());
-        assert!(reason(judged(&b, &start, block.clone()).await).0);
+        assert!(reason(verdict_on(&b, &start, block.clone()).await).0);
         let replayed =
             Replay::from_genesis(&*b.executor).append(&b.store, &certify(block, Round(0))).await;
         let refusal = replayed.unwrap_err().to_string();
@@ -142,7 +142,7 @@ async fn the_block_after_a_withdrawal_has_the_root_as_its_mix_hash_and_no_other(
     assert_eq!(header(&block).mix_hash, root);
     for wrong in [B256::ZERO, !root] {
         let block = changed(block.clone(), |header| header.mix_hash = wrong);
-        assert!(reason(judged(&a, &start, block).await).1.contains("mix_hash"));
+        assert!(reason(verdict_on(&a, &start, block).await).1.contains("mix_hash"));
     }
 }
 
@@ -179,7 +179,7 @@ async fn messages_that_burn_their_gas_do_not_raise_the_base_fee() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_the_gate_courier_and_bridge_are_accounts_like_others() {
+async fn without_the_gate_the_bridge_accounts_are_ordinary_accounts() {
     let dir = tempfile::tempdir().unwrap();
     let a = Node::evm_with_sets(dir.path()).await;
     let funds = wallet(1).raw(|tx| (tx.to, tx.value) = (COURIER.into(), U256::from(GWEI * GWEI)));
@@ -194,7 +194,7 @@ async fn tips_go_to_the_fee_recipient_from_prague_on() {
         let ((a, _a), (b, _b)) = (node(fork).await, node(fork).await);
         let (start, empty) = b.build(Round(0)).await;
         let verdict =
-            judged(&b, &start, changed(empty, |header| header.beneficiary = NEWCOMER)).await;
+            verdict_on(&b, &start, changed(empty, |header| header.beneficiary = NEWCOMER)).await;
         assert_eq!(verdict == Verdict::Valid, fork == Fork::Prague, "{verdict:?}");
         a.pool.admit(wallet(1).tip(0, 1)).await.unwrap();
         Replay::from_genesis(&*b.executor).append(&b.store, &a.decide().await).await.unwrap();

@@ -7,7 +7,7 @@ use std::{
 };
 
 use alloy_primitives::{B256, Bytes};
-use ande_consensus::{Application as _, Turn, Verdict};
+use ande_consensus_api::{Application as _, Turn, Verdict};
 use ande_execution::{
     Attributes, EmbeddedExecutor, ExecHead, ExecutionError, Executor, ForcedInput, Payload,
     PayloadStatus, Recovery,

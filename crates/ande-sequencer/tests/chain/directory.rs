@@ -3,7 +3,7 @@
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, Bytes, U256};
-use ande_consensus::PeerAddress;
+use ande_consensus_api::PeerAddress;
 use ande_l1::{L1View, ValidatorInfo, ValidatorStatus};
 use ande_peer::{
     CheckpointRequest, Hello, PeerAuth, PeerClient, PeerHandler, PeerRefusal, PeerTimeouts, router,

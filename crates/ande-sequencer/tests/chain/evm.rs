@@ -1,10 +1,10 @@
 //! A chain with the embedded EVM.
 
 use alloy_primitives::{Bytes, TxKind, U256, keccak256};
-use ande_consensus::{Application as _, SubmitError, Verdict};
+use ande_consensus_api::{Application as _, SubmitError, Verdict};
 use ande_execution::{Attributes, Payload, SenderSource as _};
-use ande_pool::PoolLimits;
 use ande_primitives::{Block, Round};
+use ande_txpool::PoolLimits;
 
 use crate::fixture::{
     Admit as _, FIRST, FUNDED, GWEI, Node, WITH_CODE, candidate, certify, wallet,
@@ -136,7 +136,7 @@ async fn gaps_wait_and_replacements_replace() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn accounts_and_base_fee_are_judged_with_the_texts_that_clients_know() {
+async fn account_and_base_fee_rejections_use_the_texts_of_geth() {
     let dir = tempfile::tempdir().unwrap();
     let node = Node::evm_with_sets(dir.path()).await;
     let poor = wallet(FUNDED);
@@ -177,7 +177,7 @@ async fn accounts_and_base_fee_are_judged_with_the_texts_that_clients_know() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_another_nodes_block_made_impossible_leaves_for_ever() {
+async fn transactions_invalidated_by_another_nodes_block_leave_the_mempool_permanently() {
     let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (a, b) = (Node::evm_with_sets(dir_a.path()).await, Node::evm_with_sets(dir_b.path()).await);
     let (here, there) = (wallet(0).tip(0, 1), wallet(0).tip(0, 7));
@@ -223,7 +223,7 @@ async fn the_journal_survives_a_restart_without_what_became_invalid() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_the_execution_refuses_is_not_proposed_for_ever() {
+async fn a_transaction_that_the_executor_rejects_is_not_proposed_indefinitely() {
     let dir = tempfile::tempdir().unwrap();
     let node = Node::evm_with_sets(dir.path()).await;
     // An account with code may not send (EIP-3607): only the execution knows.
@@ -314,7 +314,7 @@ async fn later_rounds_leave_out_what_may_take_long() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn large_transactions_that_never_get_their_gas_keep_nobody_out() {
+async fn large_transactions_that_never_fit_by_gas_do_not_block_other_senders() {
     let dir = tempfile::tempdir().unwrap();
     let node = Node::limited_with_sets(dir.path(), without_gas_cap()).await;
     let large = |who, nonce, gas_limit, tip: u128| {

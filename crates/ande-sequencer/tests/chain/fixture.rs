@@ -15,7 +15,7 @@ use alloy::{
     signers::{SignerSync as _, local::PrivateKeySigner},
 };
 use alloy_primitives::{Address, B256, Bytes, Signature, TxKind, U256, keccak256};
-use ande_consensus::{Application as _, BatchRoom, Candidate, StartHeight, SubmitError, Turn};
+use ande_consensus_api::{Application as _, BatchRoom, Candidate, StartHeight, SubmitError, Turn};
 use ande_contracts::AndeGate;
 use ande_execution::{
     BridgeLink, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, Executor, NoneExecutor,
@@ -24,17 +24,17 @@ use ande_execution::{
 use ande_forks::{Fork, ForkOutlook, ForkSchedule};
 use ande_l1::L1View;
 use ande_peer::{PeerClient, PeerTimeouts};
-use ande_pool::{AccountSource, Pool, PoolLimits, PooledTransaction, UnknownAccounts};
 use ande_primitives::{
     Block, Certificate, Commit, CommitSignature, Committee, Domain, Epoch, EpochSet, Era, Height,
     Member, NodeKey, QuorumFraction, Round, ScheduleMode, ScheduleRules, ValidatorKey,
 };
 use ande_sequencer::{
-    Chain, ChainParts, EvmAccounts, Gossip, GossipPace, Ingress, Novelty, Ordering, SenderCache,
-    SequencerConfig, StoreIndex, TransactionPool,
+    Chain, ChainParts, EvmAccounts, Gossip, GossipPace, Ingress, InsertOutcome, Ordering,
+    SenderCache, SequencerConfig, StoreIndex, TransactionPool,
 };
 use ande_store::{ChainIdentity, Store};
 use ande_telemetry::Metrics;
+use ande_txpool::{AccountSource, Pool, PoolLimits, PooledTransaction, UnknownAccounts};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -133,8 +133,8 @@ pub trait Admit {
 
 impl Admit for TransactionPool {
     async fn admit(&self, raw: Bytes) -> Result<(B256, bool), SubmitError> {
-        let (hash, novelty) = self.take(vec![raw]).await.remove(0)?;
-        Ok((hash, novelty != Novelty::Known))
+        let (hash, outcome) = self.take(vec![raw]).await.remove(0)?;
+        Ok((hash, outcome != InsertOutcome::Known))
     }
 }
 

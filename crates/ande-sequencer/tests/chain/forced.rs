@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use alloy_primitives::{Address, B256, Bytes, TxKind, U256};
-use ande_consensus::{Application as _, StartHeight, Verdict};
+use ande_consensus_api::{Application as _, StartHeight, Verdict};
 use ande_execution::{
     Attributes,
     ForcedInput::{self, Skipped, Transaction},
@@ -59,7 +59,7 @@ pub fn outcomes(block: &Block) -> Vec<ForcedOutcome> {
     Payload::of_block(block).forced_outcomes().unwrap()
 }
 
-pub async fn judged(node: &Node, start: &StartHeight, block: Block) -> Verdict {
+pub async fn verdict_on(node: &Node, start: &StartHeight, block: Block) -> Verdict {
     node.chain.validate(start, &candidate(block, Round(0))).await
 }
 
@@ -84,7 +84,7 @@ pub async fn built(
     let parent_execution_hash =
         tip.map_or(node.executor.genesis().hash(), |tip| tip.block.header.execution_hash);
     let (start, mut block) = {
-        let turn = ande_consensus::Turn { start: start.clone(), round: Round(7) };
+        let turn = ande_consensus_api::Turn { start: start.clone(), round: Round(7) };
         let block = node.chain.build(&turn, std::time::Instant::now() + DEADLINE).await.unwrap();
         (start, block)
     };
@@ -110,7 +110,8 @@ pub async fn built(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn they_are_first_in_queue_order_and_what_cannot_run_is_skipped_with_its_reason() {
+async fn forced_transactions_come_first_in_queue_order_and_invalid_ones_are_skipped_with_a_reason()
+{
     let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (a, b) = (Node::evm_with_sets(dir_a.path()).await, Node::evm_with_sets(dir_b.path()).await);
     let cheap = |tx: &mut alloy::consensus::TxEip1559| {
@@ -158,7 +159,7 @@ async fn they_are_first_in_queue_order_and_what_cannot_run_is_skipped_with_its_r
     let order = [raws[0].clone(), raws[9].clone(), wallet(3).tip(0, 50), wallet(1).tip(1, 1)];
     assert_eq!(block.transactions, order);
     assert_eq!((block.header.forced_up_to, block.header.forced_acc), (10, entries[9].acc));
-    assert_eq!(judged(&b, &start, block.clone()).await, Verdict::Valid);
+    assert_eq!(verdict_on(&b, &start, block.clone()).await, Verdict::Valid);
     for node in [&a, &b] {
         node.chain.commit(certify(block.clone(), Round(0))).await.unwrap();
         assert_eq!(node.account(wallet(200).address()).1, U256::from(7));
@@ -204,14 +205,14 @@ async fn without_execution_only_bytes_and_the_chain_are_looked_at() {
     let expected = [Included, AlreadyIncluded, AlreadyIncluded, Malformed, WrongChain, Included];
     assert_eq!(outcomes(&block), expected);
     assert_eq!(block.transactions, [raws[0].clone(), raws[5].clone(), wallet(9).tip(0, 1)]);
-    assert_eq!(judged(&b, &start, block.clone()).await, Verdict::Valid);
+    assert_eq!(verdict_on(&b, &start, block.clone()).await, Verdict::Valid);
     // Another order of the forced ones, and another opinion of one.
     for (inputs, what) in [
         (vec![Transaction(raws[5].clone()), Transaction(raws[0].clone())], "does not begin"),
         (vec![Transaction(raws[0].clone()), Skipped(Malformed)], "extra_data"),
     ] {
         let (start, block) = built(&a, 2, &entries, inputs).await;
-        let (invalid, reason) = reason(judged(&b, &start, block).await);
+        let (invalid, reason) = reason(verdict_on(&b, &start, block).await);
         assert!(invalid && reason.contains(what), "{reason}");
     }
     for node in [&a, &b] {
@@ -224,7 +225,7 @@ async fn without_execution_only_bytes_and_the_chain_are_looked_at() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_node_does_not_know_yet_it_does_not_judge() {
+async fn a_node_abstains_on_forced_transactions_that_it_has_not_read_yet() {
     let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (a, b) = (Node::evm_with_sets(dir_a.path()).await, Node::evm_with_sets(dir_b.path()).await);
     let raws: Vec<Bytes> = (0..3).map(|who| wallet(who).tip(0, 1)).collect();
@@ -232,7 +233,7 @@ async fn what_a_node_does_not_know_yet_it_does_not_judge() {
     final_on(&a, &entries).await;
     final_on(&b, &entries[..2]).await;
     let (start, block) = a.build(Round(0)).await;
-    let (invalid, text) = reason(judged(&b, &start, block.clone()).await);
+    let (invalid, text) = reason(verdict_on(&b, &start, block.clone()).await);
     assert!(!invalid && text.contains("forced transaction 2 is not final"), "{text}");
     // The others certified it: it is followed, also without the entry.
     let adopted = b.chain.adopt(&start, &candidate(block.clone(), Round(0))).await;
@@ -267,11 +268,11 @@ async fn a_due_entry_must_not_be_left_out() {
     final_on(&a, &entries).await;
     let (_, with_first) = built(&a, 1, &entries, vec![Transaction(raws[0].clone())]).await;
     // Who does not know the entry cannot miss it.
-    assert_eq!(judged(&b, &start, without.clone()).await, Verdict::Valid);
+    assert_eq!(verdict_on(&b, &start, without.clone()).await, Verdict::Valid);
     final_on(&b, &entries).await;
-    let (invalid, text) = reason(judged(&b, &start, without).await);
+    let (invalid, text) = reason(verdict_on(&b, &start, without).await);
     assert!(!invalid && text.contains("forced transaction 0 is due and left out"), "{text}");
-    assert_eq!(judged(&b, &start, with_first.clone()).await, Verdict::Valid);
+    assert_eq!(verdict_on(&b, &start, with_first.clone()).await, Verdict::Valid);
     for node in [&a, &b] {
         node.chain.commit(certify(with_first.clone(), Round(0))).await.unwrap();
     }
@@ -305,27 +306,27 @@ async fn blocks_with_another_queue_are_invalid() {
     ];
     for (what, count, inputs) in cases {
         let (start, block) = built(&a, count, &entries, inputs).await;
-        let (invalid, text) = reason(judged(&b, &start, block).await);
+        let (invalid, text) = reason(verdict_on(&b, &start, block).await);
         assert!(invalid, "{what}: {text}");
     }
     let (start, good) = built(&a, 2, &entries, ok(&[0, 1])).await;
     let mut wrong = good.clone();
     wrong.header.forced_acc = entries[2].acc;
-    let (invalid, text) = reason(judged(&b, &start, wrong).await);
+    let (invalid, text) = reason(verdict_on(&b, &start, wrong).await);
     assert!(invalid && text.contains("accumulator"), "{text}");
     let mut wrong = good.clone();
     let mut raws = wrong.transactions.to_vec();
     raws.swap(0, 1);
     wrong.transactions = raws.into();
-    assert!(reason(judged(&b, &start, wrong).await).0);
+    assert!(reason(verdict_on(&b, &start, wrong).await).0);
     let mut wrong = good.clone();
     wrong.header.forced_up_to = 0;
-    assert!(reason(judged(&b, &start, wrong).await).0);
-    assert_eq!(judged(&b, &start, good).await, Verdict::Valid);
+    assert!(reason(verdict_on(&b, &start, wrong).await).0);
+    assert_eq!(verdict_on(&b, &start, good).await, Verdict::Valid);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_long_queue_is_worked_off_a_batch_full_at_a_time() {
+async fn a_long_forced_queue_is_consumed_one_batch_limit_per_block() {
     let dir = tempfile::tempdir().unwrap();
     let node = Node::evm_with_sets(dir.path()).await;
     let raws: Vec<Bytes> = (0..70).map(|nonce| wallet(1).tip(nonce, 1)).collect();
@@ -336,7 +337,7 @@ async fn a_long_queue_is_worked_off_a_batch_full_at_a_time() {
     let mut served = Vec::new();
     for expected in [MAX_FORCED_PER_BATCH, 2 * MAX_FORCED_PER_BATCH, 70] {
         let (start, block) = node.build(Round(0)).await;
-        assert_eq!(judged(&node, &start, block.clone()).await, Verdict::Valid);
+        assert_eq!(verdict_on(&node, &start, block.clone()).await, Verdict::Valid);
         node.chain.commit(certify(block.clone(), Round(0))).await.unwrap();
         assert_eq!(block.header.forced_up_to, expected);
         served.extend(block.transactions.iter().cloned());
@@ -360,7 +361,7 @@ async fn a_long_queue_is_worked_off_a_batch_full_at_a_time() {
     final_on(&node, &more.collect::<Vec<_>>()).await;
     for (raw, up_to) in raws.iter().zip(71..) {
         let (start, block) = node.build(Round(0)).await;
-        assert_eq!(judged(&node, &start, block.clone()).await, Verdict::Valid);
+        assert_eq!(verdict_on(&node, &start, block.clone()).await, Verdict::Valid);
         assert_eq!(
             (&block.transactions[..], block.header.forced_up_to),
             (std::slice::from_ref(raw), up_to)
@@ -370,7 +371,7 @@ async fn a_long_queue_is_worked_off_a_batch_full_at_a_time() {
 }
 
 #[tokio::test]
-async fn a_forced_transaction_is_work() {
+async fn a_forced_transaction_starts_a_height() {
     let dir = tempfile::tempdir().unwrap();
     let node = Node::with_sets(dir.path()).await;
     let parent = node.chain.start_height().await.unwrap().parent;
@@ -398,7 +399,7 @@ async fn an_entry_that_nobody_can_pay_for_takes_no_room_from_others() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_block_need_not_take_more_entries_than_are_surely_quick_and_may() {
+async fn forced_transactions_beyond_the_quick_gas_limit_are_optional() {
     let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (a, b) = (Node::evm_with_sets(dir_a.path()).await, Node::evm_with_sets(dir_b.path()).await);
     // The code INVALID uses all of its gas.
@@ -412,10 +413,10 @@ async fn a_block_need_not_take_more_entries_than_are_surely_quick_and_may() {
     final_on(&b, &due).await;
     let (start, block) = a.build(Round(0)).await;
     assert_eq!(block.header.forced_up_to, 2);
-    assert_eq!(judged(&b, &start, block).await, Verdict::Valid);
+    assert_eq!(verdict_on(&b, &start, block).await, Verdict::Valid);
     // As proposers of the first release do.
     let (start, all) = built(&a, 3, &due, raws.map(ForcedInput::Transaction).into()).await;
-    assert_eq!(judged(&b, &start, all).await, Verdict::Valid);
+    assert_eq!(verdict_on(&b, &start, all).await, Verdict::Valid);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -425,7 +426,7 @@ async fn nothing_is_built_before_the_entries_of_an_escape_batch_are_read() {
     let start = node.chain.start_height().await.unwrap();
     let escape = EraStart { era: Era(1), first: start.height, forced_up_to: 1, l1_block: 9 };
     node.store.put_eras(&[escape]).await.unwrap();
-    let turn = ande_consensus::Turn { start, round: Round(0) };
+    let turn = ande_consensus_api::Turn { start, round: Round(0) };
     let refused = node.chain.build(&turn, std::time::Instant::now() + DEADLINE).await.unwrap_err();
-    assert!(refused.to_string().contains("not read yet"), "{refused}");
+    assert!(refused.to_string().contains("not read from L1 yet"), "{refused}");
 }

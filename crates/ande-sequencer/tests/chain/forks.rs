@@ -2,14 +2,14 @@
 
 use std::time::Instant;
 
-use ande_consensus::{Application as _, Turn, Verdict};
+use ande_consensus_api::{Application as _, Turn, Verdict};
 use ande_forks::{Fork, Stop};
 use ande_primitives::{ForcedOutcome, Round};
 use tempfile::TempDir;
 
 use crate::{
     fixture::{Admit as _, DEADLINE, L2_CHAIN, Node, candidate, wallet},
-    forced::{final_on, judged, now, outcomes, queue},
+    forced::{final_on, now, outcomes, queue, verdict_on},
 };
 
 async fn node(fork: Fork) -> (Node, TempDir) {
@@ -37,7 +37,7 @@ async fn forced_entries_end_by_the_rules_of_their_block() {
         final_on(&b, &entries).await;
         let (start, block) = a.build(Round(0)).await;
         assert_eq!(outcomes(&block), expected, "{fork}");
-        assert_eq!(judged(&b, &start, block).await, Verdict::Valid, "{fork}");
+        assert_eq!(verdict_on(&b, &start, block).await, Verdict::Valid, "{fork}");
     }
 }
 
@@ -60,7 +60,7 @@ async fn an_authorization_in_a_block_uses_up_a_nonce_in_every_pool() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn authorizations_that_upset_the_order_again_and_again_keep_nobody_out() {
+async fn authorizations_that_repeatedly_break_the_order_do_not_block_other_senders() {
     let ((a, _a), (b, _b)) = (node(Fork::Osaka).await, node(Fork::Osaka).await);
     // Each uses up the first nonce of the next sender, whose second transaction then belongs further ahead.
     let upset =
@@ -73,7 +73,7 @@ async fn authorizations_that_upset_the_order_again_and_again_keep_nobody_out() {
     }
     let (start, block) = a.build(Round(0)).await;
     assert!(block.transactions.contains(&honest));
-    assert_eq!(judged(&b, &start, block).await, Verdict::Valid);
+    assert_eq!(verdict_on(&b, &start, block).await, Verdict::Valid);
 }
 
 #[tokio::test(flavor = "multi_thread")]

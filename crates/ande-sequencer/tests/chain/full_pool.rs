@@ -3,10 +3,10 @@
 use std::{path::Path, time::Duration};
 
 use alloy_primitives::{Bytes, keccak256};
-use ande_consensus::Application as _;
-use ande_pool::PoolLimits;
+use ande_consensus_api::Application as _;
 use ande_primitives::Round;
 use ande_sequencer::Refusal;
+use ande_txpool::PoolLimits;
 
 use crate::fixture::{Admit as _, Node, certify, wallet};
 

@@ -3,15 +3,15 @@
 use std::{collections::BTreeSet, ops::Range, sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, Bytes, keccak256};
-use ande_consensus::TransactionIngress as _;
+use ande_consensus_api::TransactionIngress as _;
 use ande_ecdsa::{Hint, recover_with_hints};
 use ande_peer::{
     CheckpointRequest, Hello, PeerAuth, PeerClient, PeerHandler, PeerRefusal, PeerTarget,
     PeerTimeouts, router,
 };
-use ande_pool::{PoolLimits, UnrecoveredTransaction};
 use ande_primitives::{Height, NodeId, NodeKey, Signature};
 use ande_sequencer::{Gossip, GossipPace, Ingress};
+use ande_txpool::{PoolLimits, UnrecoveredTransaction};
 use async_trait::async_trait;
 use serde_json::json;
 use tokio::{net::TcpListener, sync::watch};

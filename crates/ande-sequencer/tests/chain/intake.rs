@@ -10,7 +10,7 @@ use alloy::{
     eips::eip2718::Encodable2718 as _,
 };
 use alloy_primitives::{Bytes, Signature, U256, keccak256};
-use ande_consensus::{Application as _, SubmitError, Verdict};
+use ande_consensus_api::{Application as _, SubmitError, Verdict};
 use ande_forks::Fork;
 use ande_primitives::{ForcedOutcome, Round};
 use futures::FutureExt as _;
@@ -18,7 +18,7 @@ use tempfile::TempDir;
 
 use crate::{
     fixture::{Admit as _, DEADLINE, GWEI, L2_CHAIN, Node, certify, courier, wallet},
-    forced::{final_on, judged, now, outcomes, queue},
+    forced::{final_on, now, outcomes, queue, verdict_on},
 };
 
 const UNFUNDED: u8 = 200;
@@ -63,7 +63,7 @@ async fn cheap_checks_come_before_the_sender_and_the_balance_before_authorizatio
         (without_sender(of_courier(64)), "invalid sender"),
         (wallet(UNFUNDED).sign(of_courier(64)), "insufficient funds"),
         (wallet(1).sign(TxEip7702 { max_fee_per_gas: 0, ..of_courier(64) }), "block base fee"),
-        (wallet(1).sign(of_courier(64)), "signs for the bridge alone"),
+        (wallet(1).sign(of_courier(64)), "may sign only deposit transactions"),
     ] {
         let rejection = rejection(raw).await;
         assert!(rejection.contains(expected), "expected `{expected}`, got `{rejection}`");
@@ -95,7 +95,7 @@ async fn mempool_policy_applies_neither_to_forced_transactions_nor_to_blocks() {
     final_on(&b, &entries).await;
     let (start, block) = a.build(Round(0)).await;
     assert_eq!(outcomes(&block), [ForcedOutcome::Included]);
-    assert_eq!(judged(&b, &start, block.clone()).await, Verdict::Valid);
+    assert_eq!(verdict_on(&b, &start, block.clone()).await, Verdict::Valid);
     c.chain.commit(certify(block, Round(0))).await.unwrap();
     assert_eq!(c.pool.admit(raw.clone()).await, Ok((keccak256(&raw), false)), "already included");
 }
@@ -146,7 +146,7 @@ async fn blocks_with_forced_transactions_go_on_while_the_intake_queue_is_full() 
         }
         let (start, block) = a.build(Round(0)).await;
         assert_eq!(block.transactions, [entry.raw]);
-        assert_eq!(judged(&b, &start, block.clone()).await, Verdict::Valid);
+        assert_eq!(verdict_on(&b, &start, block.clone()).await, Verdict::Valid);
         for node in [&a, &b] {
             node.chain.commit(certify(block.clone(), Round(0))).await.unwrap();
         }

@@ -3,11 +3,11 @@
 use std::{num::NonZeroUsize, sync::Arc, time::Duration};
 
 use alloy_primitives::{B256, Bytes, keccak256};
-use ande_consensus::{SubmitError, TransactionIngress as _};
+use ande_consensus_api::{SubmitError, TransactionIngress as _};
 use ande_execution::SenderSource as _;
-use ande_pool::{BlockRoom, Pool, PoolLimits, UnknownAccounts};
 use ande_primitives::{NodeId, NodeKey};
 use ande_sequencer::{SenderCache, SequencerConfig, TransactionPool};
+use ande_txpool::{BlockRoom, Pool, PoolLimits, UnknownAccounts};
 
 use crate::fixture::{Admit as _, L2_CHAIN, Node, ingress_of, wallet};
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use alloy_primitives::{Address, Bytes, keccak256};
 use alloy_rlp::Encodable as _;
-use ande_consensus::{AppError, Application as _, BatchRoom, Turn, Verdict};
+use ande_consensus_api::{AppError, Application as _, BatchRoom, Turn, Verdict};
 use ande_primitives::{Committee, Epoch, EpochSet, Height, Member, Round};
 
 use crate::fixture::{Admit as _, DEADLINE, L2_CHAIN, Node, candidate, certify, set, wallet};
@@ -46,7 +46,8 @@ async fn transactions_go_through_blocks_once_and_in_order() {
 }
 
 #[tokio::test]
-async fn where_blocks_are_slow_one_in_its_parents_second_gets_no_vote_and_is_followed() {
+async fn with_slow_blocks_a_block_in_its_parents_second_gets_no_vote_but_is_imported_if_certified()
+{
     let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let (hasty, node) =
         (Node::with_sets(dirs[0].path()).await, Node::slow_with_sets(dirs[1].path()).await);
@@ -81,7 +82,7 @@ async fn the_same_turn_gives_the_same_block_also_after_a_restart() {
 }
 
 #[tokio::test]
-async fn another_node_judges_stores_and_commits_the_block() {
+async fn another_node_validates_stores_and_commits_the_block() {
     let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let a = Node::with_sets(dir_a.path()).await;
     let b = Node::with_sets(dir_b.path()).await;
@@ -129,7 +130,7 @@ async fn the_chain_waits_at_an_epoch_boundary_until_the_set_is_final() {
 }
 
 #[tokio::test]
-async fn work_is_a_transaction_or_the_heartbeat() {
+async fn a_transaction_or_the_heartbeat_starts_a_height() {
     let dir = tempfile::tempdir().unwrap();
     let node = Node::with_sets(dir.path()).await;
     let parent = node.chain.start_height().await.unwrap().parent;
@@ -231,7 +232,7 @@ async fn after_a_large_block_has_lost_its_round_the_next_proposer_takes_half() {
 }
 
 #[tokio::test]
-async fn rivals_that_fill_a_round_do_not_keep_its_certified_block_out() {
+async fn a_certified_block_is_stored_even_if_competing_proposals_fill_its_round() {
     let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let (builder, node) =
         (Node::with_sets(dirs[0].path()).await, Node::with_sets(dirs[1].path()).await);

@@ -1,16 +1,16 @@
 //! A wrong sender in a node's caches does not make it reject a valid block.
 
 use alloy_primitives::{Bytes, keccak256};
-use ande_consensus::{Application as _, StartHeight, Verdict};
+use ande_consensus_api::{Application as _, StartHeight, Verdict};
 use ande_execution::SenderSource as _;
-use ande_pool::UnrecoveredTransaction;
 use ande_primitives::{Block, Round};
 use ande_sequencer::Replay;
+use ande_txpool::UnrecoveredTransaction;
 use tempfile::TempDir;
 
 use crate::{
     fixture::{Admit as _, L2_CHAIN, Node, candidate, certify, wallet},
-    forced::{final_on, judged, now, outcomes, queue},
+    forced::{final_on, now, outcomes, queue, verdict_on},
 };
 
 /// Runs the calling test in a child process: a mismatch switches the SIMD code off for the whole process.
@@ -52,7 +52,7 @@ fn a_proposed_block_is_valid_with_the_senders_of_libsecp256k1() {
     in_own_process(async {
         let raw = wallet(1).tip(0, 1);
         let ((start, block), (node, _dir)) = (block_with(&raw).await, misled_about(&raw).await);
-        assert_eq!(judged(&node, &start, block).await, Verdict::Valid);
+        assert_eq!(verdict_on(&node, &start, block).await, Verdict::Valid);
         assert_corrected(&node, &raw);
     });
 }
@@ -90,7 +90,7 @@ fn the_sender_of_a_skipped_forced_transaction_is_rechecked_too() {
         final_on(&node, &entries).await;
         let (start, block) = healthy.build(Round(0)).await;
         assert_eq!(outcomes(&block), [ande_primitives::ForcedOutcome::InsufficientFunds]);
-        assert_eq!(judged(&node, &start, block).await, Verdict::Valid);
+        assert_eq!(verdict_on(&node, &start, block).await, Verdict::Valid);
     });
 }
 
@@ -123,7 +123,7 @@ fn an_invalid_block_stays_invalid_and_reports_no_mismatch() {
         let payload = ande_execution::Payload::new(&header, block.transactions.clone());
         (block.header.execution_hash, block.execution) = (payload.hash(), payload.header);
         let dir = tempfile::tempdir().unwrap();
-        let verdict = judged(&Node::evm_with_sets(dir.path()).await, &start, block).await;
+        let verdict = verdict_on(&Node::evm_with_sets(dir.path()).await, &start, block).await;
         assert!(matches!(verdict, Verdict::Invalid(_)), "{verdict:?}");
         assert_eq!(ande_ecdsa::Hint::is_supported(), had_simd);
     });

@@ -167,7 +167,7 @@ impl Owner {
             self.append(appends).await;
         }
         if let Err(error) = self.remove_dead().await {
-            tracing::warn!(%error, "finished journal rows stay until the next start");
+            tracing::warn!(%error, "cannot prune the transaction journal; finished rows stay until the next start");
         }
         // A checkpoint of the log would only delay the end; the next open replays it.
     }

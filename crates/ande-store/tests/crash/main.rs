@@ -15,7 +15,7 @@ mod common;
 use std::collections::{HashMap, HashSet};
 
 use alloy_primitives::{B256, Bytes, keccak256};
-use ande_consensus::ConsensusSigner as _;
+use ande_consensus_api::ConsensusSigner as _;
 use ande_failpoint::test_support::{Child, Random, report, task};
 use ande_primitives::{Height, Round, VoteKind, with_causes};
 use ande_store::{GuardedSigner, Store};

@@ -6,7 +6,7 @@ use std::{
 };
 
 use alloy_primitives::{B256, keccak256};
-use ande_consensus::Heads;
+use ande_consensus_api::Heads;
 use ande_primitives::{
     Certificate, Commit, Epoch, EpochSet, Height, Round, ScheduleMode, ScheduleRules,
 };

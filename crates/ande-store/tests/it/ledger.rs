@@ -198,7 +198,8 @@ async fn evidence_is_stored_once_and_bounded() {
     let proof = evidence(1, 5);
     assert!(store.put_evidence(&proof).await.unwrap());
     assert!(!store.put_evidence(&proof).await.unwrap());
-    let mirrored = ande_consensus::Evidence { first: proof.second, second: proof.first, ..proof };
+    let mirrored =
+        ande_consensus_api::Evidence { first: proof.second, second: proof.first, ..proof };
     assert!(!store.put_evidence(&mirrored).await.unwrap());
     assert!(store.put_evidence(&evidence(2, 5)).await.unwrap());
     for height in 6..80 {

@@ -4,9 +4,9 @@
 
 mod chain;
 mod common;
+mod corruption;
 mod forced;
-mod guard;
-mod hostile;
 mod journal;
 mod ledger;
 mod open;
+mod slashing_protection;

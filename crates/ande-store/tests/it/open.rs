@@ -77,7 +77,7 @@ async fn a_file_that_is_no_database_is_refused() {
     std::fs::write(dir.path().join("ande.sqlite"), vec![0x55; 8192]).unwrap();
     let error = Store::open(dir.path(), identity()).await.unwrap_err();
     assert!(matches!(error, StoreError::Damaged { .. }), "{}", with_causes(&error));
-    assert!(error.to_string().contains("keep the sign guard"), "{error}");
+    assert!(error.to_string().contains("keep the slashing protection file"), "{error}");
 }
 
 #[tokio::test]

@@ -26,7 +26,7 @@ pub(crate) async fn change(
 ) -> Result<(bool, String)> {
     let payer = cluster.cluster().config().dir.join("payer.key");
     if !payer.exists() {
-        ande_node::write_secret(&payer, BANK_KEY)?;
+        ande_keys::write_secret(&payer, BANK_KEY)?;
     }
     let mut command = Command::new(cli_binary()?);
     command.env_remove("ANDE_CONFIG").arg("cluster").args(words).arg("--json");
@@ -75,14 +75,14 @@ async fn one_node_becomes_three_and_their_leader_leaves() -> Result<()> {
             let never_written = std::fs::read(cluster.node(1)?.config_file())?;
             // Nobody is asked who has no say.
             let (done, said) = change(cluster, 1, &["promote", &urls[1]]).await?;
-            ensure!(!done && said.contains("is no member"), "{said}");
+            ensure!(!done && said.contains("is not a member"), "{said}");
 
             changed(cluster, 0, &["add", "--mode", "raft", &urls[1], &urls[2]]).await?;
             ensure!(cluster.observe(2).await?.mode() == "raft", "another mode");
             cluster.kill(0).await?;
             cluster.wait_height(1, cluster.height().await + 3, LIMIT).await?;
             let (done, said) = change(cluster, 1, &["remove", &urls[2]]).await?;
-            ensure!(!done && said.contains("would stand"), "{said}");
+            ensure!(!done && said.contains("would stall"), "{said}");
             cluster.restart(0)?;
             cluster.wait_height(0, cluster.height().await, LIMIT).await?;
             changed(cluster, 1, &["promote", &urls[2]]).await?;

@@ -20,7 +20,8 @@ async fn node_with_a_wrong_state_stops_voting_and_is_repaired() -> Result<()> {
             cluster.kill(VICTIM).await?;
             let fault = [("ANDE_FAILPOINT".to_owned(), "execute-balance:corrupt".to_owned())];
             cluster.processes().start_node_with(VICTIM, &fault)?;
-            let line = logged(cluster, "another result than its header says").await?;
+            let line =
+                logged(cluster, "the result of executing a block differs from its header").await?;
             cluster.say(&line);
             for word in ["number=", "state_root", "accounts=", "balance"] {
                 ensure!(line.contains(word), "no {word:?} in {line}");
@@ -45,7 +46,7 @@ async fn node_with_a_wrong_state_stops_voting_and_is_repaired() -> Result<()> {
             cluster.restart(VICTIM)?;
             let line = logged(cluster, "damaged").await?;
             cluster.say(&line);
-            for word in ["table accounts", "ande-node resync"] {
+            for word in ["keyspace accounts", "ande-node resync"] {
                 ensure!(line.contains(word), "no {word:?} in {line}");
             }
             ends(cluster).await?;
@@ -54,7 +55,7 @@ async fn node_with_a_wrong_state_stops_voting_and_is_repaired() -> Result<()> {
             let config = config.to_str().wrap_err("the path is text")?;
             let log = run_program(&node_binary()?, &["--config", config, "resync"], &dir).await?;
             cluster.say(log.lines().last().unwrap_or_default());
-            ensure!(log.contains("the state was made again"), "{log}");
+            ensure!(log.contains("rebuilt the state"), "{log}");
             cluster.restart(VICTIM)?;
 
             let report = load.finish().await?.all_taken()?;

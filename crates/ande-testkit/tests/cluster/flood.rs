@@ -39,7 +39,7 @@ async fn flood_as(cluster: &TestCluster, index: usize) -> Result<()> {
         // A released version, run for comparison, does not have this metric.
         bans.push((node, cluster.counter(node, BANS).await.unwrap_or(0)));
     }
-    let listen = SocketAddr::from(([127, 0, 0, 1], ande_ports::reserve()?));
+    let listen = SocketAddr::from(([127, 0, 0, 1], ande_test_ports::reserve()?));
     let (key, block_time) = (cluster.node(index)?.keys().node.clone(), Plan::default().block_time);
     let config = BftConfig::new(
         cluster.dir().into(),

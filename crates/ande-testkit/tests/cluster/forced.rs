@@ -106,7 +106,7 @@ async fn forced_transactions_are_executed_though_no_node_was_asked() -> Result<(
             let (config, dir) = (node.config_file(), node.dir().to_path_buf());
             let config = config.to_str().wrap_err("the path is text")?;
             let log = run_program(&node_binary()?, &["--config", config, "resync"], &dir).await?;
-            ensure!(log.contains("the state was made again"), "{log}");
+            ensure!(log.contains("rebuilt the state"), "{log}");
             cluster.restart(LATE)?;
             for (index, entry) in (0u64..).zip(&said) {
                 for node in 0..cluster.size() {

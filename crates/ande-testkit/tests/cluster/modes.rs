@@ -95,7 +95,7 @@ async fn stop_while_its_log_is_lost(
     wait_until("it answers", LIMIT, async || Ok(cluster.status(node).await.ok())).await?;
     cluster.stop(node).await?;
     // On a slow machine the wait for the source may have ended first.
-    let has_closed = std::fs::read_to_string(dir.join("node.log"))?.contains("log is lost");
+    let has_closed = std::fs::read_to_string(dir.join("node.log"))?.contains("WAL is lost");
     ensure!(has_closed || !log.exists(), "a new log hides the loss");
     Ok(())
 }

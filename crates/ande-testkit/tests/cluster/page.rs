@@ -66,7 +66,7 @@ async fn the_status_page_shows_what_happens() -> Result<()> {
             // The page of a node that is gone does not pretend.
             cluster.kill(0).await?;
             let silent = "document.body.dataset.state === 'bad' \
-                          && node('state').textContent.startsWith('no answer')";
+                          && node('state').textContent.startsWith('no response')";
             browser.wait("the page says that its node is gone", silent, BUSY).await?;
 
             let group = browser.group();

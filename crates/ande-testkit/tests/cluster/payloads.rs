@@ -5,7 +5,7 @@ use std::{ffi::OsString, path::Path, time::Duration};
 use ande_devnet::{
     FUNDED_ACCOUNTS, Launch, Mode, OnOrphan, Process, account_key, cli_binary, wait_until,
 };
-use ande_node::{write_secret, write_validator_key};
+use ande_keys::{write_secret, write_validator_key};
 use ande_primitives::ValidatorKey;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{Result, ensure};
@@ -34,7 +34,7 @@ impl Adapter {
         key: &Path,
         token: Option<&Path>,
     ) -> Result<Self> {
-        let listen = format!("127.0.0.1:{}", ande_ports::reserve()?);
+        let listen = format!("127.0.0.1:{}", ande_test_ports::reserve()?);
         let rpc = cluster.node(index)?.rpc_url();
         let mut args =
             ["payloads", "--listen", &listen, "--rpc", &rpc, "--key"].map(OsString::from).to_vec();

@@ -203,8 +203,8 @@ async fn grows_under_load(network: &Devnet) -> Result<u64> {
 
 /// Withdrawal 0 stays claimed, and withdrawal 1 is claimed now.
 async fn claims_the_open_withdrawal(network: &Devnet, dir: &Path) -> Result<()> {
-    let key = ande_node::parse_validator_key(BANK_KEY, dir)?;
-    ande_node::write_validator_key(&dir.join("bank.key"), &key)?;
+    let key = ande_keys::parse_validator_key(BANK_KEY, dir)?;
+    ande_keys::write_validator_key(&dir.join("bank.key"), &key)?;
     let l1 = network.manifest["l1_rpc"].as_str().wrap_err("no L1")?;
     let node = network.nodes()?.remove(0);
     let bridge = async |words: &[&str]| {

@@ -199,7 +199,7 @@ async fn a_node_that_lost_its_data_has_the_chain_again_from_a_snapshot() -> Resu
             let is_named = [
                 "that this software reads: it cannot be read",
                 "snapshot is damaged at block ",
-                "of the snapshot is refused: ",
+                "of the snapshot is rejected: ",
             ];
             ensure!(is_named.iter().any(|words| said.contains(words)), "{said}");
             cluster.say(&format!("with a flipped bit: {}", said.trim()));

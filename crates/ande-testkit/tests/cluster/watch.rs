@@ -92,7 +92,7 @@ async fn shows_a_healthy_chain(cluster: &TestCluster) -> Result<()> {
     wait_until("the screen shows the chain", BUSY, async || {
         let (code, screen) = ande(cluster, &["status"], &ALL).await?;
         ensure!(code == 0, "code {code}");
-        let parts = ["chain 6174", "proposer validator", "rotation in", "settlement"];
+        let parts = ["chain 6174", "proposer validator", "rotation in", "L1 block"];
         let names = ["node-1", "node-4"];
         let mut wanted = parts.iter().chain(&names);
         Ok(wanted.all(|part| screen.contains(part)).then_some(()))
@@ -165,7 +165,7 @@ async fn names_missing_validators(cluster: &mut TestCluster) -> Result<()> {
     // Its connections are open.
     let frozen = (dead + 1) % ALL.len();
     cluster.freeze(frozen, true)?;
-    let words = [&name(dead), &name(frozen), "round", "timer", "weight"];
+    let words = [&name(dead), &name(frozen), "round", " timeout ", "weight"];
     wait_cause(cluster, "quorum_missing", &words).await?;
     cluster.freeze(frozen, false)?;
     cluster.restart(dead)?;
@@ -189,10 +189,15 @@ async fn names_what_the_contracts_do(cluster: &mut TestCluster) -> Result<()> {
     send(cluster, &consensus, &["setGuardian(address)", &bank]).await?;
     send(cluster, &consensus, &["pause(uint8)", "2"]).await?;
     // Blocks go on until a set is needed that a batch would have frozen.
-    let words = ["for the set of epoch", "the guardian paused this"];
+    let words = ["for the validator set of epoch", "the guardian paused this"];
     wait_cause(cluster, "batches_refused", &words).await?;
     cluster.processes().anvil().stop().await?;
-    wait_cause(cluster, "settlement_down", &["for the set of epoch", "without a timer"]).await?;
+    wait_cause(
+        cluster,
+        "settlement_down",
+        &["for the validator set of epoch", "waiting indefinitely"],
+    )
+    .await?;
     cluster.processes().anvil().start().await?;
 
     // A pause is no reason for a halt, but that nobody posts for a day after it is.

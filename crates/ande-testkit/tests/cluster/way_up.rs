@@ -153,7 +153,7 @@ async fn open(cluster: &mut TestCluster, owner: &Account) -> Result<usize> {
 /// Does what the page says for an emergency: owner and validators name nodes that make the chain without the contracts.
 /// Gives their first height.
 async fn fall_back(cluster: &mut TestCluster, members: Range<usize>) -> Result<u64> {
-    let page = read("docs/add-contracts.md")?;
+    let page = read("docs/chain-owners/add-l1-settlement.md")?;
     let [.., propose, agree, append] = fenced(&page)[..] else { bail!("other blocks") };
     let nodes = cluster.cluster().nodes();
     let urls: Vec<String> = nodes[members].iter().map(|node| node.rpc_url()).collect();
@@ -216,13 +216,13 @@ async fn settle(cluster: &mut TestCluster) -> Result<u64> {
     let l1 = cluster.cluster().l1_url();
     cluster.processes().anvil().start().await?;
     cluster.processes().anvil().mine_instantly().await?;
-    let page = read("docs/add-contracts.md")?;
+    let page = read("docs/chain-owners/add-l1-settlement.md")?;
     let [keys, first_machine, others, ..] = fenced(&page)[..] else { bail!("other blocks") };
     let mut variables =
         BTreeMap::from([("PATH".to_owned(), path()?), ("L1".to_owned(), l1.clone())]);
     let dirs: Vec<_> = cluster.cluster().nodes().iter().map(|node| node.dir().to_owned()).collect();
     run(keys, &variables, &dirs[0]).await?;
-    let owner = ande_node::read_validator_key(&dirs[0].join("owner/validator.key"))?.address();
+    let owner = ande_keys::read_validator_key(&dirs[0].join("owner/validator.key"))?.address();
     Account::bank(&l1)?.send_ether(owner, parse_ether("1100")?).await?;
     let soon = "--in 20s --rotation-interval 5 --windows-per-epoch 6";
     let refused = run(&first_machine.replace("--in 2h", soon), &variables, &dirs[0]).await;
@@ -339,7 +339,7 @@ async fn one_chain_goes_from_one_sequencer_to_everybody_and_back() -> Result<()>
             let load = cluster.load(50).await?;
             let owner = cluster.node(0)?.dir().join("owner/validator.key");
             let owner = PrivateKeySigner::from_signing_key(
-                ande_node::read_validator_key(&owner)?.signing_key().clone(),
+                ande_keys::read_validator_key(&owner)?.signing_key().clone(),
             );
             let newcomer =
                 open(cluster, &Account::new(&cluster.cluster().l1_url(), owner)?).await?;

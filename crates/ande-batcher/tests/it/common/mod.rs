@@ -1,6 +1,6 @@
 //! A settlement chain, an L2 chain made by hand, and nodes that run everything but consensus.
 
-pub mod history;
+pub mod derivation;
 
 use std::{collections::HashSet, path::Path, sync::Arc, time::Duration};
 
@@ -11,7 +11,7 @@ use ande_batcher::{
     follow_cut_rules,
 };
 use ande_celestia::{BlobNamespace, CelestiaLayer, CelestiaOptions, test_support::LocalNode};
-use ande_consensus::{BatchRoom, ConsensusSigner, DataLayer};
+use ande_consensus_api::{BatchRoom, ConsensusSigner, DataLayer};
 use ande_l1::{
     BlobForm, BlobSource, FeePolicy, Finality, L1Reader, L1View, TxConfig, TxManager,
     test_support::{
@@ -395,7 +395,7 @@ impl Node {
     }
 
     /// The node once it can tell which validator asks it.
-    pub async fn that_knows_all(&self) -> &Running {
+    pub async fn wait_for_validators(&self) -> &Running {
         let running = self.running.as_ref().unwrap();
         eventually("the validators are known", async || {
             (running.view.borrow().validators.len() == 4).then_some(())
@@ -451,7 +451,7 @@ impl Cluster {
                 .await;
         let validators: Vec<_> = (1..=count)
             .map(|number| {
-                let port = ande_ports::reserve().unwrap();
+                let port = ande_test_ports::reserve().unwrap();
                 TestValidator::new(number, &format!("http://127.0.0.1:{port}"))
             })
             .collect();

@@ -14,8 +14,8 @@ use clap::Args;
 use eyre::{ContextCompat as _, Result, bail, ensure};
 
 use super::{
-    ends::{Ends, OwedTokens, State, Withdrawal, claimed_ether},
-    sender::{Done, Sender, look_again},
+    client::{BridgeClient, OwedTokens, State, Withdrawal, claimed_ether},
+    sender::{Done, Sender, poll_again},
 };
 use crate::{
     output::{Output, note},
@@ -32,18 +32,18 @@ pub(super) struct ClaimArgs {
 
 impl ClaimArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
-        let ((ends, key), mut done) = (self.sender.open().await?, Done::default());
-        let found = ends.withdrawal(self.number).await?;
-        self.sender.claim((&ends, key.as_ref()), (self.number, found), &mut done).await?;
+        let ((client, key), mut done) = (self.sender.open().await?, Done::default());
+        let found = client.withdrawal(self.number).await?;
+        self.sender.claim((&client, key.as_ref()), (self.number, found), &mut done).await?;
         done.show("withdrawal", output)
     }
 }
 
 impl Sender {
-    /// Takes a withdrawal one step further; with `--wait` to its end.
+    /// Performs the next step of a withdrawal, or all remaining steps with `--wait`.
     pub(super) async fn claim(
         &self,
-        (ends, key): (&Ends, Option<&PrivateKeySigner>),
+        (client, key): (&BridgeClient, Option<&PrivateKeySigner>),
         (number, mut found): (u64, Withdrawal),
         done: &mut Done,
     ) -> Result<()> {
@@ -53,24 +53,26 @@ impl Sender {
                 note(&format!("withdrawal {number} {}", found.words()));
                 if found.state == State::Posted {
                     note(&format!(
-                        "validators record it; to pay for that yourself: ande bridge claim {number}, without --wait"
+                        "validators will record its root; to record it at your own cost, run \
+                         `ande bridge claim {number}` without --wait"
                     ));
                 }
             }
-            let has_moved = ends.bridge.hasMoved().call().await.is_ok_and(|moved| moved);
+            let has_moved = client.bridge.hasMoved().call().await.is_ok_and(|moved| moved);
             ensure!(
                 !has_moved,
-                "the bridge has handed over to its successor and pays nothing; see ande bridge status"
+                "the bridge has handed over to its successor and pays no withdrawals; see `ande \
+                 bridge status`"
             );
-            found = look_again(since, async || ends.withdrawal(number).await).await?;
+            found = poll_again(since, async || client.withdrawal(number).await).await?;
         }
         if said.is_some() && found.state == State::Claimed && found.owed.is_zero() {
-            // Anybody may claim for its recipient.
+            // Another account has claimed on behalf of the recipient.
             (done.number, done.state) = (Some(number), found.words());
             done.is_short = found.owed_tokens.is_some();
             return Ok(());
         }
-        let (bridge, input) = (*ends.bridge.address(), next_input(ends, number, &found).await?);
+        let (bridge, input) = (*client.bridge.address(), next_input(client, number, &found).await?);
         let cast = format!(
             "cast send {bridge} {input} --rpc-url {}",
             quoted(self.endpoints.l1_rpc.as_str())
@@ -79,7 +81,7 @@ impl Sender {
             done.steps.push(Step::planned(cast));
             return Ok(());
         };
-        let call = RawCallBuilder::new_raw(ends.bridge.provider(), input).to(bridge);
+        let call = RawCallBuilder::new_raw(client.bridge.provider(), input).to(bridge);
         let receipt = send_for_receipt(call, key).await?;
         done.steps.push(Step::done(&cast, &receipt));
         done.number = Some(number);
@@ -93,7 +95,8 @@ impl Sender {
     }
 }
 
-/// What a day limit did not pay in a claim, and how to get it. The contract of a token has a limit of its own.
+/// Describes the amount that a daily limit withheld from a claim, and how to collect it. Each token
+/// bridge has its own limit.
 fn held_back(receipt: &TransactionReceipt, bridge: Address) -> Option<String> {
     let payments =
         receipt.logs().iter().filter_map(|log| log.log_decode::<AndeBridge::Paid>().ok());
@@ -105,21 +108,22 @@ fn held_back(receipt: &TransactionReceipt, bridge: Address) -> Option<String> {
     })
 }
 
-/// What the bridge needs next. The node's bytes are signed only when they call what they should.
-async fn next_input(ends: &Ends, number: u64, found: &Withdrawal) -> Result<Bytes> {
+/// Returns the calldata of the next step. Calldata from the node is used only if it has the
+/// expected selector.
+async fn next_input(client: &BridgeClient, number: u64, found: &Withdrawal) -> Result<Bytes> {
     let given = |input: &Option<Bytes>, selector: [u8; 4]| {
         input.clone().filter(|it| it.starts_with(&selector))
     };
     let input = match found.state {
         State::Posted => given(&found.record, AndeBridge::recordCall::SELECTOR),
         State::Ready => given(&found.claim, AndeBridge::claimCall::SELECTOR),
-        State::Claimed if found.owed.min(ends.bridge.leftToday().call().await?).is_zero() => {
+        State::Claimed if found.owed.min(client.bridge.leftToday().call().await?).is_zero() => {
             bail!("withdrawal {number} is {}", found.words())
         }
-        State::Claimed => Some(ends.bridge.collect(found.message.to).calldata().clone()),
+        State::Claimed => Some(client.bridge.collect(found.message.to).calldata().clone()),
         State::Sent | State::Recorded => None,
     };
     input.wrap_err_with(|| {
-        format!("withdrawal {number} {}; come back then, or add --wait", found.words())
+        format!("withdrawal {number} {}; try again later, or add --wait", found.words())
     })
 }

@@ -1,4 +1,4 @@
-//! `ande bridge genesis`: the gate for a chain that has not begun.
+//! `ande bridge genesis`: adds the gate contract to the genesis of a new chain.
 
 use std::{fs::File, io::Write as _, path::PathBuf};
 
@@ -16,15 +16,15 @@ use crate::{
 
 #[derive(Debug, Args)]
 pub(super) struct GenesisArgs {
-    /// Genesis file without the gate
+    /// Genesis file without the gate contract
     file: PathBuf,
-    /// Where AndeBridge will be: `cast compute-address DEPLOYER --nonce 0`
+    /// Future L1 address of AndeBridge: `cast compute-address DEPLOYER --nonce 0`
     #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     bridge: Address,
-    /// Chain id of the settlement chain
+    /// L1 chain ID
     #[arg(long, value_name = "ID")]
     l1_chain_id: u64,
-    /// The file to write, which must not exist
+    /// Output file, which must not exist
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
 }
@@ -33,7 +33,7 @@ impl GenesisArgs {
     pub(super) fn run(self, output: Output) -> Result<()> {
         let name = || self.file.display().to_string();
         let link = BridgeLink { l1_chain_id: self.l1_chain_id, bridge: self.bridge };
-        let text = ande_node::read_text(&self.file).wrap_err_with(name)?;
+        let text = ande_keys::read_text(&self.file).wrap_err_with(name)?;
         let text = ande_devnet::with_gate(&text, link).wrap_err_with(name)?;
         let genesis = EvmGenesis::of_new_chain(&text).wrap_err_with(name)?;
         File::create_new(&self.out)
@@ -41,7 +41,8 @@ impl GenesisArgs {
             .wrap_err_with(|| format!("cannot write {}", self.out.display()))?;
         if !genesis.uncovered().is_zero() {
             note(&format!(
-                "the genesis gives away {} ether, whose holders can withdraw what others deposit",
+                "the genesis allocates {} ether that no deposit backs; its holders can withdraw \
+                 what others deposit",
                 format_tokens(genesis.uncovered())
             ));
         }

@@ -1,16 +1,18 @@
-//! `ande bridge`: ether between the settlement chain and the rollup.
+//! `ande bridge`: moves ether between L1 and the rollup.
 
 mod claim;
-mod ends;
+mod client;
+mod deposit_withdraw;
 mod genesis;
 mod sender;
 mod status;
-mod transfer;
 
 use clap::{Args, Subcommand};
 use eyre::Result;
 
-use self::{claim::ClaimArgs, genesis::GenesisArgs, status::StatusArgs, transfer::TransferArgs};
+use self::{
+    claim::ClaimArgs, deposit_withdraw::TransferArgs, genesis::GenesisArgs, status::StatusArgs,
+};
 use crate::output::Output;
 
 #[derive(Debug, Args)]
@@ -26,21 +28,22 @@ pub(crate) struct BridgeArgs {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// What the bridge holds and allows, or how far a message is
+    /// Show the bridge's balance and limits, or the status of one deposit or withdrawal
     #[command(
         after_help = "Examples:\n  ande bridge status\n  ande bridge status --withdrawal 0 --json"
     )]
     Status(StatusArgs),
-    /// Send ether to the rollup; the fee of the queue comes on top
+    /// Deposit ether from L1 to the rollup; the forced inclusion fee is added to the amount
     #[command(after_help = "Examples:\n  ande bridge deposit 1.5 --key my.key --wait")]
     Deposit(TransferArgs),
-    /// Send ether to the settlement chain, where it is claimed after the delay
+    /// Withdraw ether to L1, where it can be claimed after the withdrawal delay
     #[command(after_help = "Examples:\n  ande bridge withdraw 0.5 --key my.key --dry-run")]
     Withdraw(TransferArgs),
-    /// Do what a message of the rollup needs next: record its root, claim it, collect what a day's limit left
+    /// Perform a withdrawal's next step on L1: record its root, claim it, or collect the amount
+    /// that a daily limit withheld
     #[command(after_help = "Examples:\n  ande bridge claim 0 --key my.key --wait")]
     Claim(ClaimArgs),
-    /// Write the genesis file of a new chain with the gate in it
+    /// Add the bridge's gate contract to the genesis file of a new chain
     #[command(after_help = "Examples:\n  \
         ande bridge genesis plain.json --bridge 0xDc64... --l1-chain-id 1 --out genesis.json")]
     Genesis(GenesisArgs),

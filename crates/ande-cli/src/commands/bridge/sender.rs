@@ -1,4 +1,4 @@
-//! What `deposit`, `withdraw` and `claim` share: who pays, what was sent, and waiting for a message.
+//! Shared by `deposit`, `withdraw` and `claim`: the paying account, the result, and polling.
 
 use std::{
     path::PathBuf,
@@ -13,7 +13,7 @@ use clap::Args;
 use eyre::{Result, bail};
 use serde::Serialize;
 
-use super::ends::{Endpoints, Ends};
+use super::client::{BridgeClient, Endpoints};
 use crate::{
     deployment::signer,
     output::{BadNews, Output},
@@ -21,28 +21,28 @@ use crate::{
     send::{Step, describe, send_for_receipt},
 };
 
-/// Time between two looks at a message that is waited for: a part of the time waited so far, within bounds.
-const LOOK_PART: u32 = 30;
-const SHORTEST_LOOK: Duration = Duration::from_secs(1);
-const LONGEST_LOOK: Duration = Duration::from_secs(60);
-/// Looks in a row that may fail.
-const FAILED_LOOKS: usize = 30;
+/// The polling interval is the time waited so far divided by this, within the bounds below.
+const POLL_DIVISOR: u32 = 30;
+const MIN_POLL_INTERVAL: Duration = Duration::from_secs(1);
+const MAX_POLL_INTERVAL: Duration = Duration::from_secs(60);
+/// Maximum number of consecutive failed polls.
+const MAX_FAILED_POLLS: usize = 30;
 
-/// Who sends, and where.
+/// The paying account and the endpoints to send to.
 #[derive(Debug, Args)]
 pub(super) struct Sender {
-    /// Key file of the account that pays
+    /// Key file of the paying account
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
-    /// Its keystore, as `ande keys` and wallets write it
+    /// Keystore of the paying account, as written by `ande keys` or a wallet
     #[arg(long, value_name = "FILE", conflicts_with = "key")]
     keystore: Option<PathBuf>,
     #[command(flatten)]
     password: Password,
-    /// Print what would be sent, as a `cast` command, and send nothing
+    /// Print the transaction as a `cast` command instead of sending it
     #[arg(long)]
     pub(super) dry_run: bool,
-    /// Go on until it has arrived on the other chain; the exit code is 3 when some of it has not
+    /// Wait until the funds arrive on the other chain; exit with code 3 if not all of them do
     #[arg(long, conflicts_with = "dry_run")]
     pub(super) wait: bool,
     #[command(flatten)]
@@ -50,18 +50,18 @@ pub(super) struct Sender {
 }
 
 impl Sender {
-    /// Both chains, and the key that pays.
-    pub(super) async fn open(&self) -> Result<(Ends, Option<PrivateKeySigner>)> {
+    /// Connects to both chains and reads the paying key.
+    pub(super) async fn open(&self) -> Result<(BridgeClient, Option<PrivateKeySigner>)> {
         let key = match (&self.key, &self.keystore) {
-            (Some(file), _) => Some(ande_node::read_validator_key(file)?),
+            (Some(file), _) => Some(ande_keys::read_validator_key(file)?),
             (None, Some(keystore)) => Some(self.password.open(keystore)?),
             (None, None) if self.dry_run => None,
-            (None, None) => bail!("say who pays: --key or --keystore"),
+            (None, None) => bail!("no paying account: pass --key or --keystore"),
         };
         Ok((self.endpoints.open().await?, key.as_ref().map(signer)))
     }
 
-    /// Sends a message; its event says which number it got.
+    /// Sends a bridge message and reads its number from the emitted event.
     pub(super) async fn message<E: SolEvent>(
         &self,
         call: RawCallBuilder<&DynProvider>,
@@ -78,13 +78,13 @@ impl Sender {
     }
 }
 
-/// What was sent, and how far the message is.
+/// The transactions sent and the status of the message.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Done {
     pub(super) steps: Vec<Step>,
     pub(super) number: Option<u64>,
     pub(super) state: String,
-    /// It was waited for, and did not arrive whole.
+    /// Set when `--wait` ended before the full amount arrived.
     #[serde(skip)]
     pub(super) is_short: bool,
 }
@@ -97,13 +97,16 @@ impl Done {
     }
 }
 
-/// Looks again at a message after a pause. A long wait outlives a short outage, and a node that is a block behind.
-pub(super) async fn look_again<T>(since: Instant, look: impl AsyncFn() -> Result<T>) -> Result<T> {
+/// Polls a message after a pause. Tolerates a short outage and a node that is a block behind.
+pub(super) async fn poll_again<T>(since: Instant, look: impl AsyncFn() -> Result<T>) -> Result<T> {
     let mut failed = 0;
     loop {
-        tokio::time::sleep((since.elapsed() / LOOK_PART).clamp(SHORTEST_LOOK, LONGEST_LOOK)).await;
+        tokio::time::sleep(
+            (since.elapsed() / POLL_DIVISOR).clamp(MIN_POLL_INTERVAL, MAX_POLL_INTERVAL),
+        )
+        .await;
         match look().await {
-            Err(_) if failed < FAILED_LOOKS => failed += 1,
+            Err(_) if failed < MAX_FAILED_POLLS => failed += 1,
             found => return found,
         }
     }

@@ -10,7 +10,7 @@ use clap::Args;
 use eyre::{ContextCompat as _, Result};
 use serde::Serialize;
 
-use super::ends::{Endpoints, Ends};
+use super::client::{BridgeClient, Endpoints};
 use crate::{
     amount::format_tokens,
     output::{Output, table},
@@ -18,10 +18,10 @@ use crate::{
 
 #[derive(Debug, Args)]
 pub(super) struct StatusArgs {
-    /// Only this message to the rollup
+    /// Show only this deposit (a message from L1 to the rollup)
     #[arg(long, value_name = "NUMBER")]
     deposit: Option<u64>,
-    /// Only this message to the settlement chain
+    /// Show only this withdrawal (a message from the rollup to L1)
     #[arg(long, value_name = "NUMBER", conflicts_with = "deposit")]
     withdrawal: Option<u64>,
     #[command(flatten)]
@@ -49,22 +49,28 @@ struct Status {
 
 impl StatusArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
-        let ends = self.endpoints.open().await?;
+        let client = self.endpoints.open().await?;
         match (self.deposit, self.withdrawal) {
-            (Some(number), _) => output.show(&ends.deposit(number).await?, |it| it.words() + "\n"),
-            (_, Some(number)) => {
-                output.show(&ends.withdrawal(number).await?, |it| it.words() + "\n")
+            (Some(number), _) => {
+                output.show(&client.deposit(number).await?, |it| it.words() + "\n")
             }
-            (None, None) => output.show(&Status::read(&ends).await?, Status::lines),
+            (_, Some(number)) => {
+                output.show(&client.withdrawal(number).await?, |it| it.words() + "\n")
+            }
+            (None, None) => output.show(&Status::read(&client).await?, Status::lines),
         }
     }
 }
 
 impl Status {
-    async fn read(Ends { bridge, gate }: &Ends) -> Result<Self> {
+    async fn read(BridgeClient { bridge, gate }: &BridgeClient) -> Result<Self> {
         let (l1, state) = (bridge.provider(), bridge.state().call().await?);
-        let now =
-            l1.get_block(BlockId::latest()).await?.wrap_err("no latest block")?.header.timestamp;
+        let now = l1
+            .get_block(BlockId::latest())
+            .await?
+            .wrap_err("the L1 endpoint returned no latest block")?
+            .header
+            .timestamp;
         Ok(Self {
             bridge: *bridge.address(),
             gate: *gate.address(),
@@ -89,7 +95,7 @@ impl Status {
     fn lines(&self) -> String {
         let Self { deposits, arrived, undelivered, withdrawals, delay_seconds, .. } = self;
         let [held, left, fee] = [self.held, self.left_today, self.fee].map(format_tokens);
-        let cap = self.cap.map_or("no more: the chain is halted".into(), |cap| {
+        let cap = self.cap.map_or("closed to deposits: the chain is halted".into(), |cap| {
             format!("at most {}", format_tokens(cap))
         });
         let mut rows = vec![
@@ -98,13 +104,15 @@ impl Status {
             (
                 "deposits",
                 format!(
-                    "{deposits} sent, {arrived} arrived, {undelivered} not taken; fee {fee} ether"
+                    "{deposits} sent, {arrived} arrived, {undelivered} undelivered; fee {fee} \
+                     ether"
                 ),
             ),
             (
                 "withdrawals",
                 format!(
-                    "{withdrawals} sent; delay {delay_seconds} s; {left} ether may still leave today"
+                    "{withdrawals} sent; delay {delay_seconds} s; {left} ether left of the daily \
+                     limit"
                 ),
             ),
         ];

@@ -1,25 +1,22 @@
-//! `ande cluster fallback` and `ande cluster agree`: the chain without its contract.
+//! `ande cluster fallback` and `ande cluster agree`: continue the chain without its L1 contract.
 
 use std::{path::PathBuf, time::Duration};
 
 use alloy::{eips::BlockId, primitives::Address, providers::Provider as _};
+use ande_config::{ClusterConfig, Mode, NodeConfig};
 use ande_contracts::AndeConsensus;
 use ande_devnet::parse_duration;
 use ande_execution::GATE;
+use ande_keys::{read_configured_key, read_text, read_validator_key, replace_text};
 use ande_l1::{L1Config, L1Reader};
-use ande_node::{
-    Agreement, agreement,
-    config::{ClusterConfig, Mode, NodeConfig},
-    last_named_height, propose_fallback, read_configured_key, read_text, read_validator_key,
-    replace_text, sign_fallback,
-};
+use ande_membership::{Agreement, agreement, last_named_height, propose_fallback, sign_fallback};
 use ande_primitives::Height;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use super::members::{ANSWER, local_provider, newcomer, provider_of, rpc};
+use super::members::{REQUEST_TIMEOUT, local_provider, newcomer, provider_of, rpc};
 use crate::{
     address::parse_address,
     config_file::ConfigFile,
@@ -29,23 +26,24 @@ use crate::{
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
     ande cluster fallback --config node.toml --owner-key owner.key --in 30m fallback.toml http://10.0.0.1:8545 http://10.0.0.2:8545 http://10.0.0.3:8545\n  \
-    ande cluster fallback --config node.toml --owner-key owner.key --in 0s fallback.toml http://10.0.0.1:8545    # the chain stands")]
+    ande cluster fallback --config node.toml --owner-key owner.key --in 0s fallback.toml http://10.0.0.1:8545    # stalled chain")]
 pub(crate) struct Propose {
     #[command(flatten)]
     config: ConfigFile,
-    /// Key file of the contract's owner
+    /// Key file of the contract owner
     #[arg(long, value_name = "FILE")]
     owner_key: PathBuf,
-    /// Time until the nodes take the chain over: all must be restarted by then. None when the chain stands
+    /// Time until the fallback takes effect; restart all nodes before then. Use 0s if the chain has
+    /// stalled
     #[arg(long = "in", value_name = "TIME", default_value = "30m", value_parser = parse_duration)]
     time: Duration,
-    /// Who decides from then on
+    /// Consensus mode after the fallback
     #[arg(long, value_enum, default_value_t = Mode::Raft)]
     mode: Mode,
-    /// New file for what is signed
+    /// Output file for the signed proposal, which must not exist
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// JSON-RPC of the nodes that are to make the chain, the most wanted leader first
+    /// JSON-RPC endpoints of the new members, in order of leader priority
     #[arg(required = true, value_name = "URL")]
     nodes: Vec<Url>,
 }
@@ -57,21 +55,22 @@ pub(crate) struct Propose {
 pub(crate) struct Agree {
     #[command(flatten)]
     config: ConfigFile,
-    /// The contract's owner, if you know it and the settlement chain does not answer
+    /// Address of the contract owner, for when L1 is unreachable
     #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     owner: Option<Address>,
-    /// Say what would be and who agrees, and sign nothing
+    /// Show the proposal and the weight that has signed it, without signing
     #[arg(long)]
     dry_run: bool,
-    /// Sign although the chain has passed the height: its blocks from there on become void, unless they are finalized
+    /// Sign even though the chain has passed the fallback height; blocks from that height on are
+    /// reorged out, unless they are finalized
     #[arg(long)]
     void_blocks: bool,
-    /// What `ande cluster fallback` has written
+    /// Proposal file written by `ande cluster fallback`
     #[arg(value_name = "FILE")]
     file: PathBuf,
 }
 
-/// What is signed, and by how many.
+/// A fallback proposal and the weight that has signed it.
 #[derive(Debug, Serialize)]
 struct Proposal {
     file: PathBuf,
@@ -89,18 +88,21 @@ impl Propose {
         let config = self.config.node().await?;
         ensure!(
             config.settles(),
-            "no contract makes this chain: see `ande cluster add` and `remove`"
+            "this chain's validator set does not come from a contract: use `ande cluster add` and \
+             `remove`"
         );
-        ensure!(!self.file.exists(), "{} is there already", self.file.display());
+        ensure!(!self.file.exists(), "{} already exists", self.file.display());
         let rollup = local_provider(&config)?;
-        let gate = tokio::time::timeout(ANSWER, rollup.get_code_at(GATE).into_future()).await;
+        let gate =
+            tokio::time::timeout(REQUEST_TIMEOUT, rollup.get_code_at(GATE).into_future()).await;
         if matches!(gate, Ok(Ok(code)) if !code.is_empty()) {
             note(
-                "this ends the bridge: deposits and withdrawals still take ether, and never arrive. Have the guardian \
-                 pause it now, and see docs/guardian.md",
+                "a fallback ends the bridge: deposits and withdrawals would still take ether but \
+                 never arrive. Have the guardian pause the bridge now, and see \
+                 docs/chain-owners/bridge-incident.md",
             );
         }
-        // What one of them has is certified.
+        // A block that any of the nodes has is certified.
         let mut latest = height(&rpc(&config)?).await?;
         let mut members = Vec::with_capacity(self.nodes.len());
         for url in self.nodes {
@@ -112,17 +114,15 @@ impl Propose {
         let key = read_validator_key(&self.owner_key)?;
         match owner(&config.l1).await {
             Ok(owner) => ensure!(owner == key.address(), "the owner of the contract is {owner}"),
-            // The chain stands when the validators that it knows have had their turns.
+            // Without L1, the chain stalls after the last epoch whose validator set is known.
             Err(_) => {
                 first = first.min(last_named_height(&config).await?.next());
-                note(&format!(
-                    "the settlement chain does not answer: the new members begin with block {first}"
-                ));
+                note(&format!("L1 does not respond: the new members take over at block {first}"));
             }
         }
         let cluster = propose_fallback(&config, first, self.mode, members, &key).await?;
         std::fs::write(&self.file, file_text(&cluster))
-            .wrap_err_with(|| format!("{} cannot be written", self.file.display()))?;
+            .wrap_err_with(|| format!("cannot write {}", self.file.display()))?;
         show(output, &config, &cluster, self.file).await
     }
 }
@@ -131,9 +131,9 @@ impl Agree {
     pub(super) async fn run(self, output: Output) -> Result<()> {
         let config = self.config.node().await?;
         let text = read_text(&self.file)
-            .wrap_err_with(|| format!("{} cannot be read", self.file.display()))?;
+            .wrap_err_with(|| format!("cannot read {}", self.file.display()))?;
         let mut cluster = ClusterConfig::parse(&text).wrap_err_with(|| {
-            format!("{} is not what `ande cluster fallback` writes", self.file.display())
+            format!("{} is not a proposal from `ande cluster fallback`", self.file.display())
         })?;
         let named = cluster.fallback.as_ref().map(|fallback| fallback.owner);
         let owner = match self.owner {
@@ -142,18 +142,19 @@ impl Agree {
         };
         ensure!(
             named == Some(owner),
-            "the owner of the contract is {owner}, and another one signed this"
+            "the owner of the contract is {owner}, but a different key signed this proposal"
         );
         if let Ok(latest) = height(&rpc(&config)?).await
             && latest >= cluster.first.0
         {
             let first = cluster.first;
             note(&format!(
-                "the chain has gone on: this fallback makes blocks {first} to {latest} void"
+                "the chain has passed the fallback height: this fallback reorgs out blocks \
+                 {first} to {latest}"
             ));
             ensure!(
                 self.dry_run || self.void_blocks,
-                "nothing is signed: ask for a file with a later height, or give --void-blocks"
+                "nothing was signed: ask for a proposal with a later height, or pass --void-blocks"
             );
         }
         if !self.dry_run {
@@ -162,28 +163,31 @@ impl Agree {
             let key = config.keys.validator.as_ref().wrap_err("this node has no validator key")?;
             cluster = sign_fallback(&config, cluster, &read_configured_key(key)?)?;
             replace_text::<std::io::Error>(&self.file, &file_text(&cluster), |_| Ok(()))
-                .wrap_err_with(|| format!("{} cannot be written", self.file.display()))?;
+                .wrap_err_with(|| format!("cannot write {}", self.file.display()))?;
         }
         show(output, &config, &cluster, self.file).await
     }
 }
 
-/// The last block of a node.
+/// Returns a node's latest block number.
 async fn height(url: &Url) -> Result<u64> {
     let provider = provider_of(url.clone())?;
-    let latest =
-        async { eyre::Ok(tokio::time::timeout(ANSWER, provider.get_block_number()).await??) };
-    latest.await.wrap_err_with(|| format!("{url} does not answer"))
+    let latest = async {
+        eyre::Ok(tokio::time::timeout(REQUEST_TIMEOUT, provider.get_block_number()).await??)
+    };
+    latest.await.wrap_err_with(|| format!("{url} does not respond"))
 }
 
-/// Who owns the contract now.
+/// Reads the contract's current owner from a majority of the L1 endpoints.
 async fn owner(l1: &L1Config) -> Result<Address> {
     let client = L1Reader::connect(l1.clone())?.client().by_majority();
     let owner = client.call(l1.consensus, &AndeConsensus::ownerCall {}, BlockId::latest()).await;
-    owner.wrap_err("the settlement chain does not say who owns the contract: name the owner with --owner if you know it")
+    owner.wrap_err(
+        "cannot read the contract owner from L1: if you know the address, pass it with --owner",
+    )
 }
 
-/// To be added to a file whose last line may have no end.
+/// Starts with a newline, because the text is appended to a file that may not end with one.
 fn file_text(cluster: &ClusterConfig) -> String {
     format!("\n{}", cluster.section())
 }
@@ -195,9 +199,8 @@ async fn show(
     file: PathBuf,
 ) -> Result<()> {
     let agreed = agreement(config, cluster).await?;
-    let Agreement { signed, total, is_enough } = agreed.wrap_err(
-        "this node does not know the validators that have to agree: try it on another one",
-    )?;
+    let Agreement { signed, total, is_enough } = agreed
+        .wrap_err("this node does not know the validator set that must agree: try another node")?;
     let proposal = Proposal {
         file,
         first_height: cluster.first.0,
@@ -214,7 +217,7 @@ impl Proposal {
     fn lines(&self) -> String {
         let Self { first_height, mode, members, signed, total, .. } = self;
         let file = self.file.display();
-        let mut text = format!("mode {} from height {first_height} on, with\n", mode.name());
+        let mut text = format!("mode {} from height {first_height}, with members\n", mode.name());
         for member in members {
             text.push_str(&format!("  {member}\n"));
         }

@@ -1,9 +1,9 @@
-//! Who the members of a cluster are, and how they are asked.
+//! Looks up and queries the members of a cluster.
 
 use std::time::Duration;
 
 use alloy::providers::{ProviderBuilder, RootProvider};
-use ande_node::config::{ClusterMember, Mode, NodeConfig};
+use ande_config::{ClusterMember, Mode, NodeConfig};
 use eyre::{ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
@@ -12,10 +12,10 @@ use crate::{
     nodes::{ask_one, direct_client},
 };
 
-/// Longest wait for a node.
-pub(super) const ANSWER: Duration = Duration::from_secs(10);
+/// Timeout for a request to a node.
+pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Where a member is in the list that was named by its endpoint or signer.
+/// Returns the index of the member with the given endpoint or signer address.
 pub(super) fn position(members: &[ClusterMember], who: &str) -> Result<usize> {
     let url = who.parse::<Url>().ok();
     let is_meant = |it: &ClusterMember| {
@@ -23,35 +23,40 @@ pub(super) fn position(members: &[ClusterMember], who: &str) -> Result<usize> {
     };
     members.iter().position(is_meant).wrap_err_with(|| {
         let known: Vec<&str> = members.iter().map(|it| it.endpoint.as_str()).collect();
-        format!("{who} is no member; the members are {}", known.join(", "))
+        format!("{who} is not a member; the members are {}", known.join(", "))
     })
 }
 
-/// The members with a vote: in mode single the others have none.
+/// Returns the members that vote. In mode single only the first member does.
 pub(super) fn voters(mode: Mode, members: &[ClusterMember]) -> &[ClusterMember] {
     if mode == Mode::Single { &members[..1] } else { members }
 }
 
-/// The node at an endpoint, which has to be one of this chain.
+/// Reads the identity of the node at `endpoint`, which must belong to this chain.
 pub(super) async fn newcomer(config: &NodeConfig, endpoint: Url) -> Result<ClusterMember> {
-    let http = direct_client(ANSWER)?;
+    let http = direct_client(REQUEST_TIMEOUT)?;
     let status = match ask_one(&http, endpoint.as_str()).await {
         Ok(status) => status,
-        Err(error) => bail!("{endpoint} does not say who it is: {error}; start the node first"),
+        Err(error) => {
+            bail!("cannot read the identity of {endpoint}: {error}; start that node first")
+        }
     };
     ensure!(
         status.chain.l2_chain_id == config.chain.l2_chain_id,
-        "{endpoint} is a node of chain {}, this one is of {}",
+        "{endpoint} is a node of chain {}, but this node is on chain {}",
         status.chain.l2_chain_id,
         config.chain.l2_chain_id
     );
     let (signer, node_id) = status.node.signer.zip(status.node.node_id).wrap_err_with(|| {
-        format!("{endpoint} has no validator key: make one with `ande keys new`, name it in keys.validator, and start the node again")
+        format!(
+            "{endpoint} has no validator key: generate one with `ande keys new`, set \
+             keys.validator, and restart that node"
+        )
     })?;
     Ok(ClusterMember { signer, node_id, endpoint })
 }
 
-/// Where clients ask the configured node on this machine.
+/// Returns the JSON-RPC URL of the local node.
 pub(super) fn rpc(config: &NodeConfig) -> Result<Url> {
     Ok(local_url(config.rpc.listen).parse()?)
 }
@@ -60,7 +65,7 @@ pub(super) fn local_provider(config: &NodeConfig) -> Result<RootProvider> {
     provider_of(rpc(config)?)
 }
 
-/// Members reach each other without the proxy of the environment.
+/// Connects to a member directly, ignoring proxy variables as the members themselves do.
 pub(super) fn provider_of(member: Url) -> Result<RootProvider> {
     let http = crate::nodes::direct_client(ande_http_client::RPC_ANSWER)?;
     Ok(ProviderBuilder::default().connect_reqwest(http, member))

@@ -1,4 +1,4 @@
-//! `ande cluster`: who makes the chain, where no contract says it.
+//! `ande cluster`: manages a validator set that is defined by `[[cluster]]`.
 
 mod change;
 mod fallback;
@@ -19,64 +19,65 @@ use self::{
 };
 use crate::output::Output;
 
-/// Time in which a node starts again and finds the others.
-const JOINING: Duration = Duration::from_secs(5);
+/// Time for a new member to restart and connect to the others.
+const JOIN_DELAY: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
-    /// Let nodes vote, and lead when those before them do not
+    /// Add members, which vote and have the lowest leader priority
     ///
-    /// Start each with the `[[cluster]]` sections of a member and keys of its own: it follows the chain, and
-    /// is a member from the change on.
+    /// First start each new node with its own keys and the `[[cluster]]` sections of an existing
+    /// member. The node follows the chain, and becomes a member when the change takes effect.
     #[command(after_help = "Examples:\n  \
         ande cluster add --config node.toml http://10.0.0.4:8545\n  \
         ande cluster add --config node.toml --mode raft http://10.0.0.2:8545 http://10.0.0.3:8545")]
     Add {
-        /// JSON-RPC of the new members, where the others reach it
+        /// JSON-RPC endpoints of the new members, as the other members reach them
         #[arg(required = true, value_name = "URL")]
         nodes: Vec<Url>,
         #[command(flatten)]
         change: Change,
     },
-    /// Take members out; their nodes follow the chain from then on
+    /// Remove members; their nodes continue as followers
     #[command(after_help = "Example:\n  \
         ande cluster remove --config node.toml http://10.0.0.1:8545")]
     Remove {
-        /// JSON-RPC or signer of the members
+        /// JSON-RPC endpoints or signer addresses of the members
         #[arg(required = true, value_name = "MEMBER")]
         members: Vec<String>,
         #[command(flatten)]
         change: Change,
     },
-    /// Make a member the most wanted leader, in mode single the one that makes the blocks
+    /// Give a member the highest leader priority; in mode single, make it the block producer
     #[command(after_help = "Example:\n  \
         ande cluster promote --config node.toml http://10.0.0.2:8545")]
     Promote {
-        /// JSON-RPC or signer of the member
+        /// JSON-RPC endpoint or signer address of the member
         #[arg(value_name = "MEMBER")]
         member: String,
         #[command(flatten)]
         change: Change,
     },
-    /// Give the chain contracts on a settlement chain while it runs
+    /// Add L1 settlement to a running chain
     ///
-    /// They name the validators from a later height on: the same nodes, in the same mode. Blocks from there
-    /// on are posted, and the chain can be opened to everybody.
+    /// Deploys contracts that define the validator set from a future height, with the same nodes
+    /// and the same mode. From that height on, blocks are posted to L1, and registration can be
+    /// opened to anyone.
     Settle(Settle),
-    /// Take the chain back from its contract, in an emergency
+    /// Propose to continue the chain without its L1 contract, in an emergency
     ///
-    /// Says which nodes make the blocks from a height on, and signs that for the owner of the contract. It counts when
-    /// a quorum of the validators has signed it too, with `ande cluster agree`. Neither the settlement chain nor a
-    /// chain that runs is needed.
+    /// Writes a proposal, signed by the contract owner, that names the nodes that produce blocks
+    /// from a given height. The proposal is valid once a quorum of the validators has signed it
+    /// with `ande cluster agree`. It works while L1 is down and while the chain is stalled.
     Fallback(Propose),
-    /// Sign, for the validator on this machine, that other nodes make the chain without the contract
+    /// Sign a fallback proposal with the local validator's key
     Agree(Agree),
 }
 
 impl ClusterCommand {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
-        // Nodes that join start again before they are needed.
-        let delay = if matches!(self, Self::Add { .. }) { JOINING } else { Duration::ZERO };
+        // New members must restart before their votes are needed.
+        let delay = if matches!(self, Self::Add { .. }) { JOIN_DELAY } else { Duration::ZERO };
         let (members, change) = match self {
             Self::Add { nodes, change } => {
                 let (config, last) = change.read().await?;
@@ -91,7 +92,10 @@ impl ClusterCommand {
                 for member in gone {
                     members.remove(position(&members, &member)?);
                 }
-                ensure!(!members.is_empty(), "a chain without members makes no blocks");
+                ensure!(
+                    !members.is_empty(),
+                    "cannot remove all members: the chain would produce no blocks"
+                );
                 (members, change)
             }
             Self::Promote { member, change } => {

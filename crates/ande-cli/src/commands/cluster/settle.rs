@@ -1,4 +1,4 @@
-//! `ande cluster settle`: contracts for a chain that its members make, from a later height on.
+//! `ande cluster settle`: adds L1 settlement to a running cluster, from a future height.
 
 use std::{
     path::{Path, PathBuf},
@@ -9,13 +9,11 @@ use alloy::{
     primitives::{Address, U256},
     providers::Provider as _,
 };
+use ande_config::{ClusterConfig, ClusterMember, NodeConfig, Overrides};
 use ande_contracts::{AndeConsensus, AndeToken, RunningChainCoordinator};
 use ande_devnet::{Account, Contracts, DeployPlan, deploy, has_configured, parse_duration};
+use ande_keys::{read_configured_key, read_text, read_validator_key, replace_text};
 use ande_l1::{L1Client, Timing, check_timing};
-use ande_node::{
-    config::{self, ClusterConfig, ClusterMember, NodeConfig, Overrides},
-    read_configured_key, read_text, read_validator_key, replace_text,
-};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
@@ -33,53 +31,54 @@ use crate::{
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Run it on the machine of each member, on the first one with --owner-key. Then restart the nodes, \
-                  one after the other. --dry-run says what each step does, and how to go back.\n\n\
-                  Examples:\n  \
-                  ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --dry-run\n  \
-                  ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --in 2h\n  \
-                  ande cluster settle --config node.toml --l1-rpc https://l1.example --consensus 0x5FbD..."
+    after_help = "Run this command on each member's machine: with --owner-key on the first, with \
+    --consensus on the others. Then restart the nodes one at a time. --dry-run lists the steps \
+    and how to undo each.\n\n\
+    Examples:\n  \
+    ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --dry-run\n  \
+    ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --in 2h\n  \
+    ande cluster settle --config node.toml --l1-rpc https://l1.example --consensus 0x5FbD..."
 )]
 pub(crate) struct Settle {
     #[command(flatten)]
     config: ConfigFile,
-    /// Endpoint of the settlement chain
+    /// L1 JSON-RPC endpoint
     #[arg(long, value_name = "URL")]
     l1_rpc: Url,
-    /// Key file of a new account with ether on the settlement chain: it makes the contracts, owns them, and
-    /// gives each member its stake and ether
+    /// Key file of an unused, funded L1 account, which deploys and owns the contracts and gives
+    /// each member its stake and ether
     #[arg(long, value_name = "FILE", required_unless_present = "consensus")]
     owner_key: Option<PathBuf>,
-    /// The contract that this command made on another machine
+    /// Address of the consensus contract that this command deployed on another machine
     #[arg(long, value_name = "ADDRESS", value_parser = parse_address, conflicts_with = "owner_key")]
     consensus: Option<Address>,
-    /// Time until the contracts name the validators, at the earliest: all nodes must be restarted by then
+    /// Minimum time until the contracts take over; restart all nodes before then
     #[arg(long = "in", value_name = "TIME", default_value = "2h", value_parser = parse_duration)]
     time: Duration,
-    /// Blocks for which the contracts name one proposer
+    /// Blocks per proposer window
     #[arg(long, value_name = "BLOCKS", default_value_t = 100)]
     rotation_interval: u32,
-    /// Such runs of blocks for which the validators stay the same
+    /// Windows per epoch; the validator set is fixed for an epoch
     #[arg(long, value_name = "NUMBER", default_value_t = 12)]
     windows_per_epoch: u32,
-    /// Make the contracts although an epoch is shorter than a batch takes to be final: with another l1.finality or
-    /// batcher.interval_ms to come
+    /// Deploy even though an epoch is shorter than the time a batch needs to become final; use it
+    /// if you will change l1.finality or batcher.interval_ms
     #[arg(long)]
     allow_short_epochs: bool,
-    /// Ether that each member gets from the owner, to pay for batches
+    /// Ether that the owner sends each member to pay for posting batches
     #[arg(long, value_name = "ETHER", default_value = "0.5", value_parser = parse_tokens)]
     ether: U256,
-    /// Say what each step does and how to go back, and do nothing
+    /// List the steps and how to undo each, without doing anything
     #[arg(long)]
     dry_run: bool,
 }
 
-/// What is there now.
+/// Progress of adding L1 settlement.
 #[derive(Debug, Serialize)]
 struct Settling {
     consensus: Address,
     coordinator: Address,
-    /// First height whose validators the contracts name.
+    /// First height whose validator set comes from the contracts.
     first_height: u64,
     /// The next height of the chain.
     next_height: u64,
@@ -89,7 +88,7 @@ struct Settling {
     launched: bool,
 }
 
-/// One step, for somebody who has not decided yet.
+/// One step of the `--dry-run` plan.
 #[derive(Debug, Serialize)]
 struct Step {
     what: String,
@@ -100,15 +99,16 @@ impl Settle {
     pub(super) async fn run(self, output: Output) -> Result<()> {
         let config = self.config.node_with_members().await?;
         let last = config.clusters.last().cloned().wrap_err(
-            "this chain has contracts already: see `ande validator` and the modes in the documentation",
+            "this chain already settles on L1: see `ande validator` and docs/explanation/modes.md",
         )?;
         ensure!(
             config.clusters.iter().all(|cluster| cluster.fallback.is_none()),
-            "this chain has left a contract, and cannot get another: the queue of forced transactions would begin anew"
+            "this chain has fallen back from a contract and cannot settle again: its forced \
+             transaction queue would restart"
         );
         let last = ClusterConfig { members: voters(last.mode, &last.members).to_vec(), ..last };
         let latest = local_provider(&config)?.get_block_number().await;
-        let latest = latest.wrap_err("the node on this machine does not answer")?;
+        let latest = latest.wrap_err("the local node does not respond")?;
         if self.dry_run {
             let first = self.first_height(&config, latest)?;
             if let Err(error) = self.check_epochs(&config).await {
@@ -122,10 +122,10 @@ impl Settle {
         let configured = config.later_contract.as_ref().map(|later| later.l1.consensus);
         let made = owner.as_ref().map(|owner| Contracts::first_of(owner.address()).0);
         let consensus = made.or(self.consensus).or(configured);
-        let consensus = consensus.wrap_err("name the contract with --consensus")?;
+        let consensus = consensus.wrap_err("no contract address: pass --consensus")?;
         ensure!(
             configured.is_none_or(|configured| configured == consensus),
-            "[l1] of {} names other contracts: correct it, or take it out and try again",
+            "[l1] in {} names different contracts: correct or remove it, then try again",
             self.config.path.display()
         );
         if let Some(owner) = &owner {
@@ -161,13 +161,14 @@ impl Settle {
         u64::from(self.rotation_interval) * u64::from(self.windows_per_epoch)
     }
 
-    /// The contracts fix the length of an epoch for ever. With one that is too short nodes wait in each, or do not start.
+    /// Rejects epochs that are too short. The contracts fix the epoch length permanently, and with
+    /// short epochs nodes stall in every epoch or do not start.
     async fn check_epochs(&self, config: &NodeConfig) -> Result<()> {
         if self.allow_short_epochs {
             return Ok(());
         }
         let chain_id = crate::deployment::provider(&self.l1_rpc)?.get_chain_id().await;
-        let chain_id = chain_id.wrap_err("the settlement chain does not answer")?;
+        let chain_id = chain_id.wrap_err("the L1 endpoint does not respond")?;
         let client =
             L1Client::new(std::slice::from_ref(&self.l1_rpc), chain_id, config.l1.timeout)?;
         let timing = Timing::at_best(
@@ -177,19 +178,20 @@ impl Settle {
         );
         let timing = timing.measured(&client, config.l1.finality).await?;
         check_timing(self.epoch_blocks(), &timing).wrap_err(
-            "the contracts would fix epochs that are too short: raise --windows-per-epoch, or give --allow-short-epochs",
+            "the contracts would permanently fix an epoch length that is too short: raise \
+             --windows-per-epoch, or pass --allow-short-epochs",
         )
     }
 
-    /// The first height of an epoch that the chain does not reach before the time.
+    /// Returns the first epoch boundary that the chain cannot reach within `--in`.
     fn first_height(&self, config: &NodeConfig, latest: u64) -> Result<u64> {
         let epoch = self.epoch_blocks();
-        ensure!(epoch > 0, "an epoch has at least one block");
+        ensure!(epoch > 0, "an epoch needs at least one block");
         let blocks = self.time.as_millis().div_ceil(config.chain.block_time.as_millis().max(1));
         Ok((latest + 1 + u64::try_from(blocks)?).next_multiple_of(epoch))
     }
 
-    /// Makes contracts in which only these members can register. What an interrupted call has done is not done again.
+    /// Deploys contracts in which only the members can register. Resumes an interrupted deployment.
     async fn make_contracts(
         &self,
         config: &NodeConfig,
@@ -199,13 +201,13 @@ impl Settle {
     ) -> Result<()> {
         let plan = DeployPlan {
             l2_chain_id: config.chain.l2_chain_id,
-            genesis_hash: ande_node::genesis_hash(config)?,
+            genesis_hash: ande_config::genesis_hash(config)?,
             rotation: self.rotation_interval,
             windows_per_epoch: self.windows_per_epoch,
             min_validators: u16::try_from(last.members.len())?,
             mode: last.mode,
             first_height: self.first_height(config, latest)?,
-            first_era: last.era.0 + ande_node::ERA_ROOM,
+            first_era: last.era.0 + ande_membership::ERA_ROOM,
         };
         if !has_configured(owner).await? {
             self.check_epochs(config).await?;
@@ -213,7 +215,7 @@ impl Settle {
         deploy(owner, &plan).await.map(|_| ())
     }
 
-    /// Gives the members what they lack to register.
+    /// Gives each unregistered member the permission, stake and ether it needs to register.
     async fn equip(
         &self,
         last: &ClusterConfig,
@@ -243,7 +245,8 @@ impl Settle {
         Ok(())
     }
 
-    /// Contracts that this chain can still get, and their first height. A key that was used before has made others.
+    /// Finds the contracts and their first height, and checks that this chain can still use them.
+    /// An owner key that was used before points to other contracts.
     async fn find(
         &self,
         config: &NodeConfig,
@@ -258,14 +261,17 @@ impl Settle {
         let rules = contract.config().call().await?;
         ensure!(
             (rules.l2ChainId, rules.l2GenesisHash)
-                == (config.chain.l2_chain_id, ande_node::genesis_hash(config)?),
-            "{consensus} is the contract of another chain; new contracts need a new owner's key"
+                == (config.chain.l2_chain_id, ande_config::genesis_hash(config)?),
+            "{consensus} is the contract of another chain; deploy new contracts with an unused \
+             owner key"
         );
         let first = RunningChainCoordinator::new(coordinator, &provider).firstHeight().call().await;
-        let first = first.wrap_err("these contracts are not for a chain that runs already")?;
+        let first =
+            first.wrap_err("these contracts were not deployed for an already running chain")?;
         ensure!(
             latest < first,
-            "the chain has passed height {first}, from which {consensus} counts; new contracts need a new owner's key"
+            "the chain has passed height {first}, where {consensus} would take over; deploy new \
+             contracts with an unused owner key"
         );
         Ok((
             Contracts { token: contract.stakeToken().call().await?, consensus, coordinator },
@@ -273,7 +279,7 @@ impl Settle {
         ))
     }
 
-    /// Registers the member on this machine, unless it is, or the node there has no vote.
+    /// Registers the local member, unless it is registered already or does not vote.
     async fn register(
         &self,
         config: &NodeConfig,
@@ -298,7 +304,7 @@ impl Settle {
         send_for_receipt(call, &signer(&key)).await.map(drop)
     }
 
-    /// Names the contracts in the configuration of this node, unless they are there.
+    /// Appends `[l1]` to the local configuration file, unless the file has it already.
     fn write(
         &self,
         config: &NodeConfig,
@@ -309,7 +315,7 @@ impl Settle {
         if let Some(later) = &config.later_contract {
             ensure!(
                 later.first.0 == first,
-                "l1.first_height of {} is not {first}, as in the contracts: correct it",
+                "l1.first_height in {} must be {first}, as in the contracts",
                 self.config.path.display()
             );
             return Ok(());
@@ -320,12 +326,15 @@ impl Settle {
             self.l1_rpc, contracts.consensus, contracts.coordinator
         );
         let doing = || {
-            format!("{} cannot be written; it should have:\n{section}", self.config.path.display())
+            format!(
+                "cannot write {}; add this section to it:\n{section}",
+                self.config.path.display()
+            )
         };
         let file = &self.config.path;
         let text = format!("{}{section}", *read_text(file).wrap_err_with(doing)?);
         let check = |draft: &Path| -> Result<()> {
-            config::load(draft, &Overrides::default())?;
+            ande_config::load(draft, &Overrides::default())?;
             Ok(())
         };
         replace_text(file, &text, check).wrap_err_with(doing)
@@ -338,36 +347,41 @@ fn steps(last: &ClusterConfig, first: u64) -> Vec<Step> {
     vec![
         step(
             format!(
-                "make contracts on the settlement chain that name the validators from height {first} on, the first of an \
-                 epoch"
+                "deploy L1 contracts that define the validator set from height {first}, the start \
+                 of an epoch"
             ),
-            "leave the contracts alone: the chain does not depend on them yet",
-        ),
-        step(
-            format!("register the {members} members, each on its own machine; with the last one the contracts are launched"),
-            "`ande validator exit` on each machine, and `ande validator claim` later",
-        ),
-        step(
-            "name the contracts in [l1] of each node.toml, and restart the nodes one after the other".to_owned(),
-            "take [l1] out again and restart the nodes, before the height comes",
+            "ignore the contracts: the chain does not depend on them yet",
         ),
         step(
             format!(
-                "at height {first} all nodes start themselves again. The contracts name the same validators and the same mode, \
-                 and blocks are posted in batches from then on"
+                "register the {members} members, each from its own machine; the last registration \
+                 launches the contracts"
             ),
-            "none to [[cluster]]; change members and mode in the contracts",
+            "`ande validator exit` on each machine, and `ande validator claim` later",
         ),
         step(
-            "open the registration to everybody, if you want to, with three transactions of the owner".to_owned(),
-            "none once a set with strangers is frozen",
+            "add the contracts to [l1] in each node.toml, and restart the nodes one at a time"
+                .to_owned(),
+            "remove [l1] and restart the nodes before the chain reaches that height",
+        ),
+        step(
+            format!(
+                "at height {first} all nodes restart themselves. The contracts take over with the \
+                 same validators and mode, and blocks are posted to L1 in batches"
+            ),
+            "not possible; change members and mode in the contracts instead",
+        ),
+        step(
+            "optionally, open registration to anyone with three transactions from the owner"
+                .to_owned(),
+            "not possible once a frozen validator set includes outside validators",
         ),
     ]
 }
 
 fn lines(steps: &[Step]) -> String {
     let line = |(number, step): (usize, &Step)| {
-        format!("{number}. {}\n   way back: {}\n", step.what, step.way_back)
+        format!("{number}. {}\n   to undo: {}\n", step.what, step.way_back)
     };
     (1..).zip(steps).map(line).collect()
 }
@@ -384,7 +398,7 @@ impl Settling {
             first_height.saturating_sub(*next_height)
         );
         if !self.launched {
-            let l1_rpc = ande_node::without_secrets(l1_rpc.as_str());
+            let l1_rpc = ande_keys::without_secrets(l1_rpc.as_str());
             text.push_str(&format!(
                 "next         on the other machines: ande cluster settle --config node.toml --l1-rpc {l1_rpc} --consensus {consensus}\n"
             ));

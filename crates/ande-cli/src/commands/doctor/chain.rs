@@ -1,11 +1,12 @@
-//! Settlement chain, contracts, the validator in them.
+//! Checks of the L1 endpoints, the contracts and the validator's registration.
 
 use alloy::primitives::{Address, B256, U256};
 use ande_clock::now_ms;
+use ande_config::NodeConfig;
 use ande_contracts::AndeConsensus;
 use ande_devnet::is_loopback;
 use ande_l1::{DeploymentError, L1Client, L1Error};
-use ande_node::{NodeError, config::NodeConfig};
+use ande_node::NodeError;
 use url::Url;
 
 use super::{
@@ -16,7 +17,8 @@ use super::{
 };
 use crate::{diagnosis::CLOCK_SKEW_MS, nodes::ask_one, output::plain, send::quoted};
 
-/// Asks every endpoint what a node asks at its start. Whether one of them serves this chain.
+/// Runs the node's startup checks against each L1 endpoint. Returns whether at least one endpoint
+/// serves this chain.
 pub(super) async fn settlement(
     http: &reqwest::Client,
     config: &NodeConfig,
@@ -31,15 +33,16 @@ pub(super) async fn settlement(
             Ok(()) => served = true,
             Err(NodeError::Deployment(rare @ DeploymentError::HaltTooSoon { .. })) => {
                 served = true;
-                let remedy = "shorten these on all validators, or have the owner raise haltTimeout";
+                let remedy = "shorten these settings on all validators, or have the contract \
+                    owner raise haltTimeout";
                 findings.warning("timing", rare.to_string(), remedy);
             }
             Err(NodeError::UnsafeContract(risk)) => {
                 served = true;
-                findings.warning("unsafe-settings", risk, "see docs/configuration.md");
+                findings.warning("unsafe-settings", risk, "see docs/operators/configure.md");
             }
             Err(error) => {
-                // Something answers for this chain even if the settings do not fit it.
+                // The endpoint serves this chain even though the settings do not fit.
                 served |= matches!(
                     error,
                     NodeError::Timing(_)
@@ -60,52 +63,60 @@ pub(super) async fn settlement(
 
 fn refused(url: &Url, error: &NodeError, findings: &mut Findings) {
     let (check, remedy) = match error {
-        NodeError::Timing(_) => {
-            ("timing", "correct the times as the message says: the chain would stop at every epoch")
-        }
+        NodeError::Timing(_) => (
+            "timing",
+            "correct the timing as the message says, or the chain will stall at every epoch \
+             boundary",
+        ),
         NodeError::Deployment(DeploymentError::WrongChainId { .. })
         | NodeError::Deployment(DeploymentError::L1(L1Error::WrongChainId { .. })) => {
-            ("l1-chain-id", "correct l1.chain_id or take an endpoint of the right chain")
+            ("l1-chain-id", "correct l1.chain_id, or use an endpoint of the right chain")
         }
         NodeError::Deployment(DeploymentError::NoCode(_)) => (
             "contract-missing",
-            "correct l1.consensus and l1.coordinator, or the endpoint: it may serve another chain",
+            "correct l1.consensus and l1.coordinator, or check that the endpoint serves the right \
+             chain",
         ),
         NodeError::Deployment(
             DeploymentError::WrongContract { .. } | DeploymentError::DomainMismatch { .. },
-        ) => ("contract-wrong", "correct l1.consensus and l1.coordinator; are they swapped?"),
+        ) => ("contract-wrong", "correct l1.consensus and l1.coordinator; they may be swapped"),
         NodeError::Deployment(
             DeploymentError::CoordinatorMismatch { .. } | DeploymentError::ConsensusMismatch { .. },
         ) => (
             "contracts-apart",
-            "correct l1.consensus and l1.coordinator: they must be of one deployment",
+            "correct l1.consensus and l1.coordinator: both must come from the same deployment",
         ),
         NodeError::Deployment(DeploymentError::L2ChainMismatch { .. }) => {
-            ("l2-chain-id", "correct chain.l2_chain_id, or take the contracts of this chain")
+            ("l2-chain-id", "correct chain.l2_chain_id, or use the contracts of this chain")
         }
         NodeError::Deployment(DeploymentError::GenesisMismatch { .. }) => (
             "genesis-mismatch",
-            "take the genesis file that the contracts were deployed for: block 0 differs",
+            "use the genesis file that the contracts were deployed for: block 0 differs",
         ),
         NodeError::Deployment(DeploymentError::NoFinalBlock(_)) => (
             "l1-finality",
-            "wait until the chain finalises; on one that does not know finality count blocks, as many as \
-             it may ever take back",
+            "wait until L1 finalizes a block; on an L1 without finality, set l1.finality to the \
+             depth of its deepest possible reorg",
         ),
         NodeError::Deployment(DeploymentError::NoBlobs) => (
             "l1-blobs",
-            "try another endpoint first; if the chain has no blobs, change it as docs/batches.md says",
+            "try another endpoint first; if the L1 has no blobs, change the DA setting \
+             (docs/chain-owners/data-availability.md)",
         ),
-        NodeError::Deployment(DeploymentError::NoStaging) => {
-            ("l1-blobs", "change it on one validator after the other, as docs/batches.md says")
+        NodeError::Deployment(DeploymentError::NoStaging) => (
+            "l1-blobs",
+            "change the setting on one validator at a time \
+             (docs/chain-owners/data-availability.md)",
+        ),
+        NodeError::UnsafeSettings(_) => {
+            ("unsafe-settings", "correct these settings before the launch")
         }
-        NodeError::UnsafeSettings(_) => ("unsafe-settings", "correct them before the launch"),
-        _ => ("l1-unreachable", "correct l1.rpc_urls, or start the settlement node"),
+        _ => ("l1-unreachable", "correct l1.rpc_urls, or start the L1 node"),
     };
     findings.fault(check, format!("{}: {}", host(url), whole(error)), remedy);
 }
 
-/// The clock against the endpoint's and against the chain's.
+/// Compares the local clock with the endpoint's clock and with the latest L1 block.
 async fn clocks(http: &reqwest::Client, config: &NodeConfig, url: &Url, findings: &mut Findings) {
     if let Ok(answer) = http.post(url.clone()).body("{}").send().await
         && clock::compare(&answer, std::time::SystemTime::now(), &host(url), findings)
@@ -117,10 +128,7 @@ async fn clocks(http: &reqwest::Client, config: &NodeConfig, url: &Url, findings
     let now = now_ms() / 1_000;
     if block.timestamp > now.saturating_add(CLOCK_SKEW_MS / 1_000) {
         let behind = block.timestamp - now;
-        let what = format!(
-            "the clock is {behind} s behind block {} of the settlement chain",
-            block.number
-        );
+        let what = format!("the clock is {behind} s behind L1 block {}", block.number);
         clock::fault(what, findings);
     }
 }
@@ -129,7 +137,7 @@ fn client(config: &NodeConfig, url: &Url) -> Result<L1Client, L1Error> {
     L1Client::new(std::slice::from_ref(url), config.l1.chain_id, config.l1.timeout)
 }
 
-/// The validator of the configured key.
+/// Checks the registration of the configured validator key.
 pub(super) async fn validator(
     http: &reqwest::Client,
     config: &NodeConfig,
@@ -143,15 +151,16 @@ pub(super) async fn validator(
     let (status, remedy) = match ande_l1::ValidatorStatus::from(view.status) {
         ande_l1::ValidatorStatus::Active => ("", String::new()),
         ande_l1::ValidatorStatus::Jailed => {
-            let remedy = "repair the node: it leaves jail by itself, or `ande validator unjail`";
+            let remedy = "repair the node; it then unjails itself, or run `ande validator unjail`";
             ("jailed for downtime", remedy.to_owned())
         }
-        ande_l1::ValidatorStatus::Exiting => {
-            ("leaving", "nothing, if that is meant; else register another key".to_owned())
-        }
+        ande_l1::ValidatorStatus::Exiting => (
+            "leaving",
+            "no action is needed if the exit is intended; otherwise register a new key".to_owned(),
+        ),
         ande_l1::ValidatorStatus::Tombstoned => (
-            "out for ever: two contradicting signatures of it were proved",
-            "make a new key and find out who signed twice".to_owned(),
+            "permanently removed (tombstoned) for double signing",
+            "generate a new key, and find out why the old key signed twice".to_owned(),
         ),
         _ => ("gone", "register again with a new key".to_owned()),
     };
@@ -162,17 +171,22 @@ pub(super) async fn validator(
         findings.warning(
             "key-replaced",
             format!("validator {id} has replaced the key {signer} by {}", view.signer),
-            "restart with the new key when the last block before its epoch is safe; after a halt at once",
+            "restart with the new key once the last block before its epoch is safe, or \
+             immediately after a halt",
         );
     }
     if view.p2pPeerId != node.0 {
         findings.fault(
             "node-id",
             format!(
-                "validator {id} is registered with node {}, keys.node is {node}",
+                "validator {id} is registered with node {}, but keys.node is {node}",
                 ande_primitives::NodeId(view.p2pPeerId)
             ),
-            format!("use the node key that was registered, or, once per epoch: ande validator update --node-id {node} --endpoint {}", quoted(&plain(&view.rpcEndpoint))),
+            format!(
+                "use the registered node key, or update the registration (once per epoch): ande \
+                 validator update --node-id {node} --endpoint {}",
+                quoted(&plain(&view.rpcEndpoint))
+            ),
         );
     }
     let endpoint = plain(&view.rpcEndpoint);
@@ -191,22 +205,25 @@ pub(super) async fn validator(
     if is_loopback(advertised) && !is_loopback(url.host_str().unwrap_or_default()) {
         findings.fault(
             "advertise-private",
-            format!("p2p.advertise = \"{}\" is only this machine", config.p2p.advertise),
-            "write the address under which other nodes reach p2p.listen",
+            format!(
+                "p2p.advertise = \"{}\" is a loopback address, which other machines cannot reach",
+                config.p2p.advertise
+            ),
+            "set it to the address at which other nodes reach p2p.listen",
         );
     }
     match ask_one(http, url.as_str()).await {
         Ok(status) if !keys.are_of(&status) => findings.fault(
             "endpoint-of-other",
             format!(
-                "node \"{}\" answers at the registered endpoint {endpoint}, not this one",
+                "a different node, \"{}\", responds at the registered endpoint {endpoint}",
                 plain(&status.node.name)
             ),
-            "correct the endpoint (`ande validator update --endpoint`) or what forwards it",
+            "correct the endpoint (`ande validator update --endpoint`) or the proxy in front of it",
         ),
         Err(error) if running => findings.fault(
             "endpoint-down",
-            format!("nobody answers at the registered endpoint {endpoint}: {error}"),
+            format!("the registered endpoint {endpoint} does not respond: {error}"),
             "open rpc.listen to other nodes, or `ande validator update --endpoint`",
         ),
         _ => {}
@@ -226,17 +243,17 @@ async fn registered(
         findings.fault(
             "not-registered",
             format!(
-                "the validator key {signer} is not registered: it has no vote, and other nodes speak \
-                 only with registered ones"
+                "the validator key {signer} is not registered: it cannot vote, and other \
+                 validators connect only to registered nodes"
             ),
-            "register it: `ande validator register`, or use the key that is registered",
+            "run `ande validator register`, or use the registered key",
         );
         return None;
     }
     client.call(config.l1.consensus, &AndeConsensus::getValidatorCall { id }, latest).await.ok()
 }
 
-/// Whether the key that posts batches can pay.
+/// Checks the L1 balance of the account that posts batches.
 pub(super) async fn poster(
     config: &NodeConfig,
     keys: &Identities,
@@ -250,8 +267,8 @@ pub(super) async fn poster(
     if balance < least {
         findings.fault(
             "poster-balance",
-            format!("{poster}, which pays for batches, has {balance} wei, {least} are wanted"),
-            "send coins of the settlement chain to it, or set keys.poster to a funded key",
+            format!("the batch poster {poster} has {balance} wei, below the minimum of {least}"),
+            "fund this account on L1, or set keys.poster to a funded key",
         );
     }
 }

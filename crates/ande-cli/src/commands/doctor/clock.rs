@@ -1,11 +1,11 @@
-//! The clock of this machine against those of others.
+//! Compares the local clock with the clocks of other machines.
 
 use std::time::{Duration, SystemTime};
 
 use super::finding::Findings;
 use crate::diagnosis::CLOCK_SKEW_MS;
 
-/// Compares the date of an answer with the time at which it came. Whether they differ by too much.
+/// Compares a response's `Date` header with its arrival time. Returns whether they differ too much.
 pub(super) fn compare(
     answer: &reqwest::Response,
     now: SystemTime,
@@ -16,7 +16,7 @@ pub(super) fn compare(
     let Some(Ok(theirs)) = date.map(httpdate::parse_http_date) else { return false };
     let off = now.duration_since(theirs).unwrap_or_else(|ahead| ahead.duration());
     let way = if theirs > now { "behind" } else { "ahead of" };
-    // The header has whole seconds.
+    // The header has a resolution of one second.
     let differ = off > Duration::from_millis(CLOCK_SKEW_MS) + Duration::from_secs(1);
     if differ {
         fault(format!("the clock is {} s {way} that of {whose}", off.as_secs()), findings);
@@ -26,6 +26,6 @@ pub(super) fn compare(
 
 /// Reports that the clock is wrong.
 pub(super) fn fault(what: String, findings: &mut Findings) {
-    let remedy = "let the clock be set: `timedatectl set-ntp true`, or chrony";
+    let remedy = "synchronise the clock: `timedatectl set-ntp true`, or chrony";
     findings.fault("clock", what, remedy);
 }

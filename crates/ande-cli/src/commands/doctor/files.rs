@@ -1,23 +1,21 @@
-//! Keys, genesis, sign guard.
+//! Checks of the keys, the genesis and the slashing protection file.
 
 use std::fs::{File, TryLockError};
 
 use alloy::primitives::{Address, B256};
-use ande_node::{
-    KeyFileError,
-    config::{KeyConfig, NodeConfig},
-};
+use ande_config::{KeyConfig, NodeConfig};
+use ande_keys::KeyFileError;
 use ande_primitives::NodeId;
 use ande_store::{ChainReader, GuardError, check_guard};
 
 use super::finding::{Findings, whole};
 use crate::nodes::NodeStatus;
 
-/// That command refuses a directory that has the other key.
-const NEW_KEY: &str =
-    "take only this key from `ande keys new --dir new`; a validator must register it";
+/// Names a new directory, because `ande keys new` rejects one that holds the other key.
+const NEW_KEY: &str = "generate keys with `ande keys new --dir new` and use only this one; a \
+    validator must then register it";
 
-/// What the key files say.
+/// Public identities of the configured keys.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Identities {
     pub(super) validator: Option<Address>,
@@ -26,7 +24,8 @@ pub(super) struct Identities {
 }
 
 impl Identities {
-    /// Whether a running node has these keys. Around a rotation it has only the node key.
+    /// Returns whether a running node uses these keys. During a key rotation only the node key
+    /// matches.
     pub(super) fn are_of(&self, status: &NodeStatus) -> bool {
         status.node.signer == self.validator
             || (self.node.is_some() && status.node.node_id == self.node)
@@ -37,12 +36,12 @@ impl Identities {
 pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
     let address = |key: &KeyConfig, findings: &mut Findings| {
         if let Some(file) = &key.password
-            && let Err(error) = ande_node::read_password(file)
+            && let Err(error) = ande_keys::read_password(file)
         {
             password_file(&error, findings);
             return None;
         }
-        match ande_node::read_configured_key(key) {
+        match ande_keys::read_configured_key(key) {
             Ok(key) => Some(key.address()),
             Err(error) => {
                 key_file(&error, findings);
@@ -55,7 +54,7 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
         Some(key) => address(key, findings),
         None => validator,
     };
-    let node = match config.keys.node.as_deref().map(ande_node::read_node_key).transpose() {
+    let node = match config.keys.node.as_deref().map(ande_keys::read_node_key).transpose() {
         Ok(key) => key.map(|key| key.id()),
         Err(error) => {
             key_file(&error, findings);
@@ -66,13 +65,14 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
         findings.fault(
             "client-secret",
             whole(&error),
-            "let execution_client.jwt_secret name the secret file of the execution client, mode 0600",
+            "set execution_client.jwt_secret to the execution client's JWT secret file, with mode \
+             0600",
         );
     }
     Identities { validator, node, poster }
 }
 
-/// A file with the password of a keystore.
+/// Reports an unreadable keystore password file.
 fn password_file(error: &KeyFileError, findings: &mut Findings) {
     let (check, remedy) = match error {
         KeyFileError::Permissions { path, .. } => {
@@ -80,7 +80,8 @@ fn password_file(error: &KeyFileError, findings: &mut Findings) {
         }
         _ => (
             "password-missing",
-            "correct keys.validator_password or keys.poster_password, or write the password there"
+            "correct keys.validator_password or keys.poster_password, or write the password to \
+             that file"
                 .to_owned(),
         ),
     };
@@ -100,8 +101,8 @@ fn key_file(error: &KeyFileError, findings: &mut Findings) {
         | KeyFileError::Keystore { .. }
         | KeyFileError::PaddedPassword { .. } => (
             "key-password",
-            "write the password into a file of mode 0600, and let keys.validator_password or \
-             keys.poster_password name it; `ande keys inspect` tells whether it opens the keystore"
+            "write the password to a file with mode 0600, and set keys.validator_password or \
+             keys.poster_password to its path; test it with `ande keys inspect`"
                 .to_owned(),
         ),
         KeyFileError::Format { .. } | KeyFileError::Key { .. } => (
@@ -117,20 +118,20 @@ fn key_file(error: &KeyFileError, findings: &mut Findings) {
 
 /// Hash of block 0.
 pub(super) fn genesis(config: &NodeConfig, findings: &mut Findings) -> Option<B256> {
-    match ande_node::genesis_hash(config) {
+    match ande_config::genesis_hash(config) {
         Ok(hash) => Some(hash),
         Err(error) => {
             findings.fault(
                 "genesis",
                 whole(&error),
-                "let chain.genesis name the genesis file that all nodes of this chain have",
+                "set chain.genesis to the genesis file that all nodes of this chain use",
             );
             None
         }
     }
 }
 
-/// A data directory of another chain.
+/// Reports a data directory that belongs to another chain.
 pub(super) async fn stored_chain(config: &NodeConfig, genesis: B256, findings: &mut Findings) {
     let Ok(Some(chain)) = ChainReader::find(&config.data_dir).await else { return };
     let stored = chain.identity().genesis_hash;
@@ -138,7 +139,7 @@ pub(super) async fn stored_chain(config: &NodeConfig, genesis: B256, findings: &
         findings.fault(
             "data-of-other-chain",
             format!(
-                "{} has a chain that begins with {stored}, not {genesis}",
+                "{} holds a chain with genesis hash {stored}, not {genesis}",
                 config.data_dir.display()
             ),
             "correct chain.genesis or data_dir",
@@ -146,21 +147,23 @@ pub(super) async fn stored_chain(config: &NodeConfig, genesis: B256, findings: &
     }
 }
 
-/// A guard that the node would refuse. Or one that is held while this node does not run: another process signs with
-/// the key.
+/// Reports a slashing protection file that the node would reject, or one that is locked although
+/// this node is not running, which means that another process signs with the key.
 pub(super) fn guard(config: &NodeConfig, running: bool, findings: &mut Findings) {
     let path = &config.keys.guard;
     match config.keys.validator.as_ref().map(|_| check_guard(path)) {
         Some(Err(error @ GuardError::Io { .. })) => findings.warning(
             "guard-file",
             whole(&error),
-            "if this key has ever signed, mount or move its guard here, or correct keys.guard; else make the \
-             directory, unless systemd does at the first start",
+            "if this key has ever signed, mount or move its slashing protection file here, or \
+             correct keys.guard; otherwise create the directory, unless systemd does so at the \
+             first start",
         ),
         Some(Err(error)) => findings.fault(
             "guard-file",
             whole(&error),
-            "the node does not start with this sign guard",
+            "the node will not start with this slashing protection file; see \
+             docs/validators/slashing-protection.md",
         ),
         Some(Ok(())) | None => {}
     }
@@ -171,8 +174,8 @@ pub(super) fn guard(config: &NodeConfig, running: bool, findings: &mut Findings)
     if let Err(TryLockError::WouldBlock) = file.try_lock_shared() {
         findings.fault(
             "guard-held",
-            format!("another process holds the sign guard {}", path.display()),
-            "stop the other node that uses this validator key: two signers of one key are slashed",
+            format!("another process has locked the slashing protection file {}", path.display()),
+            "stop the other node that uses this validator key: double signing is slashed",
         );
     }
 }

@@ -1,4 +1,4 @@
-//! What was found.
+//! The findings that `ande doctor` reports.
 
 use serde::Serialize;
 
@@ -8,7 +8,7 @@ use serde::Serialize;
 pub(super) enum Severity {
     /// The node does not work with it.
     Fault,
-    /// It works, and somebody should look.
+    /// The node works, but an operator should check the finding.
     Warning,
     /// Nothing is wrong, and it is worth knowing.
     Note,
@@ -48,11 +48,11 @@ impl Findings {
     }
 
     pub(super) fn note(&mut self, check: &'static str, what: String) {
-        self.add(check, Severity::Note, what, "nothing to do".to_owned());
+        self.add(check, Severity::Note, what, "no action needed".to_owned());
     }
 
     fn add(&mut self, check: &'static str, severity: Severity, what: String, remedy: String) {
-        let what = ande_node::without_secrets(&what);
+        let what = ande_keys::without_secrets(&what);
         self.0.push(Finding { check, severity, what, remedy });
     }
 

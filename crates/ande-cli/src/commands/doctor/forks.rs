@@ -1,4 +1,4 @@
-//! Who is ready for the forks to come, as the running node sees it.
+//! Reports hard fork readiness as the running node sees it.
 
 use super::finding::Findings;
 use crate::{nodes::NodeStatus, output::printable};
@@ -8,7 +8,8 @@ pub(super) fn forks(status: &NodeStatus, findings: &mut Findings) {
         findings.fault(
             "fork-stop",
             printable(&warning),
-            "start a node again after changing its program or its genesis file; it catches up by itself",
+            "restart the node after upgrading its binary or changing its genesis file; it catches \
+             up by itself",
         );
     }
     for upgrade in &status.forks.upgrades {
@@ -19,7 +20,8 @@ pub(super) fn forks(status: &NodeStatus, findings: &mut Findings) {
             findings.warning(
                 "fork-not-ready",
                 what,
-                "all validators need a program that knows the fork, and the same `config` in their genesis files",
+                "all validators need a version that supports the fork, and the same `config` in \
+                 their genesis files",
             );
         }
     }

@@ -1,6 +1,6 @@
-//! The other nodes of a chain without a settlement chain.
+//! Checks of the other members of a chain without L1 settlement.
 
-use ande_node::config::NodeConfig;
+use ande_config::NodeConfig;
 use futures::future::join_all;
 
 use super::{
@@ -10,7 +10,7 @@ use super::{
     network::host,
 };
 
-/// Whether the node is a member, whether the others answer, and whether the clocks agree.
+/// Checks that the node is a member, that the other members respond, and that the clocks agree.
 pub(super) async fn members(
     http: &reqwest::Client,
     config: &NodeConfig,
@@ -23,7 +23,8 @@ pub(super) async fn members(
         findings.fault(
             "not-a-member",
             format!("no member of the last [[cluster]] has signer {signer} and node_id {node}"),
-            "it follows the others until `ande cluster add` names it; if it is a member, give it its own keys",
+            "the node runs as a follower until `ande cluster add` adds it; if it is already a \
+             member, configure that member's keys",
         );
     }
     let others = cluster.members.iter().filter(|member| member.signer != signer);
@@ -37,9 +38,9 @@ pub(super) async fn members(
             Ok(answer) => drop(clock::compare(&answer, came, &member, findings)),
             Err(error) => findings.warning(
                 "member-silent",
-                format!("the member at {member} does not answer: {}", whole(&error.without_url())),
-                "start it, or correct its endpoint in [[cluster]] on all nodes; firewalls must let \
-                 the nodes reach each other there and at p2p.advertise",
+                format!("the member at {member} does not respond: {}", whole(&error.without_url())),
+                "start the member, or correct its endpoint in [[cluster]] on all nodes; firewalls \
+                 must allow traffic between nodes to that endpoint and to p2p.advertise",
             ),
         }
     }

@@ -1,4 +1,4 @@
-//! `ande doctor`: what is wrong with a node's configuration, keys, ports, contracts, clock, disk.
+//! `ande doctor`: checks a node's configuration, keys, ports, contracts, clock and disk.
 
 mod chain;
 mod clock;
@@ -11,11 +11,9 @@ mod network;
 
 use std::{path::Path, time::Duration};
 
+use ande_config::{ConfigError, NodeConfig, Overrides};
 use ande_devnet::parse_duration;
-use ande_node::{
-    NodeError,
-    config::{self, ConfigError, NodeConfig, Overrides},
-};
+use ande_membership::MembershipError;
 use clap::Args;
 use eyre::Result;
 use serde_json::json;
@@ -32,8 +30,8 @@ use crate::{
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Reads only; a running node is not disturbed. Exit code 0 without faults, 3 \
-    with; warnings alone are no fault.\n\n\
+    after_help = "All checks are read-only and safe to run beside a running node. Exits with code \
+    3 if it finds a fault, and with 0 otherwise, also after warnings.\n\n\
     Examples:\n  \
     ande doctor --config node.toml\n  \
     ande doctor --config node.toml --json"
@@ -41,13 +39,13 @@ use crate::{
 pub(crate) struct DoctorArgs {
     #[command(flatten)]
     file: ConfigFile,
-    /// Free space below which the disk of the data is nearly full, in MiB
+    /// Minimum free disk space for the data directory, in MiB
     #[arg(long, value_name = "MIB", default_value_t = 2_048)]
     min_free: u64,
-    /// Settlement balance below which the key that posts batches is poor, in thousandths of a coin
+    /// Minimum L1 balance of the batch poster, in thousandths of the L1's native coin
     #[arg(long, value_name = "MILLI", default_value_t = 50)]
     min_balance: u64,
-    /// Longest wait for an answer
+    /// Timeout for each request
     #[arg(long, value_name = "TIME", default_value = "3s", value_parser = parse_duration)]
     timeout: Duration,
 }
@@ -57,15 +55,15 @@ impl DoctorArgs {
         let mut findings = Findings::default();
         if let Some(config) = load(&self.file.path, &mut findings) {
             if let Err(
-                error @ (NodeError::Fallback(_)
-                | NodeError::NoFallback(_)
-                | NodeError::FallbackRefused { .. }),
-            ) = ande_node::check_fallback(&config).await
+                error @ (MembershipError::Fallback(_)
+                | MembershipError::NoFallback(_)
+                | MembershipError::FallbackRefused { .. }),
+            ) = ande_membership::check_fallback(&config).await
             {
                 findings.fault(
                     "config-value",
                     whole(&error),
-                    "correct or remove the [[cluster]] of the fallback",
+                    "correct or remove the fallback's [[cluster]] section",
                 );
             }
             let config = present_with_members(config.clone()).await.unwrap_or(config);
@@ -83,7 +81,7 @@ impl DoctorArgs {
         if let Some(genesis) = genesis {
             files::stored_chain(config, genesis, findings).await;
         }
-        // With a proxy where the node uses one.
+        // Use a proxy only for the endpoints for which the node uses one.
         let client_for =
             |urls| ande_http_client::within(urls, self.timeout).build().unwrap_or_default();
         let direct = direct_client(self.timeout).unwrap_or_default();
@@ -115,22 +113,29 @@ impl DoctorArgs {
 
 fn load(file: &Path, findings: &mut Findings) -> Option<NodeConfig> {
     let name = file.display();
-    match config::load(file, &Overrides::default()) {
+    match ande_config::load(file, &Overrides::default()) {
         Ok(config) => {
             for remark in ande_node::remarks(&config) {
-                findings.warning("config-doubtful", remark, "correct it, unless it is meant");
+                findings.warning(
+                    "config-doubtful",
+                    remark,
+                    "correct the setting, unless it is intended",
+                );
             }
             return Some(config);
         }
         Err(error @ (ConfigError::Missing(_) | ConfigError::Read { .. })) => findings.fault(
             "config-missing",
             whole(&error),
-            "name the file with --config, or make one with `ande init testnet`",
+            "pass the file with --config, or generate one with `ande init testnet`",
         ),
         Err(ConfigError::Parse(error)) => findings.fault(
             "config-unreadable",
             whole(&*error),
-            format!("correct {name} or the variable: unknown keys and wrong types are refused"),
+            format!(
+                "correct {name} or the environment variable: unknown keys and wrong types are \
+                 rejected"
+            ),
         ),
         Err(ConfigError::Problems(problems)) => {
             for problem in problems.0 {
@@ -143,7 +148,7 @@ fn load(file: &Path, findings: &mut Findings) -> Option<NodeConfig> {
 
 fn text(findings: &Findings) -> String {
     if findings.0.is_empty() {
-        return "nothing is wrong\n".to_owned();
+        return "no problems found\n".to_owned();
     }
     let mut text = String::new();
     for finding in &findings.0 {

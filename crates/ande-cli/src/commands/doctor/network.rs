@@ -1,8 +1,8 @@
-//! Listeners, addresses, other services.
+//! Checks of listeners, advertised addresses and external services.
 
 use std::{collections::BTreeMap, io::ErrorKind, net::IpAddr};
 
-use ande_node::config::NodeConfig;
+use ande_config::NodeConfig;
 use tokio::net::{TcpListener, lookup_host};
 use url::Url;
 
@@ -15,21 +15,22 @@ use crate::{
     nodes::{NodeStatus, ask_one},
 };
 
-/// What this node says of itself if it runs already: its ops listener answers with its key, or with none as a follower.
+/// Returns the status of this node if it is running: its ops listener responds with the configured
+/// key, or with no key for a follower.
 pub(super) async fn running(
     http: &reqwest::Client,
     config: &NodeConfig,
     keys: &Identities,
 ) -> Option<NodeStatus> {
     let answer = ask_one(http, &local_url(config.ops_listen)).await;
-    // Whose key cannot be read here would else be told to stop its only node.
+    // Otherwise a user who cannot read the key would be told to stop the only node.
     let is_unknown = config.keys.validator.is_some() && keys.validator.is_none();
     answer.ok().filter(|status| is_unknown || keys.are_of(status))
 }
 
-/// Ports that are taken, doubled, or open to everybody.
+/// Reports ports that are in use, configured twice, or exposed publicly.
 pub(super) async fn listeners(config: &NodeConfig, running: bool, findings: &mut Findings) {
-    // Only who votes takes part in the consensus network.
+    // Only validators join the consensus network.
     let consensus = config.keys.validator.is_some().then_some(("p2p.listen", config.p2p.listen));
     let others = [
         ("rpc.listen", config.rpc.listen),
@@ -44,7 +45,7 @@ pub(super) async fn listeners(config: &NodeConfig, running: bool, findings: &mut
             findings.fault(
                 "port-twice",
                 format!("{other} and {key} both use port {}", address.port()),
-                "give each listener a port of its own",
+                "give each listener its own port",
             );
             continue;
         }
@@ -53,7 +54,9 @@ pub(super) async fn listeners(config: &NodeConfig, running: bool, findings: &mut
         }
         if let Err(error) = TcpListener::bind(address).await {
             let remedy = match error.kind() {
-                ErrorKind::AddrInUse => "stop the process that uses it (`ss -ltnp`) or change it",
+                ErrorKind::AddrInUse => {
+                    "stop the process that uses the port (`ss -ltnp`), or choose another port"
+                }
                 ErrorKind::AddrNotAvailable => "use an address that this machine has",
                 ErrorKind::PermissionDenied => "use a port above 1023",
                 _ => "use another address",
@@ -64,13 +67,16 @@ pub(super) async fn listeners(config: &NodeConfig, running: bool, findings: &mut
     if !is_inside(config.ops_listen.ip()) {
         findings.warning(
             "ops-public",
-            format!("ops.listen = {}: metrics and admin methods for everybody", config.ops_listen),
+            format!(
+                "ops.listen = {} exposes metrics and admin methods publicly",
+                config.ops_listen
+            ),
             "listen on 127.0.0.1 or a private address, or close the port in the firewall",
         );
     }
 }
 
-/// Whether an address is of this machine or of a private network.
+/// Returns whether an address is loopback, private or link-local.
 fn is_inside(ip: IpAddr) -> bool {
     match ip {
         IpAddr::V4(ip) => ip.is_loopback() || ip.is_private() || ip.is_link_local(),
@@ -78,13 +84,13 @@ fn is_inside(ip: IpAddr) -> bool {
     }
 }
 
-/// The address that other nodes are told.
+/// Checks that `p2p.advertise` resolves.
 pub(super) async fn advertised(config: &NodeConfig, findings: &mut Findings) {
     if let Err(error) = lookup_host(&config.p2p.advertise).await {
         findings.fault(
             "advertise-unknown",
-            format!("p2p.advertise = \"{}\" has no address: {error}", config.p2p.advertise),
-            "write a host name that resolves, or the public address of this machine",
+            format!("p2p.advertise = \"{}\" does not resolve: {error}", config.p2p.advertise),
+            "use a host name that resolves, or the public address of this machine",
         );
     }
 }
@@ -97,33 +103,36 @@ pub(super) async fn services(http: &reqwest::Client, config: &NodeConfig, findin
         findings.fault(
             "execution-client",
             format!(
-                "the execution client at {} does not answer: {}",
+                "the execution client at {} does not respond: {}",
                 host(&client.url),
                 whole(&error.without_url())
             ),
-            "start it, or correct execution_client.url: the port of its Engine API, not of its RPC",
+            "start the client, or correct execution_client.url: it must be the Engine API port, \
+             not the JSON-RPC port",
         );
     } else if let Err(error) = ande_node::check_client(config).await {
         findings.fault(
             "execution-client",
             whole(&error),
-            "give it the file of execution_client.jwt_secret, and let execution_client.url name its Engine API",
+            "give the client the file in execution_client.jwt_secret, and set \
+             execution_client.url to its Engine API",
         );
     }
     if let Err(error) = ande_node::check_celestia(config).await {
         findings.fault(
             "celestia",
-            format!("the Celestia node cannot be asked: {}", whole(&error)),
-            "start it, or correct celestia.url and celestia.token; without it this validator \
-             neither puts batches there nor signs those of others",
+            format!("the request to the Celestia node failed: {}", whole(&error)),
+            "start the Celestia node, or correct celestia.url and celestia.token; without it this \
+             validator can neither post batches to Celestia nor sign such batches of other \
+             validators",
         );
     }
 }
 
-/// The nodes that have the blobs of the settlement chain.
+/// Checks the beacon nodes that serve L1 blobs.
 pub(super) async fn beacons(http: &reqwest::Client, config: &NodeConfig, findings: &mut Findings) {
     for url in &config.beacon_urls {
-        // Providers have their key in the path, or after it.
+        // Providers put the API key in the path or in the query.
         let mut asked = url.clone();
         asked.set_path(&format!("{}/eth/v1/node/version", url.path().trim_end_matches('/')));
         let answer = http.get(asked).send().await.and_then(|it| it.error_for_status());
@@ -131,17 +140,18 @@ pub(super) async fn beacons(http: &reqwest::Client, config: &NodeConfig, finding
             findings.fault(
                 "beacon-node",
                 format!(
-                    "the beacon node at {} does not answer: {}",
+                    "the beacon node at {} does not respond: {}",
                     host(url),
                     whole(&error.without_url())
                 ),
-                "correct l1.beacon_urls; without one the blobs of others cannot be read back",
+                "correct l1.beacon_urls; without a beacon node, blobs posted by other validators \
+                 cannot be read",
             );
         }
     }
 }
 
-/// Host and port: paths and credentials of endpoints are secrets.
+/// Returns only host and port, because an endpoint's path and credentials may be secret.
 pub(super) fn host(url: &Url) -> String {
     let port = url.port_or_known_default().map_or_else(String::new, |port| format!(":{port}"));
     format!("{}{port}", url.host_str().unwrap_or("?"))

@@ -1,4 +1,4 @@
-//! Keys from elsewhere.
+//! `ande keys import`: converts an existing key into a key file or keystore.
 
 use std::{
     io::Read as _,
@@ -13,7 +13,7 @@ use zeroize::Zeroizing;
 use super::key_file::{Kind, Written};
 use crate::{output::Output, password::Password};
 
-/// Most bytes that are read from standard input; PEM takes 120.
+/// Maximum number of bytes read from standard input. A PEM key has 120.
 const MAX_INPUT: u64 = 4096;
 /// Standard input, as a file.
 const STDIN: &str = "-";
@@ -25,32 +25,33 @@ const STDIN: &str = "-";
     ande keys import --kind node --file node.pem --out keys/node.key\n  \
     openssl genpkey -algorithm ed25519 | ande keys import --kind node --file - --out keys/node.key")]
 pub(crate) struct ImportArgs {
-    /// What it is
+    /// Type of the key
     #[arg(long, value_enum, default_value = "validator")]
     kind: Kind,
     #[command(flatten)]
     source: Source,
-    /// File to write, with mode 0600; an existing one is never replaced
+    /// Output file, created with mode 0600; an existing file is never replaced
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
-    /// Write a keystore, as wallets and nodes read it, instead of 64 hexadecimal digits
+    /// Write an encrypted keystore, which wallets and nodes can read, instead of 64 hex digits
     #[arg(long)]
     to_keystore: bool,
     #[command(flatten)]
     password: Password,
 }
 
-/// Where the key is. Never a key itself: a command line is seen by everybody on the machine.
+/// Source of the key. The key itself is never an argument, because all local users can see
+/// arguments.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct Source {
-    /// File with 64 hexadecimal digits, or of a node with PKCS#8 PEM; `-` is standard input
+    /// File with 64 hex digits or, for a node key, PKCS#8 PEM; `-` reads standard input
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
-    /// Keystore of a wallet (Web3 Secret Storage, version 3)
+    /// Wallet keystore (Web3 Secret Storage, version 3)
     #[arg(long, value_name = "FILE")]
     keystore: Option<PathBuf>,
-    /// Name of an environment variable with 64 hexadecimal digits
+    /// Environment variable that contains 64 hex digits
     #[arg(long, value_name = "NAME")]
     env: Option<String>,
 }
@@ -68,13 +69,13 @@ impl ImportArgs {
                 let form = if self.to_keystore { "keystore" } else { "hex" };
                 match self.to_keystore {
                     true => self.password.seal(out, &key)?,
-                    false => ande_node::write_validator_key(out, &key)?,
+                    false => ande_keys::write_validator_key(out, &key)?,
                 }
                 Ok(Written { file, form, validator: Some(key.address()), node: None })
             }
             Kind::Node => {
                 let key = self.node()?;
-                ande_node::write_node_key(out, &key)?;
+                ande_keys::write_node_key(out, &key)?;
                 Ok(Written { file, form: "pkcs8", validator: None, node: Some(key.id()) })
             }
         }
@@ -82,11 +83,11 @@ impl ImportArgs {
 
     fn validator(&self) -> Result<ValidatorKey> {
         if let Some(keystore) = &self.source.keystore {
-            ensure!(!self.to_keystore, "{} is a keystore already", keystore.display());
+            ensure!(!self.to_keystore, "{} is already a keystore", keystore.display());
             return self.password.open(keystore);
         }
         let (text, origin) = self.source.text()?;
-        Ok(ande_node::parse_validator_key(&text, &origin)?)
+        Ok(ande_keys::parse_validator_key(&text, &origin)?)
     }
 
     fn node(&self) -> Result<NodeKey> {
@@ -94,12 +95,12 @@ impl ImportArgs {
             bail!("keystores are for secp256k1 keys; a node key is 64 hexadecimal digits or PEM");
         }
         let (text, origin) = self.source.text()?;
-        Ok(ande_node::parse_node_key(&text, &origin)?)
+        Ok(ande_keys::parse_node_key(&text, &origin)?)
     }
 }
 
 impl Source {
-    /// The key as text, and what to call the place in an error.
+    /// Returns the key as text, and the name of its source for error messages.
     fn text(&self) -> Result<(Zeroizing<String>, PathBuf)> {
         if let Some(name) = &self.env {
             let text = std::env::var(name).wrap_err_with(|| format!("variable {name}"))?;
@@ -107,7 +108,7 @@ impl Source {
         }
         match self.file.as_deref() {
             Some(file) if file != Path::new(STDIN) => {
-                Ok((ande_node::read_secret(file)?, file.into()))
+                Ok((ande_keys::read_secret(file)?, file.into()))
             }
             _ => {
                 let mut text = Zeroizing::new(String::new());

@@ -1,9 +1,9 @@
-//! What a key file holds, without the secret.
+//! `ande keys inspect`: shows the public parts of a key file.
 
 use std::path::{Path, PathBuf};
 
 use alloy::primitives::{Address, Bytes};
-use ande_node::KeyFileError;
+use ande_keys::KeyFileError;
 use ande_primitives::{NodeId, ValidatorKey};
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
@@ -17,25 +17,25 @@ pub(super) struct Inspected {
     file: PathBuf,
     /// `hex`, `pkcs8` or `keystore`.
     form: &'static str,
-    /// As a secp256k1 key; none if it cannot be one.
+    /// The file read as a secp256k1 key, if possible.
     validator: Option<ValidatorPublic>,
-    /// As an ed25519 key; none if it cannot be one. 64 hexadecimal digits are either.
+    /// The file read as an ed25519 key, if possible. 64 hex digits can be either.
     node: Option<NodePublic>,
 }
 
-/// What the contract and the others see of a validator key.
+/// Public parts of a validator key.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 struct ValidatorPublic {
-    /// The signer, and the owner where it registered.
+    /// The signer address, which is also the owner if this key registered the validator.
     address: Address,
     /// Compressed point.
     public_key: Bytes,
 }
 
-/// What the contract and the others see of a node key.
+/// Public parts of a node key.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 struct NodePublic {
-    /// What `registerValidator` calls `p2pPeerId`: the public key itself.
+    /// The public key, which `registerValidator` calls `p2pPeerId`.
     id: NodeId,
 }
 
@@ -47,7 +47,7 @@ impl ValidatorPublic {
 }
 
 impl Inspected {
-    /// A line for each thing that is known.
+    /// Formats one line per known field.
     pub(super) fn lines(&self) -> String {
         let mut text = format!("form        {}\n", self.form);
         if let Some(key) = &self.validator {
@@ -61,17 +61,17 @@ impl Inspected {
     }
 }
 
-/// Reads a key as the node would: also what others could read is refused.
+/// Reads a key as the node does, which includes rejecting a file that other users can read.
 pub(super) fn inspect(file: &Path, kind: Option<Kind>, password: &Password) -> Result<Inspected> {
-    let text = ande_node::read_secret(file)?;
-    if ande_node::is_keystore(&text) {
+    let text = ande_keys::read_secret(file)?;
+    if ande_keys::is_keystore(&text) {
         ensure!(kind != Some(Kind::Node), "{} is a keystore, not a node key", file.display());
         let validator = Some(ValidatorPublic::of(&password.open(file)?));
         return Ok(Inspected { file: file.into(), form: "keystore", validator, node: None });
     }
     let validator =
-        || ande_node::parse_validator_key(&text, file).map(|key| ValidatorPublic::of(&key));
-    let node = || ande_node::parse_node_key(&text, file).map(|key| NodePublic { id: key.id() });
+        || ande_keys::parse_validator_key(&text, file).map(|key| ValidatorPublic::of(&key));
+    let node = || ande_keys::parse_node_key(&text, file).map(|key| NodePublic { id: key.id() });
     let (as_validator, as_node) = (validator(), node());
     let is_hex = !matches!(as_validator, Err(KeyFileError::Format { .. }));
     let (validator, node) = match (kind, as_validator, as_node) {
@@ -124,7 +124,7 @@ mod tests {
         assert!(validator.lines().contains(&made.validator.to_string()));
 
         let other = dir.path().join("other");
-        ande_node::write_secret(&other, "no key").unwrap();
+        ande_keys::write_secret(&other, "no key").unwrap();
         assert!(
             inspect(&other, None, &Password::default())
                 .unwrap_err()

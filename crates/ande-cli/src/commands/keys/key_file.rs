@@ -1,4 +1,4 @@
-//! A file with one key: what kind it is, and what may be shown of it.
+//! Key types, and the public description of a written key file.
 
 use std::path::PathBuf;
 
@@ -10,9 +10,9 @@ use serde::Serialize;
 /// Kind of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Kind {
-    /// secp256k1: votes, and transactions to the contracts
+    /// secp256k1 key that signs votes and L1 transactions
     Validator,
-    /// ed25519: identity of a node
+    /// ed25519 key that identifies a node to its peers
     Node,
 }
 

@@ -1,4 +1,4 @@
-//! `ande keys`: makes and inspects key files.
+//! `ande keys`: generates, imports and inspects key files.
 
 mod import;
 mod inspect;
@@ -20,12 +20,13 @@ use crate::{output::Output, password::Password};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum KeysCommand {
-    /// Make the two keys of a validator, in files that only you can read
+    /// Generate a validator key and a node key, in files that only you can read
     ///
-    /// `validator.key` (secp256k1, 64 hexadecimal digits) signs votes and settlement transactions;
-    /// `node.key` (ed25519, PKCS#8 PEM as OpenSSL reads it) names the node. Existing files are never
-    /// replaced. With --keystore it makes one secp256k1 key under a password instead, which wallets,
-    /// `ande validator --keystore` and nodes (`keys.validator_password`) can use.
+    /// `validator.key` (secp256k1, 64 hex digits) signs votes and L1 transactions. `node.key`
+    /// (ed25519, PKCS#8 PEM as OpenSSL reads it) identifies the node to its peers. Existing files
+    /// are never replaced. With --keystore, the command instead generates one password-protected
+    /// secp256k1 key, for wallets, `ande validator --keystore` and nodes
+    /// (`keys.validator_password`).
     #[command(after_help = "Examples:\n  \
         ande keys new --dir keys\n  \
         ande keys new --keystore owner.json --password-file password")]
@@ -35,21 +36,22 @@ pub(crate) enum KeysCommand {
         #[command(flatten)]
         password: Password,
     },
-    /// Take a key from a file, a keystore, standard input or the environment into a new file
+    /// Import a key from a file, a keystore, standard input or an environment variable
     ///
-    /// A validator key is written as 64 hexadecimal digits or as a keystore, a node key as PKCS#8
-    /// PEM.
+    /// A validator key is written as 64 hex digits or as a keystore. A node key is written as
+    /// PKCS#8 PEM.
     Import(ImportArgs),
-    /// Show what a key file or keystore holds, without the secret
+    /// Show the public parts of a key file or keystore
     ///
-    /// 64 hexadecimal digits can be either key: both are shown unless --kind says which is meant.
+    /// A file of 64 hex digits can be either type of key, so both readings are shown unless you
+    /// pass --kind.
     #[command(after_help = "Examples:\n  \
         ande keys inspect keys/node.key\n  \
         ande keys inspect keys/validator.key --kind validator --json")]
     Inspect {
         /// Key file or keystore
         file: PathBuf,
-        /// What it must be
+        /// Expected type of the key
         #[arg(long, value_enum)]
         kind: Option<Kind>,
         #[command(flatten)]

@@ -1,4 +1,4 @@
-//! New keys.
+//! `ande keys new`: generates keys.
 
 use std::path::{Path, PathBuf};
 
@@ -12,14 +12,14 @@ use serde::Serialize;
 use super::key_file::Written;
 use crate::{output::Output, password::Password};
 
-/// Where new keys go.
+/// Destination of the new keys.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct NewKeys {
-    /// Directory of the two files; made when it is not there
+    /// Directory for the two key files; created if missing
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// Keystore of one key
+    /// Generate one key in this keystore instead
     #[arg(long, value_name = "FILE")]
     keystore: Option<PathBuf>,
 }
@@ -38,7 +38,7 @@ impl NewKeys {
         let Some(file) = self.keystore else {
             return output.show(&make(&self.dir.unwrap_or_default())?, Made::lines);
         };
-        let key = ande_node::random_validator_key();
+        let key = ande_keys::random_validator_key();
         password.seal(&file, &key)?;
         let validator = Some(key.address());
         let written = Written { file, form: "keystore", validator, node: None };
@@ -58,7 +58,7 @@ impl Made {
     }
 }
 
-/// Makes the two keys of a validator.
+/// Generates a validator key and a node key in `dir`.
 pub(super) fn make(dir: &Path) -> Result<Made> {
     let (validator_key, node_key) = (dir.join(VALIDATOR_KEY_FILE), dir.join(NODE_KEY_FILE));
     for file in [&validator_key, &node_key] {
@@ -66,9 +66,9 @@ pub(super) fn make(dir: &Path) -> Result<Made> {
             bail!("{} exists; a key is never replaced", file.display());
         }
     }
-    std::fs::create_dir_all(dir).wrap_err_with(|| format!("cannot make {}", dir.display()))?;
-    let validator = ande_node::create_validator_key(&validator_key)?.address();
-    let node = ande_node::create_node_key(&node_key)?.id();
+    std::fs::create_dir_all(dir).wrap_err_with(|| format!("cannot create {}", dir.display()))?;
+    let validator = ande_keys::create_validator_key(&validator_key)?.address();
+    let node = ande_keys::create_node_key(&node_key)?.id();
     Ok(Made { validator, validator_key, node, node_key })
 }
 
@@ -83,9 +83,9 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let dir = dir.path().join("new/keys");
         let made = make(&dir).unwrap();
-        let node = ande_node::read_node_key(&made.node_key).unwrap();
+        let node = ande_keys::read_node_key(&made.node_key).unwrap();
         assert_eq!(node.id(), made.node);
-        let validator = ande_node::read_validator_key(&made.validator_key).unwrap();
+        let validator = ande_keys::read_validator_key(&made.validator_key).unwrap();
         assert_eq!(validator.address(), made.validator);
         for file in [&made.node_key, &made.validator_key] {
             assert_eq!(std::fs::metadata(file).unwrap().permissions().mode() & 0o777, 0o600);

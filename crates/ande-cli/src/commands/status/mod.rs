@@ -17,15 +17,16 @@ use crate::{
     output::Output,
 };
 
-/// How late a block may be before the last line says why.
-const PATIENCE_MS: u64 = 10_000;
+/// Time by which a block may be late before the chain counts as stalled.
+const STALL_THRESHOLD_MS: u64 = 10_000;
 /// Clears a terminal and goes to its top.
 const CLEAR: &str = "\x1b[H\x1b[2J";
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "With --json the documents of the nodes as they came; with --watch one line \
-    for each look. For an exit code that says whether blocks come: `ande why-stalled`.\n\n\
+    after_help = "With --json, the output contains each node's status document unchanged; with \
+    --json and --watch, each refresh is one line. For an exit code that tells whether the chain \
+    has stalled, use `ande why-stalled`.\n\n\
     Examples:\n  \
     ande status --config node.toml --watch\n  \
     ande status --node http://10.0.0.1:8545 --node http://10.0.0.2:8545\n  \
@@ -34,10 +35,10 @@ const CLEAR: &str = "\x1b[H\x1b[2J";
 pub(crate) struct StatusArgs {
     #[command(flatten)]
     nodes: NodeArgs,
-    /// Look again and again
+    /// Refresh continuously
     #[arg(long)]
     watch: bool,
-    /// Time between two looks
+    /// Refresh interval for --watch
     #[arg(long, value_name = "TIME", default_value = "1s", value_parser = parse_duration)]
     interval: Duration,
 }
@@ -54,7 +55,7 @@ impl StatusArgs {
     }
 
     fn text(&self, nodes: &[Asked], json: bool) -> String {
-        let diagnosis = diagnose(nodes, PATIENCE_MS);
+        let diagnosis = diagnose(nodes, STALL_THRESHOLD_MS);
         if !json {
             let clear = if self.watch && std::io::stdout().is_terminal() { CLEAR } else { "" };
             return format!("{clear}{}", screen(nodes, &diagnosis));

@@ -1,4 +1,4 @@
-//! Everything on one screen.
+//! Formats the text output of `ande status`.
 
 use std::fmt::Write as _;
 
@@ -8,7 +8,7 @@ use crate::{
     output::{plain, printable, table},
 };
 
-/// The chain, its nodes, and the diagnosis.
+/// Formats the chain summary, the node table and the diagnosis.
 pub(super) fn screen(nodes: &[Asked], diagnosis: &Diagnosis) -> String {
     let answers = nodes.iter().filter_map(|asked| asked.answer.as_ref().ok());
     let best = answers.max_by_key(|node| (node.chain.latest, node.consensus.round));
@@ -46,7 +46,7 @@ fn chain(best: &NodeStatus) -> String {
     );
     let _ = writeln!(
         text,
-        "validators {}, weight {}; {} may fail",
+        "validators {}, weight {}; fault tolerance {}",
         best.validators().len(),
         consensus.total_weight.unwrap_or(0),
         best.fault_tolerance.unwrap_or(0)
@@ -58,7 +58,7 @@ fn chain(best: &NodeStatus) -> String {
         &best
             .l1
             .as_ref()
-            .map_or_else(|| "no settlement chain\n".to_owned(), |l1| settlement(best, l1)),
+            .map_or_else(|| "no L1 settlement\n".to_owned(), |l1| settlement(best, l1)),
     );
     text.push('\n');
     text
@@ -68,9 +68,9 @@ fn settlement(best: &NodeStatus, l1: &Settlement) -> String {
     let mut text = String::new();
     let read = match (l1.up, l1.age_ms) {
         (true, Some(age)) => format!("read {} ago", time(age)),
-        _ => format!("does not answer: {}", plain(l1.error.as_deref().unwrap_or("not read yet"))),
+        _ => format!("does not respond: {}", plain(l1.error.as_deref().unwrap_or("not read yet"))),
     };
-    let _ = writeln!(text, "settlement block {}, final {}, {read}", l1.latest, l1.final_block);
+    let _ = writeln!(text, "L1 block {}, final {}, {read}", l1.latest, l1.final_block);
     let posting = best.posting.clone().unwrap_or_default();
     let last = l1.tip.as_ref().filter(|tip| tip.index > 0).map_or_else(
         || "no batch accepted yet".to_owned(),
@@ -81,7 +81,7 @@ fn settlement(best: &NodeStatus, l1: &Settlement) -> String {
     );
     let _ = writeln!(
         text,
-        "batches {} accepted, {} final, {} on their way; {last}",
+        "batches {} accepted, {} final, {} pending; {last}",
         posting.posted, posting.confirmed, posting.pending
     );
     let forced = best.forced.clone().unwrap_or_default();
@@ -95,7 +95,7 @@ fn settlement(best: &NodeStatus, l1: &Settlement) -> String {
 
 fn rows(nodes: &[Asked], best: Option<&NodeStatus>) -> String {
     let latest = best.map_or(0, |best| best.chain.latest);
-    let head = ["", "NODE", "HEIGHT", "LAG", "ROUND", "PEERS", "POOL", "L1", "STATE"];
+    let head = ["", "NODE", "HEIGHT", "LAG", "ROUND", "PEERS", "MEMPOOL", "L1", "STATE"];
     let rows: Vec<Vec<String>> = nodes
         .iter()
         .map(|asked| match &asked.answer {
@@ -117,7 +117,7 @@ fn rows(nodes: &[Asked], best: Option<&NodeStatus>) -> String {
             Err(error) => {
                 let mut row = vec![String::new(), asked.url.clone()];
                 row.extend(std::iter::repeat_n("-".to_owned(), 6));
-                row.push(format!("does not answer: {error}"));
+                row.push(format!("does not respond: {error}"));
                 row
             }
         })
@@ -128,7 +128,7 @@ fn rows(nodes: &[Asked], best: Option<&NodeStatus>) -> String {
 fn state(node: &NodeStatus) -> String {
     let phase = match node.consensus.phase {
         Phase::Starting => "starting",
-        Phase::WaitingForSet => "waits for a set",
+        Phase::WaitingForSet => "waiting for validator set",
         Phase::Idle => "idle",
         Phase::Deciding => "deciding",
         Phase::Following => "following",

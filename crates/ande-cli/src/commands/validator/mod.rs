@@ -1,4 +1,4 @@
-//! `ande validator`: registers a validator and looks after it.
+//! `ande validator`: registers and manages a validator.
 
 mod owner;
 
@@ -21,14 +21,14 @@ use crate::{
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ValidatorCommand {
-    /// All validators, whatever their status
+    /// List all validators, of any status
     List,
-    /// One validator
+    /// Show one validator
     Show {
-        /// Id, or address of its signer or owner
+        /// Validator ID, or the address of its signer or owner
         who: String,
     },
-    /// Approve the stake and register
+    /// Approve the stake and register a validator
     #[command(after_help = "Example:\n  \
         ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000")]
     Register {
@@ -38,8 +38,8 @@ pub(crate) enum ValidatorCommand {
         node: Node,
         #[command(flatten)]
         stake: Stake,
-        /// Key file that votes; without it the configuration's validator key, or the owner's where there
-        /// is no configuration
+        /// Key file of the signer (voting key) [default: the configuration's validator key, or the
+        /// owner key without a configuration]
         #[arg(long, value_name = "FILE")]
         signer_key: Option<PathBuf>,
     },
@@ -50,65 +50,68 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         stake: Stake,
     },
-    /// Leave the set; the stake stays locked until the unbonding delay after the last duty is over
+    /// Exit the validator set; the stake stays locked until the unbonding delay after the
+    /// validator's last duty has passed
     Exit {
         #[command(flatten)]
         key: OwnerKey,
     },
-    /// Take the stake, less penalties, once it is unlocked
+    /// Withdraw the stake, minus penalties, once it is unlocked
     Claim {
         #[command(flatten)]
         key: OwnerKey,
     },
-    /// Come back from jail; a running node does it by itself
+    /// Unjail a validator; a running node does this automatically
     ///
-    /// The key that votes may do it too.
+    /// Either the owner key or the signer key can send it.
     Unjail {
         #[command(flatten)]
         key: OwnerKey,
     },
-    /// After a halt: say that the validator is there, so that the relaunch seats it
+    /// After a halt, confirm that the validator is online so that the relaunch includes it
     ///
-    /// A running node does it by itself when it pays with the validator's key.
+    /// A running node does this automatically if it pays for L1 transactions with the validator
+    /// key.
     ConfirmPresence {
         #[command(flatten)]
         key: OwnerKey,
     },
-    /// Replace the key that votes; once per epoch
+    /// Rotate the signer (voting key); allowed once per epoch
     ///
-    /// The old key votes until the first epoch whose set has the new one, and signs the batch of the last block
-    /// before: stop its node only when that block is safe, and never run two nodes with one key.
+    /// The old key votes until the first epoch whose validator set contains the new key, and signs
+    /// the batch with the last block before that epoch. Stop the node with the old key only when
+    /// that block is safe. Never run two nodes with the same key.
     #[command(after_help = "Example:\n  \
         ande validator rotate-signer --config node.toml --new-key keys/next.key")]
     RotateSigner {
         #[command(flatten)]
         key: OwnerKey,
-        /// Key file of the new signer, which proves that it agrees
+        /// Key file of the new signer, which signs a proof of consent
         #[arg(long, value_name = "FILE")]
         new_key: PathBuf,
     },
-    /// Offer the validator and its stake to another owner, who takes them with `accept`
+    /// Offer the validator and its stake to a new owner, who completes the transfer with `accept`
     ///
-    /// Until then it stays yours, and a further offer replaces this one.
+    /// You remain the owner until then. A later offer replaces this one.
     #[command(after_help = "Example:\n  \
         ande validator offer --config node.toml 0x70997970C51812dc3A010C7d01b50e0d17dc79C8")]
     Offer {
         #[command(flatten)]
         key: OwnerKey,
-        /// The next owner
+        /// Address of the new owner
         #[arg(value_name = "ADDRESS", value_parser = parse_address)]
         to: Address,
     },
-    /// Become the owner of a validator that was offered to this key
+    /// Accept ownership of a validator that was offered to this key
     #[command(after_help = "Example:\n  \
         ande validator accept --config node.toml --keystore owner.json 3")]
     Accept {
         #[command(flatten)]
         key: OwnerKey,
-        /// Id, or address of its signer or owner
+        /// Validator ID, or the address of its signer or owner
         who: String,
     },
-    /// Replace node id and endpoint; once per epoch
+    /// Update the node ID and endpoint; allowed once per epoch
     Update {
         #[command(flatten)]
         key: OwnerKey,
@@ -117,18 +120,18 @@ pub(crate) enum ValidatorCommand {
     },
 }
 
-/// The node that the contract names to others.
+/// The node ID and endpoint that the contract publishes.
 #[derive(Debug, Args)]
 pub(crate) struct Node {
-    /// Where other nodes reach this one
+    /// JSON-RPC URL at which other nodes reach this node
     #[arg(long, value_name = "URL", value_parser = endpoint)]
     endpoint: String,
-    /// Id of the node; that of the configuration's node key when left out
+    /// Node ID [default: that of the configuration's node key]
     #[arg(long, value_name = "HEX")]
     node_id: Option<B256>,
 }
 
-/// The contract takes any text, and only one correction in an epoch.
+/// Validates the endpoint, because the contract accepts any text but only one update per epoch.
 fn endpoint(text: &str) -> Result<String, &'static str> {
     let url = url::Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
     url.map(|_| text.to_owned()).ok_or("other nodes need a URL such as http://node.example:8545")
@@ -136,21 +139,21 @@ fn endpoint(text: &str) -> Result<String, &'static str> {
 
 #[derive(Debug, Args)]
 pub(crate) struct Stake {
-    /// Whole tokens, for example 1000 or 0.5
+    /// Stake in tokens (not wei), for example 1000 or 0.5
     #[arg(long = "stake", value_name = "TOKENS", value_parser = parse_tokens)]
     tokens: U256,
 }
 
-/// What a command that sends did.
+/// Result of a subcommand that sends transactions.
 #[derive(Debug, Serialize)]
 struct Done {
     dry_run: bool,
     owner: Address,
     /// Id of the validator, once it has one.
     validator: Option<u32>,
-    /// How long it is still needed, when it leaves.
+    /// For an exiting validator, how long its node must keep running.
     leaves: Option<String>,
-    /// After a rotation.
+    /// Set after a key rotation.
     new_key_from_epoch: Option<u64>,
     steps: Vec<Step>,
 }
@@ -169,14 +172,14 @@ impl ValidatorCommand {
             Self::Register { key, node, stake, signer_key } => {
                 let node_id = node.id(chain)?;
                 let voting = match (signer_key, chain.node()?) {
-                    (Some(file), _) => Some(ande_node::read_validator_key(&file)?),
+                    (Some(file), _) => Some(ande_keys::read_validator_key(&file)?),
                     (None, Some(node)) => Some(node_key(&node)?),
                     (None, None) => None,
                 };
                 let owner = Owner::open(chain, &key).await?;
                 ensure!(
                     owner.validator().await?.is_none(),
-                    "{} owns a validator already; to add stake: ande validator top-up",
+                    "{} already owns a validator; to add stake, run `ande validator top-up`",
                     owner.address
                 );
                 let steps =
@@ -217,9 +220,9 @@ impl ValidatorCommand {
                 (owner, steps)
             }
         };
-        // What was sent must be shown, or it would be sent again.
+        // Show the sent transactions even if this read fails, or the user would send them again.
         let registered = owner.registered().await.unwrap_or_else(|error| {
-            note(&format!("the validator cannot be read now: {error}"));
+            note(&format!("cannot read the validator's current state: {error}"));
             None
         });
         let leaves = registered.as_ref().and_then(RegisteredValidator::leaving);
@@ -237,15 +240,17 @@ impl ValidatorCommand {
 }
 
 impl Node {
-    /// The id given, or that of the configuration's node key.
+    /// Returns `--node-id`, or else the ID of the configuration's node key.
     fn id(&self, chain: &ChainArgs) -> Result<B256> {
         if let Some(id) = self.node_id {
             return Ok(id);
         }
-        let node = chain.node()?.wrap_err("say which node it is: --node-id or --config")?;
-        let key =
-            node.keys.node.wrap_err("this node has no keys.node: make one with `ande keys new`")?;
-        Ok(ande_node::read_node_key(&key)?.id().0)
+        let node = chain.node()?.wrap_err("no node ID: pass --node-id or --config")?;
+        let key = node
+            .keys
+            .node
+            .wrap_err("this node has no keys.node: generate one with `ande keys new`")?;
+        Ok(ande_keys::read_node_key(&key)?.id().0)
     }
 }
 
@@ -255,10 +260,12 @@ impl Done {
         if let Some(id) = self.validator.filter(|_| !self.dry_run) {
             text.push_str(&format!("validator {id} of {}\n", self.owner));
         }
-        text.extend(
-            self.new_key_from_epoch
-                .map(|epoch| format!("the new key votes from epoch {epoch} on\nrestart the node with it when the last block before is safe\n")),
-        );
+        text.extend(self.new_key_from_epoch.map(|epoch| {
+            format!(
+                "the new key votes from epoch {epoch} on\n\
+                 restart the node with it once the last block before that epoch is safe\n"
+            )
+        }));
         text.extend(self.leaves.iter().map(|words| format!("it leaves {words}\n")));
         text
     }

@@ -1,4 +1,4 @@
-//! What the owner of a validator sends to the contracts.
+//! Transactions that a validator's owner sends to the contracts.
 
 use std::path::{Path, PathBuf};
 
@@ -9,8 +9,8 @@ use alloy::{
     providers::Provider,
     signers::local::PrivateKeySigner,
 };
+use ande_config::NodeConfig;
 use ande_contracts::{AndeConsensus::SignerRotationScheduled, AndeToken};
-use ande_node::config::NodeConfig;
 use ande_primitives::{Domain, SignerKey, ValidatorKey};
 use ande_store::GuardedSigner;
 use clap::Args;
@@ -25,16 +25,17 @@ use crate::{
     validators::{RegisteredValidator, find},
 };
 
-/// How long the new key's consent to a rotation is good for.
+/// Validity period of a signer key's proof of consent.
 const PROOF_SECONDS: u64 = 3_600;
 
-/// Who pays and owns. Never a key itself: a command line is seen by everybody on the machine.
+/// Source of the owner key. The key itself is never an argument, because all local users can see
+/// arguments.
 #[derive(Debug, Args)]
 pub(crate) struct OwnerKey {
-    /// Key file of the owner; the configuration's validator key when no other is named
+    /// Key file of the owner [default: the configuration's validator key]
     #[arg(long, value_name = "FILE", env = "ANDE_OWNER_KEY_FILE", hide_env_values = true)]
     key: Option<PathBuf>,
-    /// Keystore of the owner, as `ande keys` and wallets write it
+    /// Keystore of the owner, as written by `ande keys` or a wallet
     #[arg(
         long,
         value_name = "FILE",
@@ -45,7 +46,7 @@ pub(crate) struct OwnerKey {
     keystore: Option<PathBuf>,
     #[command(flatten)]
     password: Password,
-    /// Print what would be sent, as `cast` commands, and send nothing
+    /// Print the transactions as `cast` commands instead of sending them
     #[arg(long)]
     dry_run: bool,
 }
@@ -53,27 +54,27 @@ pub(crate) struct OwnerKey {
 /// The validator key of a node.
 pub(super) fn node_key(node: &NodeConfig) -> Result<ValidatorKey> {
     let key = node.keys.validator.as_ref();
-    let key =
-        key.wrap_err("this node has no keys.validator: it follows; make one with `ande keys new`")?;
-    Ok(ande_node::read_configured_key(key)?)
+    let key = key.wrap_err(
+        "this node is a follower and has no keys.validator: generate one with `ande keys new`",
+    )?;
+    Ok(ande_keys::read_configured_key(key)?)
 }
 
 impl OwnerKey {
     fn read(&self, chain: &ChainArgs) -> Result<ValidatorKey> {
         match (&self.key, &self.keystore) {
-            (Some(file), _) => Ok(ande_node::read_validator_key(file)?),
+            (Some(file), _) => Ok(ande_keys::read_validator_key(file)?),
             (None, Some(keystore)) => self.password.open(keystore),
             (None, None) => {
-                let node = chain
-                    .node()?
-                    .wrap_err("say whose validator it is: --key, --keystore or --config")?;
+                let node =
+                    chain.node()?.wrap_err("no owner key: pass --key, --keystore or --config")?;
                 node_key(&node)
             }
         }
     }
 }
 
-/// What takes nothing but the validator's id.
+/// A contract call whose only argument is the validator ID.
 #[derive(Clone, Copy)]
 pub(super) enum Duty {
     Exit,
@@ -82,7 +83,7 @@ pub(super) enum Duty {
     ConfirmPresence,
 }
 
-/// Who owns a validator, or is about to register one.
+/// An account that owns a validator or is about to register one.
 pub(super) struct Owner {
     deployment: Deployment,
     signer: PrivateKeySigner,
@@ -100,7 +101,7 @@ impl Owner {
     pub(super) async fn duty(self, duty: Duty) -> Result<(Self, Vec<Step>)> {
         let id = match duty {
             Duty::Exit | Duty::Claim => self.own().await?,
-            // The contract takes these from the signer too.
+            // The contract also accepts these calls from the signer.
             Duty::Unjail | Duty::ConfirmPresence if let Some(id) = self.validator().await? => id,
             Duty::Unjail | Duty::ConfirmPresence => {
                 find(&self.deployment, &self.address.to_string()).await?
@@ -119,8 +120,8 @@ impl Owner {
         Ok((self, vec![step]))
     }
 
-    /// Approves the stake and registers a validator that votes with `voting`, or with the owner's own
-    /// key.
+    /// Approves the stake and registers a validator that votes with `voting`, or with the owner's
+    /// own key.
     pub(super) async fn register(
         &self,
         node: B256,
@@ -172,9 +173,9 @@ impl Owner {
         Ok(steps)
     }
 
-    /// Replaces the key that votes, which proves that it agrees. Gives the first epoch of the new one too.
+    /// Rotates the signer key. Also returns the first epoch of the new key.
     pub(super) async fn rotate(&self, file: &Path) -> Result<(Step, Option<u64>)> {
-        let (new, domain) = (&ande_node::read_validator_key(file)?, self.domain().await?);
+        let (new, domain) = (&ande_keys::read_validator_key(file)?, self.domain().await?);
         let consensus = &self.deployment.consensus;
         let id = self.own().await?;
         let node = consensus.getValidator(id).call().await.map_err(refused)?.p2pPeerId;
@@ -191,38 +192,41 @@ impl Owner {
         }
         let call = consensus.rotateSigner(id, proof.signer, proof.deadline, signature);
         let receipt = send_for_receipt(call, &self.signer).await?;
-        // The contract takes only a key that never voted. A node would not know that: with a guard that it makes itself
-        // it gives up the open height, at which the chain may wait for this key.
-        let guard = ande_node::guard_beside(file);
+        // The contract accepts only a key that has never voted, so the slashing protection file can
+        // be created here. A node cannot know that: if it creates the file itself, it does not sign
+        // at the current height, where the chain may be waiting for this key.
+        let guard = ande_keys::guard_beside(file);
         match GuardedSigner::open(new.clone(), domain, &guard) {
             Ok(_) => note(&format!(
-                "the sign guard of the new key is {}: move it with the key, and keep no copy of it",
+                "the slashing protection file of the new key is {}: move it together with the \
+                 key, and keep no copy",
                 guard.display()
             )),
             Err(error) => note(&format!(
-                "{error}; start the node once with the new key before its epoch, which makes its sign guard"
+                "{error}; start the node once with the new key before its epoch, to create its \
+                 slashing protection file"
             )),
         }
         note(&format!(
-            "{} still owns the stake: keep its key, and name it with --key or --keystore",
+            "{} still owns the stake: keep its key, and pass it with --key or --keystore",
             self.address
         ));
         let scheduled = receipt.decoded_log::<SignerRotationScheduled>();
         Ok((Step::done(&cast, &receipt), scheduled.map(|event| event.fromEpoch)))
     }
 
-    /// What validators of this contract sign for.
+    /// Returns the signing domain of this contract.
     async fn domain(&self) -> Result<Domain> {
         let consensus = &self.deployment.consensus;
         let l2_chain_id = consensus.config().call().await.map_err(refused)?.l2ChainId;
         let l1_chain_id = consensus.provider().get_chain_id().await?;
         let domain = Domain::new(l1_chain_id, *consensus.address(), l2_chain_id);
         let theirs = consensus.domainSeparator().call().await.map_err(refused)?;
-        ensure!(theirs == domain.separator(), "the contract signs for another domain");
+        ensure!(theirs == domain.separator(), "the contract uses a different signing domain");
         Ok(domain)
     }
 
-    /// What a key signs to vote for this owner on a node, and the signature.
+    /// Builds and signs a key's proof of consent to vote for this owner on `node`.
     async fn agreement(
         &self,
         domain: &Domain,
@@ -231,7 +235,7 @@ impl Owner {
     ) -> Result<(SignerKey, Bytes)> {
         let consensus = &self.deployment.consensus;
         let latest = consensus.provider().get_block(BlockId::latest()).await?;
-        let now = latest.wrap_err("the settlement chain has no block")?.header.timestamp;
+        let now = latest.wrap_err("the L1 endpoint returned no latest block")?.header.timestamp;
         let proof = SignerKey {
             owner: self.address,
             signer: new.address(),
@@ -268,7 +272,7 @@ impl Owner {
         Ok(vec![self.act(call, cast).await?])
     }
 
-    /// Sends a call, or plans it.
+    /// Sends a call, or only describes it in a dry run.
     async fn act<P: Provider, D: CallDecoder>(
         &self,
         call: CallBuilder<P, D>,
@@ -277,7 +281,7 @@ impl Owner {
         if self.dry_run { Ok(Step::planned(cast)) } else { send(call, &self.signer, cast).await }
     }
 
-    /// Lets the contract take the stake, unless it may already.
+    /// Approves the stake for the contract, unless the allowance is already sufficient.
     async fn approve(&self, stake: U256) -> Result<Vec<Step>> {
         let consensus = &self.deployment.consensus;
         let token = consensus.stakeToken().call().await.map_err(refused)?;
@@ -285,7 +289,7 @@ impl Owner {
         let balance = token.balanceOf(self.address).call().await.map_err(refused)?;
         ensure!(
             balance >= stake,
-            "{} has {} tokens of {}, not {}",
+            "{} has {} tokens of {}, but the stake is {}",
             self.address,
             format_tokens(balance),
             token.address(),
@@ -301,23 +305,23 @@ impl Owner {
         Ok(vec![self.act(token.approve(*consensus.address(), stake), cast).await?])
     }
 
-    /// Id of the validator that it owns, if there is one.
+    /// Returns the ID of the account's validator, if it owns one.
     pub(super) async fn validator(&self) -> Result<Option<u32>> {
         let id = self.deployment.consensus.idOfOwner(self.address).call().await;
         Ok(Some(id.map_err(refused)?).filter(|id| *id != 0))
     }
 
-    /// What the contract says of it.
+    /// Reads the account's validator from the contract.
     pub(super) async fn registered(&self) -> Result<Option<RegisteredValidator>> {
         let Some(id) = self.validator().await? else { return Ok(None) };
         let view = self.deployment.consensus.getValidator(id).call().await.map_err(refused)?;
         Ok(Some(RegisteredValidator::of(&view)))
     }
 
-    /// Its id, where there must be one.
+    /// Returns the ID of the account's validator, or fails if it owns none.
     async fn own(&self) -> Result<u32> {
         self.validator().await?.wrap_err_with(|| {
-            format!("{} owns no validator; first: ande validator register", self.address)
+            format!("{} owns no validator; run `ande validator register` first", self.address)
         })
     }
 

@@ -6,7 +6,7 @@ use std::{
 };
 
 use alloy_primitives::B256;
-use ande_consensus::{Parent, StartHeight};
+use ande_consensus_api::{Parent, StartHeight};
 use ande_primitives::{Height, MAX_BLOCK_BYTES, Round, VoteKind};
 use bytes::Bytes;
 use libp2p::PeerId;

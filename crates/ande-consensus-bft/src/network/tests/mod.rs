@@ -1,4 +1,4 @@
-//! Our connections beside those of the library's own loop, which the first release has.
+//! Our connections beside those of the library's own loop, which v0.1.0 has.
 
 mod admission;
 
@@ -143,7 +143,8 @@ impl Node {
     }
 }
 
-/// Starts three nodes of which the ends know only the middle one, where large parts wait for `delay`. Returns the ends.
+/// Starts three nodes of which the ends know only the middle one, where large parts wait for
+/// `delay`. Returns the ends.
 fn line([first, middle, last]: &[Node; 3], delay: Duration) -> (Running, Running) {
     let of_ends = watch::Sender::new(vec![middle.at(middle.0.listen)]);
     let of_middle = watch::Sender::new(vec![first.at(unused()), last.at(unused())]);
@@ -153,7 +154,7 @@ fn line([first, middle, last]: &[Node; 3], delay: Duration) -> (Running, Running
 }
 
 fn unused() -> SocketAddr {
-    ([127, 0, 0, 1], ande_ports::reserve().unwrap()).into()
+    ([127, 0, 0, 1], ande_test_ports::reserve().unwrap()).into()
 }
 
 /// What `pick` makes of the first event that it takes.
@@ -246,7 +247,7 @@ async fn talk(from: &mut Running, to: &mut Running) {
 }
 
 #[tokio::test]
-async fn the_first_release_is_understood_whoever_dials() {
+async fn v0_1_0_peers_interoperate_whichever_side_dials() {
     for is_dialled in [true, false] {
         let (new, old) = (Node::new(1), Node::new(2));
         let (to_new, to_old) = match is_dialled {
@@ -284,7 +285,7 @@ async fn the_first_release_is_understood_whoever_dials() {
 
 /// With other ids it would ask for every message again, and wait for it for ever.
 #[tokio::test]
-async fn a_message_has_the_id_that_the_first_release_gives_it() {
+async fn a_message_has_the_id_that_v0_1_0_gives_it() {
     let nodes = [Node::new(1), Node::new(2)];
     let (configs, mut registry) =
         (nodes.each_ref().map(|it| config::config(&it.0)), Default::default());
@@ -416,7 +417,7 @@ async fn a_node_with_many_peers_does_not_send_every_repeat_of_its_status() {
 }
 
 #[tokio::test]
-async fn a_question_for_statuses_that_follows_another_is_not_lost() {
+async fn a_status_request_right_after_another_is_not_lost() {
     let node = Node::new(1);
     let (_running, mut others) = node.start_among([2, 3, 4, 5]);
     for (events, _) in &mut others {
@@ -430,7 +431,7 @@ async fn a_question_for_statuses_that_follows_another_is_not_lost() {
 }
 
 #[tokio::test]
-async fn only_who_is_listed_gets_past_the_handshake() {
+async fn only_listed_peers_get_past_the_handshake() {
     let (node, stranger) = (Node::new(1), Node::new(2));
     let peers = watch::Sender::new(Vec::new());
     let (mut events, _orders) = node.start(&peers).split();

@@ -9,7 +9,7 @@ use std::{
 };
 
 use ande_execution::{ExecutionClient, ExecutionClientConfig, JwtSecret};
-use ande_ports::reserve;
+use ande_test_ports::reserve;
 
 /// How long it may take until the client answers; it needs 8 s of an idle core.
 const START_LIMIT: Duration = Duration::from_secs(180);

@@ -8,7 +8,7 @@ use std::{
 };
 
 use ande_execution::{ExecutionClient, ExecutionClientConfig, JwtSecret};
-use ande_ports::reserve;
+use ande_test_ports::reserve;
 use url::Url;
 
 use super::ethereumjs::SECRET;

@@ -16,7 +16,7 @@ use alloy_rpc_types_engine::{CancunPayloadFields, ExecutionPayloadSidecar, Execu
 use ande_execution::{
     Attributes, EvmGenesis, ExecutionClientConfig, Executor as _, JwtSecret, Payload, PayloadStatus,
 };
-use ande_ports::reserve;
+use ande_test_ports::reserve;
 use axum::{
     Json, Router,
     extract::State,

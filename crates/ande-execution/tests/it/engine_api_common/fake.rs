@@ -10,7 +10,7 @@ use std::{
 
 use alloy_primitives::{B256, hex, keccak256};
 use ande_execution::{ExecutionClient, ExecutionClientConfig, JwtSecret};
-use ande_ports::reserve;
+use ande_test_ports::reserve;
 use axum::{
     Router,
     body::Bytes,

@@ -1,5 +1,5 @@
 "use strict";
-// Shows the document of /status. Every text of others goes through textContent.
+// Renders /status. Untrusted text is inserted only through textContent.
 
 const INTERVAL_MS = 1000;
 const TIMEOUT_MS = 5000;
@@ -15,7 +15,7 @@ function age(millis) {
   return seconds < 600 ? `${Math.floor(seconds)} s` : `${Math.floor(seconds / 60)} min`;
 }
 
-// One row for each item: its cells, and the classes and key of the row.
+// Renders one row per item. `describe` returns the cells, classes and key of a row.
 function rows(id, items, describe) {
   const made = items.map((item) => {
     const { cells, classes, key } = describe(item);
@@ -67,7 +67,7 @@ function show(doc) {
   text("forced", doc.forced?.waiting);
   text("settlement", l1.latest);
   text("settlement-final", l1.final);
-  text("committee", `epoch ${consensus.epoch}, ${doc.fault_tolerance} may fail`);
+  text("committee", `epoch ${consensus.epoch}, fault tolerance ${doc.fault_tolerance}`);
 
   rows("validators", validators, (it) => ({
     key: it.id,
@@ -86,7 +86,7 @@ function show(doc) {
     ],
   }));
   const posting = doc.posting ?? {};
-  text("posting", `${posting.posted} accepted, ${posting.confirmed} final, ${posting.pending} on their way`);
+  text("posting", `${posting.posted} accepted, ${posting.confirmed} final, ${posting.pending} pending`);
   rows("batches", list(doc.batches), (it) => ({
     key: it.index,
     cells: [
@@ -103,7 +103,7 @@ async function poll() {
     show(await answer.json());
   } catch (error) {
     document.body.dataset.state = "bad";
-    text("state", `no answer: ${error.message}`);
+    text("state", `no response: ${error.message}`);
   }
   setTimeout(poll, INTERVAL_MS);
 }

@@ -1,7 +1,7 @@
 //! Chains, candidates and rows to store.
 
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
-use ande_consensus::{Candidate, Evidence, SignedVote};
+use ande_consensus_api::{Candidate, Evidence, SignedVote};
 use ande_primitives::{
     BatchHeader, Block, Certificate, Checkpoint, Commit, CommitSignature, Committee, DaPointer,
     Domain, Epoch, EpochSet, Era, ForcedTransaction, Header, Height, Member, QuorumCertificate,

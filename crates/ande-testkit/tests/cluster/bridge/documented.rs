@@ -83,20 +83,22 @@ async fn value_goes_both_ways_and_a_forged_root_takes_none_of_it() -> Result<()>
             cluster.processes().start_node_with(1, &tips)?;
             let (mut reader, monitoring) =
                 (Reader::new(cluster).await?, Monitoring::start(cluster).await?);
-            let [funding, claiming] = blocks("docs/rewards.md")?;
+            let [funding, claiming] = blocks("docs/validators/rewards.md")?;
             reader.run(&funding).await?;
             let load = cluster.load(4).await?;
             both_ways(cluster, &reader).await?;
             let report = load.finish().await?;
             paid(cluster, &mut reader, &claiming).await?;
             cluster.check_invariants(&report.acknowledged).await?;
-            guardians_night(cluster, &mut reader, monitoring).await
+            bridge_incident(cluster, &mut reader, monitoring).await
         })
         .await
 }
 
 async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
-    let [with_ande, with_cast, tokens, deploying] = blocks("docs/bridge.md")?;
+    let [with_ande, with_cast, tokens] = blocks("docs/tutorials/bridge.md")?;
+    // `documents::pages` covers the other blocks of this page.
+    let [.., deploying] = blocks::<6>("docs/chain-owners/deploy-contracts.md")?;
     let held = async || {
         Ok::<_, eyre::Report>(cluster.l1()?.get_balance(addresses(cluster)?.bridge).await?)
     };
@@ -131,10 +133,10 @@ async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
     for (command, words) in [
         ("claim 0 --key my.key", "is claimed"),
         ("status --withdrawal 2", "claimed\n"),
-        ("status --withdrawal 3", "above the day's limit of the token"),
+        ("status --withdrawal 3", "exceed the token's daily limit"),
         ("claim 99 --key my.key", "no withdrawal 99"),
         ("deposit 1 --to $CONSENSUS --key my.key", "a contract on this chain only"),
-        ("deposit 1", "say who pays"),
+        ("deposit 1", "no paying account"),
         ("withdraw 1 --to $ME --dry-run", "'withdraw(address)'"),
         ("withdraw 1 --to $ME --dry-run", "--gas-limit 1000000"),
         ("status --deposit 1 --json", r#""delivered": true"#),
@@ -145,9 +147,9 @@ async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
     // That contract of the rollup refuses a call without data.
     let refused = format!("deposit 0.1 --to {BEACON_ROOTS_ADDRESS} --key my.key --wait");
     let said = ande_bridge(&refused).await?;
-    ensure!(said.contains("refuses ether") && said.contains("exit code 1"), "{said}");
+    ensure!(said.contains("rejects ether") && said.contains("exit code 1"), "{said}");
     let said = ande_bridge(&format!("{refused} --force")).await?;
-    ensure!(said.contains("its recipient refused it") && said.contains("exit code 3"), "{said}");
+    ensure!(said.contains("its recipient rejected it") && said.contains("exit code 3"), "{said}");
     Ok(())
 }
 
@@ -166,12 +168,12 @@ async fn paid(cluster: &TestCluster, reader: &mut Reader, claiming: &str) -> Res
     Ok(())
 }
 
-async fn guardians_night(
+async fn bridge_incident(
     cluster: &TestCluster,
     reader: &mut Reader,
     monitoring: Option<Monitoring>,
 ) -> Result<()> {
-    let [pausing, succeeding, leaving] = blocks("docs/guardian.md")?;
+    let [pausing, succeeding, leaving] = blocks("docs/chain-owners/bridge-incident.md")?;
     let alert = r#"ALERTS{alertname="AndeBridgeForged",alertstate="firing"}"#;
     if let Some(monitoring) = &monitoring {
         ensure!(monitoring.query(&format!("{alert}[10m]")).await?.is_empty(), "a false alarm");

@@ -1,5 +1,5 @@
-//! The documented way onto a settlement chain with Amsterdam's gas rules, by which code costs seven times
-//! as much as before (EIP-8037): contracts, a validator, a batch.
+//! Follows the manual on an L1 with Amsterdam's gas rules, under which deploying code costs seven
+//! times as much (EIP-8037): deploys the contracts, starts a validator and waits for a batch.
 
 use std::{
     collections::BTreeMap,
@@ -20,12 +20,14 @@ use serde_json::{Map, Value, json};
 
 use super::{
     LIMIT, STAKE, contracts, fenced,
-    guide::{Network, Newcomer, log, variables},
+    guide::{Network, Newcomer, TUTORIAL, log, variables},
     path, read, run,
 };
 
 const L1_CHAIN_ID: u64 = 31_338;
-/// The line of `contracts/README.md` that deploys a test network.
+/// The page that documents [`DEPLOY`].
+const DEPLOY_PAGE: &str = "docs/chain-owners/deploy-contracts.md";
+/// The command that deploys the contracts of a test network.
 const DEPLOY: &str = "forge script script/Deploy.s.sol --broadcast --skip-simulation \
                       --rpc-url $ETH_RPC_URL --private-key $KEY";
 /// Called by every block; they answer nothing here.
@@ -67,7 +69,7 @@ fn settlement_genesis(bank: Address) -> Value {
 async fn settlement_chain(dir: &Path, bank: Address) -> Result<(Process, String)> {
     fs::write(dir.join("l1.json"), settlement_genesis(bank).to_string())?;
     fs::write(dir.join("jwt.hex"), B256::repeat_byte(1).to_string())?;
-    let [engine, http] = [ande_ports::reserve()?, ande_ports::reserve()?];
+    let [engine, http] = [ande_test_ports::reserve()?, ande_test_ports::reserve()?];
     let words = ["l1.json", "jwt.hex", &engine.to_string(), &http.to_string(), "1"];
     let process = Process::spawn(&Launch {
         name: "settlement chain".into(),
@@ -110,7 +112,7 @@ async fn contracts_a_validator_and_a_batch_get_onto_a_chain_with_amsterdams_rule
     let (_chain, l1) = settlement_chain(&l1_dir, bank.address()).await?;
     let bank = Account::bank(&l1)?;
 
-    ensure!(read("contracts/README.md")?.contains(DEPLOY), "the documented deployment changed");
+    ensure!(read(DEPLOY_PAGE)?.contains(DEPLOY), "the documented deployment changed");
     let genesis = write_genesis(&l2_dir, Executor::Evm, L2_CHAIN_ID)?;
     let sources = dir.path().join("sources");
     contracts(&sources)?;
@@ -133,7 +135,7 @@ async fn contracts_a_validator_and_a_batch_get_onto_a_chain_with_amsterdams_rule
         dir: l2_dir,
     };
 
-    let guide = read("docs/operator-guide.md")?;
+    let tutorial = read(TUTORIAL)?;
     let mut variables = variables(&network)?;
     for (key, value) in [
         ("ANDE_CHAIN__BLOCK_TIME_MS", "500"),
@@ -145,7 +147,7 @@ async fn contracts_a_validator_and_a_batch_get_onto_a_chain_with_amsterdams_rule
     }
     let _newcomer = Newcomer(&newcomer);
     // Keys, configuration, registration, start.
-    for (number, block) in fenced(&guide).into_iter().take(4).enumerate() {
+    for (number, block) in fenced(&tutorial).into_iter().take(4).enumerate() {
         run(block, &variables, &newcomer).await.wrap_err_with(|| log(&newcomer))?;
         if number == 0 {
             let address = NodeKeys::load(&newcomer.join("keys"))?.address();

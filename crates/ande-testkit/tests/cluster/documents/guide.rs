@@ -1,4 +1,4 @@
-//! The operator's guide, followed to the letter by a newcomer.
+//! Runs the manual's shell blocks for a validator, from creating its keys to its exit.
 
 use std::{
     collections::BTreeMap,
@@ -13,9 +13,23 @@ use eyre::{Result, WrapErr as _, ensure};
 
 use super::{LIMIT, STAKE, can_run, fenced, path, read, run};
 
-/// What the guide leaves to whoever runs the network.
+/// The tutorial that creates the keys, then configures, registers and starts a validator.
+pub(super) const TUTORIAL: &str = "docs/tutorials/validator.md";
+/// The pages in the order in which they run, each with its number of shell blocks. Every block
+/// works on the files and the node that the earlier blocks left behind.
+const PAGES: [(&str, usize); 7] = [
+    (TUTORIAL, 5),
+    ("docs/validators/slashing-protection.md", 1),
+    ("docs/operators/upgrading.md", 1),
+    ("docs/operators/state-sync.md", 1),
+    ("docs/operators/backup-and-recovery.md", 2),
+    ("docs/validators/rotate-keys.md", 1),
+    ("docs/validators/exit.md", 1),
+];
+
+/// The values that a new validator gets from the chain's operators.
 pub(super) struct Network {
-    /// JSON-RPC of the settlement chain.
+    /// JSON-RPC endpoint of L1.
     pub(super) l1: String,
     pub(super) l1_chain_id: u64,
     pub(super) consensus: Address,
@@ -24,7 +38,7 @@ pub(super) struct Network {
     pub(super) dir: PathBuf,
 }
 
-/// The variables of the guide, and ports that are free here.
+/// Returns the tutorial's variables, with free local ports.
 pub(super) fn variables(network: &Network) -> Result<BTreeMap<String, String>> {
     let mut variables = BTreeMap::new();
     let mut set = |name: &str, value: String| variables.insert(name.to_owned(), value);
@@ -35,22 +49,22 @@ pub(super) fn variables(network: &Network) -> Result<BTreeMap<String, String>> {
     set("GENESIS", ande_devnet::genesis_file(&network.dir).display().to_string());
     set("L2_CHAIN_ID", L2_CHAIN_ID.to_string());
     for (name, key) in [("RPC", "ANDE_RPC__LISTEN"), ("OPS", "ANDE_OPS__LISTEN")] {
-        let address = format!("127.0.0.1:{}", ande_ports::reserve()?);
+        let address = format!("127.0.0.1:{}", ande_test_ports::reserve()?);
         set(name, format!("http://{address}"));
         set(key, address);
     }
     let rpc = variables["RPC"].clone();
     let mut set = |name: &str, value: String| variables.insert(name.to_owned(), value);
     set("ENDPOINT", rpc);
-    set("ANDE_RPC__WS_LISTEN", format!("127.0.0.1:{}", ande_ports::reserve()?));
-    let peer = format!("127.0.0.1:{}", ande_ports::reserve()?);
+    set("ANDE_RPC__WS_LISTEN", format!("127.0.0.1:{}", ande_test_ports::reserve()?));
+    let peer = format!("127.0.0.1:{}", ande_test_ports::reserve()?);
     set("ANDE_P2P__LISTEN", peer.clone());
     set("PEER", peer);
     set("PATH", path()?);
     Ok(variables)
 }
 
-/// What the validators of a network have in common.
+/// Returns the settings that a new validator shares with the network, as environment variables.
 pub(super) fn in_common(config: &ClusterConfig) -> [(String, String); 4] {
     [
         ("CHAIN__BLOCK_TIME", config.block_time),
@@ -61,7 +75,7 @@ pub(super) fn in_common(config: &ClusterConfig) -> [(String, String); 4] {
     .map(|(key, time)| (format!("ANDE_{key}_MS"), time.as_millis().to_string()))
 }
 
-/// The last warnings and the end of the log of the node that the guide started.
+/// Returns the last warnings and the last log lines of the node that the pages started.
 pub(super) fn log(dir: &Path) -> String {
     let log = fs::read_to_string(dir.join("node.log")).unwrap_or_default();
     let last = |is_wanted: fn(&&str) -> bool| {
@@ -72,7 +86,7 @@ pub(super) fn log(dir: &Path) -> String {
     format!("warnings:\n{warnings}\nlog:\n{}", last(|_| true))
 }
 
-/// Ends the node that the guide started, whatever happened.
+/// Kills the node that the pages started when it is dropped.
 pub(super) struct Newcomer<'a>(pub(super) &'a Path);
 
 impl Drop for Newcomer<'_> {
@@ -84,9 +98,13 @@ impl Drop for Newcomer<'_> {
 
 #[tokio::test]
 async fn every_block_of_the_operators_guide_works_as_it_stands() -> Result<()> {
-    let guide = read("docs/operator-guide.md")?;
-    let blocks = fenced(&guide);
-    ensure!(blocks.len() >= 8, "only {} blocks", blocks.len());
+    let mut blocks = Vec::new();
+    for (page, expected) in PAGES {
+        let text = read(page)?;
+        let found = fenced(&text);
+        ensure!(found.len() == expected, "{page} has {} shell blocks, not {expected}", found.len());
+        blocks.extend(found.into_iter().map(str::to_owned));
+    }
     TestCluster::start(Plan::default())
         .await?
         .observed(async |cluster| {

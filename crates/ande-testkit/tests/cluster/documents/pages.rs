@@ -17,26 +17,36 @@ use crate::forks::now;
 /// Documents whose commands run here.
 const RUN: [&str; 7] = [
     "README.md",
-    "docs/getting-started.md",
-    "docs/modes.md",
-    "docs/coming-from.md",
-    "docs/build-on-it.md",
-    "docs/forks.md",
-    "contracts/README.md",
+    "docs/tutorials/devnet.md",
+    "docs/chain-owners/high-availability.md",
+    "docs/chain-owners/migrate.md",
+    "docs/developers/forced-inclusion.md",
+    "docs/chain-owners/hard-forks.md",
+    "docs/chain-owners/deploy-contracts.md",
 ];
 /// Documents whose commands other tests run, or that are written by `cargo xtask gen`.
-const ELSEWHERE: [&str; 8] = [
-    "docs/bridge.md",
-    "docs/guardian.md",
-    "docs/rewards.md",
-    "docs/operator-guide.md",
-    "docs/add-contracts.md",
-    "docs/followers.md",
+const ELSEWHERE: [&str; 14] = [
+    // `bridge::documented`
+    "docs/tutorials/bridge.md",
+    "docs/chain-owners/bridge-incident.md",
+    "docs/validators/rewards.md",
+    // `documents::guide`
+    "docs/tutorials/validator.md",
+    "docs/validators/slashing-protection.md",
+    "docs/validators/rotate-keys.md",
+    "docs/validators/exit.md",
+    "docs/operators/upgrading.md",
+    "docs/operators/state-sync.md",
+    "docs/operators/backup-and-recovery.md",
+    // `way_up`
+    "docs/chain-owners/add-l1-settlement.md",
+    // `followers` and `deploy/try-unit.sh` run the same commands with their own addresses.
+    "docs/tutorials/rpc-node.md",
     "docs/runbooks",
     "docs/cli.md",
 ];
 /// Beginnings of commands that do not run here, and why.
-const LEFT_OUT: [(&str, &str); 18] = [
+const LEFT_OUT: [(&str, &str); 21] = [
     ("cargo xtask", "builds, runs these tests, or goes on until Ctrl-C"),
     ("docker ", "needs images from a registry"),
     ("prometheus", "the tests of `monitoring` start it with the same files on free ports"),
@@ -51,6 +61,9 @@ const LEFT_OUT: [(&str, &str); 18] = [
         "takes 48 hours; `contracts/test/unit/Deployment.t.sol` runs it",
     ),
     ("export ANDE_", "goes with DeployMainnet"),
+    ("BRIDGE=$(cast compute-address", "`bridge::documented` runs it"),
+    ("ande bridge genesis", "`bridge::documented` runs it"),
+    ("forge script contracts/script/DeployBridge.s.sol", "`bridge::documented` runs it"),
     ("ande pause", "the tests of `modes` pause nodes"),
     ("ande cluster", "`cluster_changes` changes members"),
     ("ande resume", "the tests of `modes` let them go on"),
@@ -109,19 +122,12 @@ fn commands(text: &str) -> Vec<String> {
     commands
 }
 
-/// Every document of the repository.
+/// Every Markdown file of the repository.
 fn documents() -> Result<Vec<String>> {
-    let mut found = Vec::new();
-    for dir in ["", "docs", "docs/adr", "docs/spec", "contracts", "deploy", "haproxy", "monitoring"]
-    {
-        for entry in fs::read_dir(repository_root().join(dir))? {
-            let name = entry?.file_name().to_string_lossy().into_owned();
-            if name.ends_with(".md") {
-                found.push(if dir.is_empty() { name } else { format!("{dir}/{name}") });
-            }
-        }
-    }
-    Ok(found)
+    let mut git = std::process::Command::new("git");
+    let listed = git.args(["ls-files", "*.md"]).current_dir(repository_root()).output()?;
+    ensure!(listed.status.success(), "git: {}", String::from_utf8_lossy(&listed.stderr));
+    Ok(String::from_utf8(listed.stdout)?.lines().map(str::to_owned).collect())
 }
 
 /// A newcomer with funds, its keystore for `cast`, and what else the documents leave to the reader.

@@ -1,5 +1,5 @@
-//! A plan to deploy this network with `forge`, `cast` and `curl`: its words work, or one line of
-//! `contracts/README.md` says why one had to change, and here it is seen to fail.
+//! Deploys and inspects a network by hand, with `forge`, `cast` and `curl`. Also makes each mistake
+//! that the manual warns of, and checks that it fails.
 
 use std::{collections::BTreeMap, fs};
 
@@ -70,7 +70,7 @@ curl -s $RPC -X POST -H 'content-type: application/json' \
   --data '{\"jsonrpc\":\"2.0\",\"method\":\"eth_blockNumber\",\"params\":[],\"id\":1}'
 ";
 
-/// What the plan watches, with the one selector that is another here.
+/// Prometheus queries that an operator uses to watch a new network.
 const QUERIES: [&str; 10] = [
     "ande_consensus_active_validators",
     "ande_consensus_current_proposer",
@@ -84,26 +84,23 @@ const QUERIES: [&str; 10] = [
     "ande_p2p_peers_count",
 ];
 
-/// Words that had to change: those of the plan, and those in `contracts/README.md`.
-const CHANGED: [(&str, &str); 7] = [
-    ("`forge create … --json`", "`forge create … --broadcast --json`"),
-    ("`--constructor-args $CONSENSUS_ADDRESS` before the contract", "behind everything"),
-    ("`registerValidator` at once", "`setCoordinator`, `approve`"),
-    (
-        "`cast call … \"getActiveValidators()\" \\| jq`",
-        "`getActiveValidators()(address[])`, `--json`",
-    ),
-    ("`--rpc-url http://localhost:8545` for the contracts", "`--rpc-url $CONSENSUS_RPC_URL`"),
-    ("`curl … -X POST --data`", "`-H 'content-type: application/json'`"),
-    ("`ande_chain_block_height{instance=~\"sequencer.*\"}`", "`{job=~\"sequencer.*\"}`"),
+const DEPLOY_PAGE: &str = "docs/chain-owners/deploy-contracts.md";
+
+/// The mistakes that this test makes on purpose: the page that warns of each, and its warning.
+const WARNINGS: [(&str, &str); 7] = [
+    (DEPLOY_PAGE, "Without `--broadcast`, forge only simulates"),
+    (DEPLOY_PAGE, "`--constructor-args` must come last"),
+    (DEPLOY_PAGE, "`setCoordinator` and `approve` before `registerValidator`"),
+    (DEPLOY_PAGE, "the return type and `--json`"),
+    (DEPLOY_PAGE, "Point `cast` at L1, not at an ANDE node"),
+    ("docs/developers/json-rpc.md", "`content-type: application/json`"),
+    ("docs/chain-owners/high-availability.md", "`{job=~\"sequencer.*\"}`"),
 ];
 
 #[tokio::test]
-async fn the_deployment_plan_works_but_for_the_words_that_the_table_names() -> Result<()> {
-    let table = read("contracts/README.md")?;
-    for (written, here) in CHANGED {
-        let row = table.lines().find(|line| line.contains(written));
-        ensure!(row.is_some_and(|row| row.contains(here)), "no row has {written} and {here}");
+async fn a_manual_deployment_works_and_the_documented_mistakes_fail() -> Result<()> {
+    for (page, warning) in WARNINGS {
+        ensure!(read(page)?.contains(warning), "{page} does not say {warning}");
     }
     let plan = Plan { load_balancer: true, windows_per_epoch: 1_000, ..Plan::default() };
     TestCluster::start(plan)
@@ -144,7 +141,7 @@ async fn contracts_by_hand(cluster: &TestCluster, dir: &std::path::Path) -> Resu
     cluster.say(&format!("forge deployed {consensus}"));
     variables.insert("CONSENSUS_ADDRESS".into(), consensus);
 
-    // As the plan has it: neither deploys anything.
+    // Neither of these two mistaken commands deploys anything.
     let simulated = "cd contracts; forge create --rpc-url $CONSENSUS_RPC_URL \
         --private-key $SEQUENCER_1_PRIVATE_KEY src/consensus/AndeConsensus.sol:AndeConsensus \
         --json | jq -r .deployedTo";
@@ -213,7 +210,7 @@ async fn endpoints(cluster: &TestCluster, dir: &std::path::Path) -> Result<()> {
     Ok(())
 }
 
-/// Every query of the plan finds something.
+/// Every query returns a result, and selecting nodes by `instance` instead of `job` returns none.
 async fn monitoring(cluster: &TestCluster) -> Result<()> {
     let Some(monitoring) = Monitoring::start(cluster).await? else { return Ok(()) };
     for query in QUERIES {

@@ -23,7 +23,7 @@ async fn a_validator_that_the_chain_waits_for_goes_on_with_a_new_key() -> Result
             let epoch = said.split("votes from epoch ").nth(1).and_then(|rest| rest.split(' ').next());
             let (first, _) = cluster.heights_of(epoch.wrap_err_with(|| said.clone())?.parse()?);
             let key = dir.join("next/validator.key");
-            let address = ande_node::read_validator_key(&key)?.address();
+            let address = ande_keys::read_validator_key(&key)?.address();
             Account::bank(&cluster.cluster().l1_url())?.send_ether(address, wei(10)).await?;
             let said = run("ande doctor --config node.toml || true", &variables, &dir).await?;
             ensure!(said.contains("has replaced the key"), "{said}");

@@ -1,0 +1,54 @@
+//! A block without what executing it gives.
+
+use alloy_primitives::{Address, B256, Bytes, keccak256};
+use alloy_rlp::{PayloadView, decode_exact};
+use ande_primitives::{Block, Header, Transactions};
+
+/// Places in an Ethereum header. It has the last from Prague on.
+const BENEFICIARY: usize = 2;
+const EXTRA_DATA: usize = 12;
+const REQUESTS_HASH: usize = 20;
+
+/// What the proposer of a block chose. With the chain before it, that gives the block.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Outline {
+    /// Its header, with zero for the hashes of parent and execution header.
+    pub header: Header,
+    /// Who gets the tips.
+    pub fee_recipient: Address,
+    /// What became of the forced entries: the `extraData`.
+    pub outcomes: Bytes,
+    /// Its transactions.
+    pub transactions: Transactions,
+}
+
+impl Outline {
+    /// None for a block before Prague: nodes of v0.1.0 may have to sign its batch.
+    #[must_use]
+    pub fn of(block: &Block) -> Option<Self> {
+        let PayloadView::List(fields) =
+            alloy_rlp::Header::decode_raw(&mut &block.execution[..]).ok()?
+        else {
+            return None;
+        };
+        fields.get(REQUESTS_HASH)?;
+        Some(Self {
+            header: Header {
+                parent_hash: B256::ZERO,
+                execution_hash: B256::ZERO,
+                ..block.header.clone()
+            },
+            fee_recipient: decode_exact(fields[BENEFICIARY]).ok()?,
+            outcomes: decode_exact(fields[EXTRA_DATA]).ok()?,
+            transactions: block.transactions.clone(),
+        })
+    }
+
+    /// The block on this parent, with the execution header that came out.
+    #[must_use]
+    pub fn complete(&self, parent_hash: B256, execution: Bytes) -> Block {
+        let header =
+            Header { parent_hash, execution_hash: keccak256(&execution), ..self.header.clone() };
+        Block { header, execution, transactions: self.transactions.clone() }
+    }
+}

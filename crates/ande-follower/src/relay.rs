@@ -1,0 +1,468 @@
+//! Relays the transactions of this node's clients to validators.
+
+use std::{
+    collections::{HashMap, HashSet},
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::{Duration, Instant},
+};
+
+use alloy_primitives::{Address, B256, keccak256};
+use ande_consensus_api::{ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress};
+use ande_peer::{EndpointPolicy, PeerError, PeerTarget};
+use ande_primitives::NodeId;
+use async_trait::async_trait;
+use bytes::Bytes;
+use parking_lot::Mutex;
+use reqwest::header::CONNECTION;
+use serde::Deserialize;
+use serde_json::json;
+use tokio::sync::{broadcast, watch};
+use tracing::debug;
+use url::Url;
+
+use crate::sources::CONNECT_TIMEOUT;
+
+/// Timeout for one validator to acknowledge a relayed transaction.
+const ACK_TIMEOUT: Duration = Duration::from_secs(5);
+/// Maximum time that a transaction waits while another copy of it is being relayed.
+const DUPLICATE_WAIT: Duration = Duration::from_secs(2);
+/// Maximum size of a response, which holds only a hash or an error message.
+const MAX_RESPONSE_BYTES: usize = 64 << 10;
+/// Delay before a retry when no validator responds to a transaction from the local mempool.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// Interval after which an executable transaction that is still pending goes to another validator.
+const RESEND_INTERVAL: Duration = Duration::from_secs(10);
+/// Time for which a draining validator, which closes its clients' connections, is tried last.
+const DRAIN_BACKOFF: Duration = Duration::from_secs(60);
+/// JSON-RPC error codes that reject a transaction permanently. After any other error, another
+/// validator may accept the transaction.
+const REJECTION_CODES: [i64; 2] = [-32_000, -32_602];
+
+/// A [`TransactionIngress`] that acknowledges a transaction only after a validator has done so.
+pub struct Relay {
+    http: reqwest::Client,
+    validators: watch::Receiver<Vec<PeerTarget>>,
+    /// Index of the validator to try first: the last one that accepted a transaction. This avoids
+    /// waiting for an unresponsive validator again.
+    first: AtomicUsize,
+    /// When each draining validator last sent `Connection: close`.
+    draining: Mutex<HashMap<Url, Instant>>,
+    /// Hashes of the transactions that are being relayed.
+    in_flight: watch::Sender<HashSet<B256>>,
+    /// The local mempool, which keeps relayed transactions so that clients can query them here.
+    pool: Arc<dyn TransactionIngress>,
+    me: NodeId,
+    /// False while this node has a seat: its own mempool then takes the transactions and gossips
+    /// them.
+    is_needed: watch::Receiver<bool>,
+}
+
+impl core::fmt::Debug for Relay {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        f.debug_struct("Relay").field("validators", &self.validators).finish_non_exhaustive()
+    }
+}
+
+#[derive(Deserialize)]
+struct RpcResponse {
+    result: Option<B256>,
+    error: Option<RpcError>,
+}
+
+#[derive(Deserialize)]
+struct RpcError {
+    code: i64,
+    message: String,
+}
+
+/// Marks a transaction as being relayed until the guard is dropped.
+struct InFlight<'a>(&'a Relay, B256);
+
+impl Drop for InFlight<'_> {
+    fn drop(&mut self) {
+        self.0.in_flight.send_if_modified(|in_flight| in_flight.remove(&self.1));
+    }
+}
+
+/// Why no validator accepted a transaction.
+enum RelayFailure {
+    /// A validator rejected the transaction permanently, for this reason.
+    Rejected(String),
+    /// A validator responded and may accept the transaction later.
+    Unavailable,
+    /// No validator responded.
+    NoResponse,
+}
+
+impl Relay {
+    /// Creates a relay that tries `validators` in turn until one accepts a transaction. While
+    /// `is_needed` is false, transactions go straight to `pool`.
+    ///
+    /// # Errors
+    /// The HTTP client cannot be set up.
+    pub fn new(
+        validators: watch::Receiver<Vec<PeerTarget>>,
+        pool: Arc<dyn TransactionIngress>,
+        me: NodeId,
+        is_needed: watch::Receiver<bool>,
+        policy: &EndpointPolicy,
+    ) -> Result<Self, PeerError> {
+        let http = policy.http_client(CONNECT_TIMEOUT)?;
+        Ok(Self {
+            http,
+            validators,
+            first: AtomicUsize::new(0),
+            draining: Mutex::default(),
+            in_flight: watch::Sender::default(),
+            pool,
+            me,
+            is_needed,
+        })
+    }
+
+    /// Relays the mempool's initial content, of which a former validator may hold the only copy.
+    /// Then periodically resends pending transactions to another validator, in case the validator
+    /// that acknowledged them withholds them. Never returns.
+    pub async fn run(&self) {
+        for entry in self.pool.content(None) {
+            while self.is_pooled(&entry.raw)
+                && let Err(RelayFailure::NoResponse) = self.pass_on(&entry.raw, self.first()).await
+            {
+                tokio::time::sleep(RETRY_DELAY).await;
+            }
+        }
+        loop {
+            let mut waiting = self.pool.content(None);
+            waiting.retain(|entry| entry.executable);
+            tokio::time::sleep(RESEND_INTERVAL).await;
+            let mut next = Some(self.first() + 1);
+            for entry in waiting.iter().filter(|entry| self.is_pooled(&entry.raw)) {
+                let index = next.take().unwrap_or_else(|| self.first());
+                if let Err(RelayFailure::NoResponse) = self.pass_on(&entry.raw, index).await {
+                    break;
+                }
+            }
+        }
+    }
+
+    fn is_pooled(&self, raw: &Bytes) -> bool {
+        self.pool.pending(keccak256(raw)).is_some()
+    }
+
+    fn first(&self) -> usize {
+        self.first.load(Ordering::Relaxed)
+    }
+
+    async fn ask(
+        &self,
+        validator: Url,
+        request: &serde_json::Value,
+    ) -> Result<RpcResponse, String> {
+        let sent =
+            self.http.post(validator.clone()).json(request).timeout(ACK_TIMEOUT).send().await;
+        let response = sent.map_err(|error| error.to_string())?;
+        if response.headers().get(CONNECTION).is_some_and(|it| it == "close") {
+            self.draining.lock().insert(validator, Instant::now());
+        }
+        let body = ande_http_client::body(response, MAX_RESPONSE_BYTES).await;
+        let body = body.map_err(|error| error.to_string())?.ok_or("the response is too large")?;
+        serde_json::from_slice(&body).map_err(|error| error.to_string())
+    }
+
+    /// Returns the indices of all validators, starting at `first`, with draining validators last.
+    fn order(&self, validators: &[PeerTarget], first: usize) -> Vec<usize> {
+        let mut draining = self.draining.lock();
+        draining.retain(|_, since| since.elapsed() < DRAIN_BACKOFF);
+        let mut indices: Vec<_> =
+            (0..validators.len()).map(|step| (first + step) % validators.len()).collect();
+        indices.sort_by_key(|index| draining.contains_key(&validators[*index].url));
+        indices
+    }
+
+    /// Waits until no other copy of the transaction is being relayed. A registered endpoint may
+    /// lead back to this node, and the transaction would otherwise loop.
+    async fn begin_relay(&self, hash: B256) -> Result<InFlight<'_>, RelayFailure> {
+        let take = || {
+            let mut is_taken = false;
+            // Waiters care only about removals, so an insertion notifies nobody.
+            self.in_flight.send_if_modified(|in_flight| {
+                is_taken = in_flight.insert(hash);
+                false
+            });
+            is_taken
+        };
+        let taken = async {
+            let mut in_flight = self.in_flight.subscribe();
+            while !take() {
+                // This cannot fail, because `self` owns the sender.
+                let _ = in_flight.changed().await;
+            }
+            InFlight(self, hash)
+        };
+        tokio::time::timeout(DUPLICATE_WAIT, taken).await.map_err(|_| RelayFailure::Unavailable)
+    }
+
+    /// Tries the validators, starting at index `first`. A validator that rejects the transaction
+    /// may be behind or Byzantine, so the next validator that accepts or rejects it decides.
+    async fn pass_on(&self, raw: &Bytes, first: usize) -> Result<B256, RelayFailure> {
+        let hash = keccak256(raw);
+        let _in_flight = self.begin_relay(hash).await?;
+        let params = [alloy_primitives::hex::encode_prefixed(raw)];
+        let request = json!({ "jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction", "params": params });
+        let validators = self.validators.borrow().clone();
+        let mut outcome = RelayFailure::NoResponse;
+        for index in self.order(&validators, first) {
+            let validator = &validators[index].url;
+            match self.ask(validator.clone(), &request).await {
+                Ok(RpcResponse { result: Some(taken), .. }) if taken == hash => {
+                    self.first.store(index, Ordering::Relaxed);
+                    return Ok(hash);
+                }
+                Ok(RpcResponse { error: Some(error), .. })
+                    if REJECTION_CODES.contains(&error.code) =>
+                {
+                    if matches!(outcome, RelayFailure::Rejected(_)) {
+                        break;
+                    }
+                    outcome = RelayFailure::Rejected(error.message);
+                }
+                Ok(RpcResponse { error, .. }) => {
+                    let reason = error.map(|error| error.message);
+                    debug!(%validator, ?reason, "the validator did not accept the transaction");
+                    if matches!(outcome, RelayFailure::NoResponse) {
+                        outcome = RelayFailure::Unavailable;
+                    }
+                }
+                Err(error) => {
+                    debug!(%validator, %error, "the validator does not respond");
+                    // Advance `first` now: the client may give up before any validator responds,
+                    // and the next transaction should not wait for this validator again.
+                    let next = (index + 1) % validators.len();
+                    let is_first = |first| self.order(&validators, first).first() == Some(&index);
+                    let _ =
+                        self.first.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |first| {
+                            is_first(first).then_some(next)
+                        });
+                }
+            }
+        }
+        Err(outcome)
+    }
+}
+
+#[async_trait]
+impl TransactionIngress for Relay {
+    async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError> {
+        if !*self.is_needed.borrow() {
+            return self.pool.submit(raw).await;
+        }
+        let hash = self.pass_on(&raw, self.first()).await.map_err(|outcome| match outcome {
+            RelayFailure::Rejected(reason) => SubmitError::Rejected(reason),
+            RelayFailure::Unavailable | RelayFailure::NoResponse => SubmitError::Unavailable(
+                "no validator acknowledged the transaction; send it again".to_owned(),
+            ),
+        })?;
+        // A validator has the transaction, so it does not matter whether the local mempool accepts
+        // it.
+        drop(self.pool.submit_from(self.me, vec![raw]).await);
+        Ok(hash)
+    }
+
+    fn lists(&self) -> Option<&dyn ListIngress> {
+        self.pool.lists().filter(|_| !*self.is_needed.borrow())
+    }
+
+    async fn submit_from(&self, peer: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>> {
+        self.pool.submit_from(peer, raws).await
+    }
+
+    fn pending(&self, hash: B256) -> Option<Bytes> {
+        self.pool.pending(hash)
+    }
+
+    fn status(&self) -> PoolStatus {
+        self.pool.status()
+    }
+
+    fn content(&self, sender: Option<Address>) -> Vec<PooledEntry> {
+        self.pool.content(sender)
+    }
+
+    fn next_nonce(&self, sender: Address, nonce: u64) -> u64 {
+        self.pool.next_nonce(sender, nonce)
+    }
+
+    fn arrivals(&self) -> Option<broadcast::Receiver<B256>> {
+        self.pool.arrivals()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::{Json, Router, routing::post};
+    use serde_json::Value;
+    use tokio::sync::mpsc;
+
+    use super::*;
+
+    const RAW: Bytes = Bytes::from_static(b"a transaction");
+
+    /// A mempool that never drops a transaction.
+    #[derive(Default)]
+    struct Pool(Mutex<Vec<Bytes>>);
+
+    #[async_trait]
+    impl TransactionIngress for Pool {
+        async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError> {
+            self.0.lock().push(raw.clone());
+            Ok(keccak256(raw))
+        }
+
+        async fn submit_from(&self, _: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>> {
+            futures::future::join_all(raws.into_iter().map(|raw| self.submit(raw))).await
+        }
+
+        fn pending(&self, hash: B256) -> Option<Bytes> {
+            self.0.lock().iter().find(|raw| keccak256(raw) == hash).cloned()
+        }
+
+        fn status(&self) -> PoolStatus {
+            PoolStatus::default()
+        }
+
+        fn content(&self, _: Option<Address>) -> Vec<PooledEntry> {
+            let entry =
+                |raw| PooledEntry { sender: Address::ZERO, nonce: 0, raw, executable: true };
+            self.0.lock().iter().cloned().map(entry).collect()
+        }
+    }
+
+    /// Returns a relay to mock validators with fixed responses, and a channel of the requests that
+    /// they receive, each with the validator's index.
+    async fn relay(answers: &[&Value]) -> (Relay, mpsc::UnboundedReceiver<(usize, String)>) {
+        let (note, asked) = mpsc::unbounded_channel();
+        let id = ande_primitives::NodeKey::from_seed(&[1; 32]).id();
+        let mut targets = Vec::new();
+        for (index, answer) in answers.iter().map(|&answer| answer.clone()).enumerate() {
+            let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let url = format!("http://{}", listener.local_addr().unwrap());
+            targets.push(PeerTarget::new(id, &url).unwrap());
+            let note = note.clone();
+            let answer = post(async move |request: String| {
+                note.send((index, request)).unwrap();
+                let connection = if answer["draining"] == true { "close" } else { "keep-alive" };
+                ([(CONNECTION, connection)], Json(answer))
+            });
+            tokio::spawn(axum::serve(listener, Router::new().route("/", answer)).into_future());
+        }
+        let (targets, pool) = (watch::channel(targets).1, Arc::new(Pool::default()));
+        let is_needed = watch::channel(true).1;
+        (Relay::new(targets, pool, id, is_needed, &EndpointPolicy::default()).unwrap(), asked)
+    }
+
+    #[tokio::test]
+    async fn a_validator_relays_only_while_it_has_no_seat() {
+        let (mut relay, mut asked) = relay(&[&json!({ "result": keccak256(RAW) })]).await;
+        let unseated = watch::Sender::new(false);
+        relay.is_needed = unseated.subscribe();
+        relay.submit(RAW).await.unwrap();
+        assert!(relay.is_pooled(&RAW) && asked.is_empty());
+        unseated.send_replace(true);
+        relay.submit(RAW).await.unwrap();
+        assert!(asked.try_recv().is_ok());
+    }
+
+    fn not_now() -> Value {
+        json!({ "error": { "code": -32_002, "message": "not now" } })
+    }
+
+    #[tokio::test]
+    async fn a_transaction_that_no_validator_accepts_does_not_block_others() {
+        let (relay, mut asked) = relay(&[&not_now()]).await;
+        relay.pool.submit(RAW).await.unwrap();
+        relay.pool.submit(Bytes::from_static(b"another one")).await.unwrap();
+        let mut sent = Vec::new();
+        let both = async {
+            while sent.len() < 2 {
+                sent.push(asked.recv().await.unwrap().1);
+            }
+        };
+        tokio::select! {
+            () = relay.run() => unreachable!("it never ends"),
+            () = both => assert_ne!(sent[0], sent[1]),
+        }
+    }
+
+    #[tokio::test]
+    async fn an_endpoint_that_loops_back_to_this_node_is_skipped() {
+        let (mut relay, mut asked) = relay(&[&json!({ "result": keccak256(&RAW) })]).await;
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let back = PeerTarget::new(relay.me, &format!("http://{}", listener.local_addr().unwrap()));
+        let targets = vec![back.unwrap(), relay.validators.borrow()[0].clone()];
+        relay.validators = watch::channel(targets).1;
+        let relay = Arc::new(relay);
+        let (inner, rounds) = (relay.clone(), Arc::new(AtomicUsize::new(0)));
+        let counted = rounds.clone();
+        let answer = post(async move || {
+            counted.fetch_add(1, Ordering::Relaxed);
+            Json(
+                inner
+                    .submit(RAW)
+                    .await
+                    .map_or_else(|_| not_now(), |hash| json!({ "result": hash })),
+            )
+        });
+        tokio::spawn(axum::serve(listener, Router::new().route("/", answer)).into_future());
+
+        relay.submit(RAW).await.unwrap();
+        asked.recv().await.unwrap();
+        // Duplicates from clients only wait for each other.
+        tokio::try_join!(relay.submit(RAW), relay.submit(RAW)).unwrap();
+        assert_eq!(rounds.load(Ordering::Relaxed), 1);
+    }
+
+    #[tokio::test]
+    async fn a_validator_that_drains_gets_no_further_transaction() {
+        let answer = |draining: bool| json!({ "result": keccak256(&RAW), "draining": draining });
+        let (relay, mut asked) = relay(&[&answer(true), &answer(false)]).await;
+        for index in [0, 1, 1] {
+            relay.submit(RAW).await.unwrap();
+            assert_eq!(asked.recv().await.unwrap().0, index);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_validator_that_drains_is_not_asked_for_a_second_opinion() {
+        let no = |draining| json!({ "error": { "code": -32_000, "message": "no" }, "draining": draining });
+        let (relay, mut asked) = relay(&[&no(false), &no(true), &no(false)]).await;
+        for indices in [[0, 1], [0, 2]] {
+            relay.submit(RAW).await.unwrap_err();
+            assert_eq!([(); 2].map(|()| asked.try_recv().unwrap().0), indices);
+        }
+    }
+
+    #[tokio::test]
+    async fn no_single_validator_decides_what_becomes_of_a_transaction() {
+        let yes = json!({ "result": keccak256(&RAW) });
+        let no = json!({ "error": { "code": -32_000, "message": "no" } });
+        let (refused, _asked) = relay(&[&no, &no, &yes]).await;
+        assert!(matches!(refused.submit(RAW).await, Err(SubmitError::Rejected(_))));
+
+        let without_end =
+            json!({ "result": keccak256(&RAW), "more": " ".repeat(MAX_RESPONSE_BYTES) });
+        let (patient, mut asked) = relay(&[&no, &not_now(), &without_end, &yes]).await;
+        patient.submit(RAW).await.unwrap();
+        assert_eq!(std::iter::from_fn(|| asked.try_recv().ok()).count(), 4);
+
+        let (relay, mut asked) = relay(&[&no, &yes, &yes]).await;
+        relay.submit(RAW).await.unwrap();
+        let third = async { while asked.recv().await.unwrap().0 != 2 {} };
+        tokio::select! {
+            () = relay.run() => unreachable!("it never ends"),
+            got = tokio::time::timeout(3 * RESEND_INTERVAL, third) => got.expect("another one gets it"),
+        }
+    }
+}

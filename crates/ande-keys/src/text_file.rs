@@ -1,0 +1,102 @@
+//! Reads and replaces text files. Accepts UTF-8 with or without a byte-order mark, and UTF-16 with
+//! a byte-order mark, which PowerShell and Notepad write.
+
+use std::{
+    io::{Error, ErrorKind, Result, Write as _},
+    os::unix::fs::{MetadataExt as _, fchown},
+    path::Path,
+};
+
+use zeroize::Zeroizing;
+
+/// Reads a text file. The buffer is zeroed on drop because the file may hold a secret.
+///
+/// # Errors
+/// The file cannot be read or is not text in a supported encoding.
+pub fn read_text(path: &Path) -> Result<Zeroizing<String>> {
+    decode(&Zeroizing::new(std::fs::read(path)?))
+}
+
+/// Atomically replaces the content of a text file.
+///
+/// The new text goes to a temporary file, `check` receives that file's path, and the file is then
+/// renamed over the old one. A symbolic link stays a link. The file keeps its permissions, and also
+/// its owner if the current user may set the owner.
+///
+/// # Errors
+/// The file cannot be written or `check` fails. The old content stays unless the rename succeeded.
+pub fn replace_text<E: From<Error>>(
+    path: &Path,
+    text: &str,
+    check: impl FnOnce(&Path) -> std::result::Result<(), E>,
+) -> std::result::Result<(), E> {
+    let path = path.canonicalize()?;
+    let dir = path.parent().unwrap_or_else(|| Path::new("."));
+    let mut draft = tempfile::NamedTempFile::new_in(dir)?;
+    draft.write_all(text.as_bytes())?;
+    check(draft.path())?;
+    let old = std::fs::metadata(&path)?;
+    // Only root may change the owner. Failure is harmless for other users, but a file left to root
+    // would be unreadable for the node.
+    let _ = fchown(draft.as_file(), Some(old.uid()), Some(old.gid()));
+    draft.as_file().set_permissions(old.permissions())?;
+    draft.as_file().sync_all()?;
+    draft.persist(&path).map_err(Error::from)?;
+    Ok(ande_store::sync_parent(&path)?)
+}
+
+/// Decodes the bytes and drops a byte-order mark.
+fn decode(bytes: &[u8]) -> Result<Zeroizing<String>> {
+    let (text, _, is_damaged) = encoding_rs::UTF_8.decode(bytes);
+    if is_damaged || text.contains('\0') {
+        let what = "the file is neither UTF-8 nor UTF-16 with a byte-order mark; save it as UTF-8";
+        return Err(Error::new(ErrorKind::InvalidData, what));
+    }
+    Ok(Zeroizing::new(text.into_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_replaced_file_keeps_link_permissions_and_owner() {
+        use std::{
+            fs,
+            os::unix::fs::{PermissionsExt as _, chown, symlink},
+        };
+        let dir = tempfile::tempdir().unwrap();
+        let (file, link) = (dir.path().join("file"), dir.path().join("link"));
+        fs::write(&file, "old").unwrap();
+        symlink(&file, &link).unwrap();
+        fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
+        if fs::metadata(&file).unwrap().uid() == 0 {
+            chown(&file, Some(1), Some(1)).unwrap();
+        }
+        let rights = || fs::metadata(&file).map(|it| (it.mode(), it.uid(), it.gid())).unwrap();
+        let before = rights();
+        replace_text(&link, "new", |_| Result::Ok(())).unwrap();
+        assert_eq!((rights(), fs::read_to_string(&file).unwrap()), (before, "new".into()));
+        assert!(link.is_symlink());
+    }
+
+    #[test]
+    fn what_editors_write_is_read() {
+        let text = "name = \"é\"\r\n";
+        let utf16: Vec<u16> = text.encode_utf16().collect();
+        let little: Vec<u8> = utf16.iter().flat_map(|unit| unit.to_le_bytes()).collect();
+        let big: Vec<u8> = utf16.iter().flat_map(|unit| unit.to_be_bytes()).collect();
+        for bytes in [
+            text.as_bytes().to_vec(),
+            [b"\xef\xbb\xbf", text.as_bytes()].concat(),
+            [b"\xff\xfe", &little[..]].concat(),
+            [b"\xfe\xff", &big[..]].concat(),
+        ] {
+            assert_eq!(**decode(&bytes).unwrap(), *text, "{bytes:x?}");
+        }
+        for bytes in [&little[..], &big, b"name = \"\xe9\""] {
+            let error = decode(bytes).unwrap_err().to_string();
+            assert!(error.contains("save it as UTF-8"), "{bytes:x?}: {error}");
+        }
+    }
+}

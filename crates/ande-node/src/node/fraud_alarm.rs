@@ -1,0 +1,61 @@
+//! The reaction to a bridge forgery: the node logs it, leaves the load balancer and stops taking
+//! blocks.
+//!
+//! The process keeps running, because otherwise it could neither raise alerts nor serve proofs of
+//! the honest chain.
+
+use ande_rpc::Draining;
+use ande_sync::FraudLog;
+use ande_telemetry::Metrics;
+use tokio_util::sync::CancellationToken;
+use tracing::{error, warn};
+
+use super::Node;
+
+#[derive(Clone)]
+pub(super) struct FraudAlarm {
+    metrics: Metrics,
+    draining: Draining,
+    /// Stops the consensus engine.
+    freeze: CancellationToken,
+    findings: FraudLog,
+}
+
+impl FraudAlarm {
+    /// Creates the alarm, and sounds it at once if the fraud log has findings from an earlier run.
+    pub(super) fn of(node: &Node, draining: Draining) -> Self {
+        let (metrics, freeze) = (node.metrics.clone(), node.freeze.clone());
+        let findings = FraudLog::of(&node.config.data_dir, node.era);
+        let alarm = Self { metrics, draining, freeze, findings };
+        alarm.findings.read().lines().for_each(|finding| alarm.sound(finding));
+        alarm
+    }
+
+    pub(super) fn raise(&self, finding: &str) {
+        let finding = finding.replace('\n', " ");
+        if self.findings.read().lines().any(|kept| kept == finding) {
+            return;
+        }
+        if let Err(error) = self.findings.add(&finding) {
+            warn!(%error, "cannot write the finding to the fraud log");
+        }
+        self.sound(&finding);
+    }
+
+    /// Whether the consensus engine was told to stop, by this alarm or by a shutdown.
+    pub(super) fn has_frozen(&self) -> bool {
+        self.freeze.is_cancelled()
+    }
+
+    fn sound(&self, finding: &str) {
+        let kept_in = self.findings.files();
+        error!(
+            finding,
+            kept_in = %kept_in.display(),
+            "forgery detected: the guardian must pause the bridge; this node accepts no more blocks"
+        );
+        self.metrics.bridge_mismatches.inc();
+        self.draining.stop();
+        self.freeze.cancel();
+    }
+}

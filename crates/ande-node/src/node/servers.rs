@@ -1,0 +1,140 @@
+//! Starts the servers of a node: JSON-RPC, the peer API, and metrics and status.
+
+use std::{path::PathBuf, sync::Arc};
+
+use ande_batcher::CheckpointService;
+use ande_config::{ExecutorConfig, Mode, NodeConfig};
+use ande_consensus_api::View;
+use ande_forks::ForkSchedule;
+use ande_peer::{Hello, PeerAuth};
+use ande_primitives::Height;
+use ande_rpc::{Draining, NodeInfo, RpcServices, Threads};
+use tokio::sync::watch;
+use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
+
+use super::{
+    Node, VERSION, chain::ChainServices, listeners::Listeners, peer_service::PeerService,
+    services::Services, tx_relay,
+};
+use crate::error::NodeError;
+
+/// Starts serving on the listeners. The server for metrics and status outlives the other services,
+/// and the returned future stops it.
+///
+/// # Errors
+/// The transaction relay or the server threads cannot be set up.
+pub(super) fn start(
+    node: &Node,
+    chain: &ChainServices,
+    view: watch::Receiver<View>,
+    checkpoints: Option<CheckpointService>,
+    draining: Draining,
+    listeners: Listeners,
+    services: &mut Services,
+) -> Result<impl Future<Output = ()> + use<>, NodeError> {
+    let Node { config, keys, store, stop, .. } = node;
+    let ingress = tx_relay::ingress(node, chain, services)?;
+    let rpc = RpcServices {
+        info: NodeInfo { is_successor: listeners.are_given, ..node_info(node) },
+        store: store.clone(),
+        view,
+        l1: node.l1.clone(),
+        peers: node.directory.book(),
+        forks: chain.outlook.subscribe(),
+        evm: chain.execution.reader(),
+        client: chain.execution.client(),
+        apis: config.rpc.apis.clone(),
+        ingress,
+        metrics: node.metrics.clone(),
+        engine_metrics: Some(ande_consensus_bft::export_metrics),
+        draining,
+        transfer: node.transfer.clone(),
+        limits: config.rpc.limits,
+        trusted_proxies: config.rpc.trusted_proxies.clone(),
+    };
+    let peers = ande_peer::router(
+        PeerAuth::new(keys.node.clone(), config.chain.l2_chain_id, node.directory.allowed()),
+        Arc::new(PeerService {
+            hello: hello(node),
+            l1: node.l1.clone(),
+            store: store.clone(),
+            forks: chain.outlook.subscribe(),
+            ingress: chain.ingress.clone(),
+            shares: node.shares.clone(),
+            checkpoints,
+        }),
+    )
+    .merge(ande_follower::router(chain.chain.clone(), store.heads(), genesis_file(config)))
+    .merge(chain.execution.reader().map(ande_follower::state_router).unwrap_or_default());
+    let last = CancellationToken::new();
+    let ops = ande_rpc::serve_ops(listeners.ops, rpc.clone(), last.clone());
+    let ops = AbortOnDropHandle::new(tokio::spawn(ops.map_err(NodeError::Runtime)?));
+    let rpc = RpcServices { store: store.clone().for_clients(), ..rpc };
+    let threads = Threads::start().map_err(NodeError::Runtime)?;
+    let (sockets, clients) = (vec![listeners.rpc, listeners.ws], threads.clients.clone());
+    let public = ande_rpc::serve_public(sockets, rpc, peers, clients, stop.clone());
+    let public = threads.listeners.spawn(public.map_err(NodeError::Runtime)?);
+    let public = AbortOnDropHandle::new(public);
+    services.spawn("public listener", async {
+        public.await.map_err(|_| NodeError::Service("public listener"))
+    });
+    Ok(async move {
+        drop(threads);
+        last.cancel();
+        drop(ops.await);
+    })
+}
+
+fn genesis_file(config: &NodeConfig) -> Option<PathBuf> {
+    match &config.chain.executor {
+        ExecutorConfig::Evm { genesis, .. } => Some(genesis.clone()),
+        ExecutorConfig::None => None,
+    }
+}
+
+fn node_info(node: &Node) -> NodeInfo {
+    let Node { config, keys, .. } = node;
+    NodeInfo {
+        name: config.name.clone(),
+        version: VERSION,
+        git_sha: env!("ANDE_GIT_SHA"),
+        mode: config.clusters.last().map_or(config.mode, |cluster| cluster.mode).name(),
+        mode_of_set: |set| Mode::of(set).name(),
+        settles: config.settles(),
+        executor: config.chain.executor.name().into(),
+        node_id: keys.node.id(),
+        signer: keys.signer(),
+        l1_chain_id: config.l1.chain_id,
+        consensus: config.l1.consensus,
+        former_contract: config.former_contract,
+        coordinator: config.l1.coordinator,
+        l2_chain_id: config.chain.l2_chain_id,
+        genesis: node.block_zero.header.clone(),
+        block_time: config.chain.block_time,
+        heartbeat: config.chain.heartbeat,
+        batcher_enabled: config.batcher.enabled,
+        is_successor: false,
+        pool_capacity: config.pool.max_transactions,
+    }
+}
+
+fn hello(node: &Node) -> Hello {
+    let Node { config, keys, .. } = node;
+    Hello {
+        name: config.name.clone(),
+        node_id: keys.node.id(),
+        signer: keys.signer(),
+        p2p_address: config.p2p.advertise.clone(),
+        version: VERSION.into(),
+        l2_chain_id: config.chain.l2_chain_id,
+        height: Height(0),
+        forks: ForkSchedule::default(),
+        forced: 0,
+        votes_from: Height(0),
+        takes_hints: config.sender_hints && ande_ecdsa::Hint::is_supported(),
+        takes_shares: node.signer.is_some(),
+        time_ms: 0,
+        clock_differs: false,
+        era: node.era,
+    }
+}

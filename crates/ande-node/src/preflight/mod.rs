@@ -1,0 +1,83 @@
+//! Checks of the configuration and of external services. A node runs them at start-up, and tools
+//! such as `ande doctor` run them without starting a node.
+
+pub(crate) mod deployment;
+pub(crate) mod risks;
+
+use alloy_primitives::B256;
+use ande_config::{ExecutorConfig, Genesis, NodeConfig, data_layer};
+use ande_execution::{EvmGenesis, ExecutionClient, ExecutionClientConfig};
+use ande_keys::{read_jwt_secret, without_secrets};
+use ande_l1::L1Reader;
+use ande_store::ChainReader;
+
+use crate::error::NodeError;
+
+/// Returns warnings about probable mistakes in the configuration, the environment and the genesis
+/// file. A node runs in spite of them.
+#[must_use]
+pub fn remarks(config: &NodeConfig) -> Vec<String> {
+    let mut remarks =
+        [ande_config::remarks(), config.remarks.clone(), risks::of_config(config)].concat();
+    if let ExecutorConfig::Evm { genesis, .. } = &config.chain.executor
+        && let Some(doubt) = Genesis::text(genesis).ok().and_then(|text| EvmGenesis::doubt(&text))
+    {
+        remarks.push(format!(
+            "{}: {doubt}. A chain that has already started must keep its block 0",
+            genesis.display()
+        ));
+    }
+    remarks.iter().map(|remark| without_secrets(remark)).collect()
+}
+
+/// Runs a node's start-up checks of L1 once: the chain id, the contracts and the timing.
+///
+/// # Errors
+/// The first check that fails.
+pub async fn check_settlement(config: &NodeConfig, genesis_hash: B256) -> Result<(), NodeError> {
+    let mut reader =
+        L1Reader::connect(config.l1.clone())?.with_bridge(Genesis::read(config)?.bridge());
+    // The user who runs the tool may lack permission to read the data directory.
+    let chain = ChainReader::find(&config.data_dir).await.ok().flatten();
+    let mut has_data = false;
+    if let Some(chain) = &chain {
+        reader = reader.beside(chain).await?;
+        has_data = chain.last_set().await?.is_some();
+    }
+    deployment::verify_once(&reader, config, genesis_hash, has_data).await?
+}
+
+/// Requests the height of the Celestia node, if one is configured.
+///
+/// # Errors
+/// The token cannot be used, or the Celestia node does not respond.
+pub async fn check_celestia(config: &NodeConfig) -> Result<(), NodeError> {
+    if let Some(layer) = data_layer::open(config, data_layer::token(config)?)? {
+        layer.height().await?;
+    }
+    Ok(())
+}
+
+/// Requests the chain id of the external execution client, authenticated as a node would be. Does
+/// nothing if no client is configured or [its secret](check_client_secret) is unreadable.
+///
+/// # Errors
+/// The client does not respond, or rejects the token.
+pub async fn check_client(config: &NodeConfig) -> Result<(), NodeError> {
+    let Some(client) = &config.execution_client else { return Ok(()) };
+    let Ok(secret) = read_jwt_secret(&client.jwt_secret) else { return Ok(()) };
+    let config = ExecutionClientConfig::new(client.url.clone(), secret);
+    let client = ExecutionClient::new(config).map_err(NodeError::Client)?;
+    client.chain_id().await.map(drop).map_err(NodeError::Client)
+}
+
+/// Reads the JWT secret of the external execution client, if one is configured.
+///
+/// # Errors
+/// The file does not hold a valid secret.
+pub fn check_client_secret(config: &NodeConfig) -> Result<(), NodeError> {
+    if let Some(client) = &config.execution_client {
+        read_jwt_secret(&client.jwt_secret)?;
+    }
+    Ok(())
+}

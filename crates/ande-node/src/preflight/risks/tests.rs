@@ -1,0 +1,91 @@
+use ande_config::{RawConfig, usable};
+use ande_contracts::RunningChainCoordinator;
+use ande_l1::{
+    Finality, L1Config, L1Reader,
+    test_support::{Plan, TestL1},
+};
+use serde_json::json;
+
+use super::*;
+use crate::{error::NodeError, preflight::deployment::check_risks};
+
+/// The configuration of a validator that others can reach. Nothing here connects to the advertised
+/// address.
+fn config(gas_limit: u64, has_osaka: bool, change: fn(&mut RawConfig)) -> (NodeConfig, impl Sized) {
+    let dir = tempfile::tempdir().unwrap();
+    let mut genesis = json!({
+        "config": {
+            "chainId": 6174, "homesteadBlock": 0, "eip150Block": 0, "eip155Block": 0, "eip158Block": 0,
+            "byzantiumBlock": 0, "constantinopleBlock": 0, "petersburgBlock": 0, "istanbulBlock": 0,
+            "berlinBlock": 0, "londonBlock": 0, "terminalTotalDifficulty": 0, "shanghaiTime": 0, "cancunTime": 0,
+        },
+        "gasLimit": format!("{gas_limit:#x}"), "difficulty": "0x0", "baseFeePerGas": "0x1", "alloc": {},
+    });
+    if has_osaka {
+        genesis["config"]["pragueTime"] = 0.into();
+        genesis["config"]["osakaTime"] = 0.into();
+    }
+    std::fs::write(dir.path().join("genesis.json"), genesis.to_string()).unwrap();
+    let mut raw = usable();
+    raw.p2p.advertise = Some("validator.example:30303".into());
+    change(&mut raw);
+    let config = NodeConfig::check(raw, dir.path(), None).unwrap();
+    ande_config::genesis_hash(&config).unwrap();
+    (config, dir)
+}
+
+#[test]
+fn each_risk_names_its_remedy() {
+    const BILLION: u64 = 1_000_000_000;
+    type Change = fn(&mut RawConfig);
+    let cases: [(u64, bool, Change, &[&str]); 10] = [
+        (REACHABLE_GAS_LIMIT, true, |_| {}, &[]),
+        (UNCAPPED_GAS_LIMIT, false, |_| {}, &[]),
+        (UNCAPPED_GAS_LIMIT + 1, false, |_| {}, &["osakaTime"]),
+        (BILLION, true, |_| {}, &["set pool.min_tip"]),
+        (BILLION, true, |raw| raw.pool.min_tip = 1, &[]),
+        (BILLION, false, |raw| raw.p2p.advertise = None, &[]),
+        (30_000_000, true, |raw| raw.chain.block_time_ms = 5_000, &[]),
+        (30_000_000, true, |raw| raw.chain.block_time_ms = 5_001, &["block_time_ms"]),
+        (30_000_000, true, |raw| raw.chain.block_time_ms = 1_500, &[]),
+        (30_000_000, true, |raw| raw.chain.block_time_ms = 1_499, &["propose_timeout_ms"]),
+    ];
+    for (gas_limit, has_osaka, change, remedies) in cases {
+        let (config, _dir) = config(gas_limit, has_osaka, change);
+        let risks = of_config(&config);
+        assert_eq!(risks.len(), remedies.len(), "{remedies:?}: {risks:?}");
+        for (risk, remedy) in risks.iter().zip(remedies) {
+            assert!(risk.contains(remedy), "{risk}");
+            assert!(crate::remarks(&config).contains(risk));
+        }
+    }
+}
+
+#[tokio::test]
+async fn only_a_new_chain_is_rejected() {
+    let l1 = TestL1::start(Plan { rotation: 10, windows: 3, min_validators: 1 }).await;
+    let reader = L1Reader::connect(l1.config(Finality::Finalized)).unwrap();
+    let check = async |gas_limit, has_data| {
+        let (mut config, _dir) = config(gas_limit, true, |_| {});
+        config.l1 = l1.config(Finality::Finalized);
+        check_risks(&reader, &config, has_data).await
+    };
+    assert!(matches!(check(REACHABLE_GAS_LIMIT, false).await, Ok(None)));
+    let rejected = check(REACHABLE_GAS_LIMIT + 1, false).await;
+    assert!(matches!(rejected, Err(NodeError::UnsafeSettings(_))), "{rejected:?}");
+    assert!(matches!(check(REACHABLE_GAS_LIMIT + 1, true).await, Ok(None)));
+
+    // A node without data joins a chain that has blocks: this coordinator takes over at height 30.
+    let running = RunningChainCoordinator::deploy(l1.bank(), l1.consensus, 30, 1).await.unwrap();
+    let (mut joining, _dir) = config(REACHABLE_GAS_LIMIT + 1, true, |_| {});
+    joining.l1 = L1Config { coordinator: *running.address(), ..l1.config(Finality::Finalized) };
+    assert!(matches!(check_risks(&reader, &joining, false).await, Ok(None)));
+
+    let contract = AndeConsensus::new(l1.consensus, l1.bank());
+    let mut capped = contract.config().call().await.unwrap();
+    capped.maxWeightBps = 3_300;
+    contract.configure(capped).send().await.unwrap().get_receipt().await.unwrap();
+    let rejected = check(REACHABLE_GAS_LIMIT, false).await.unwrap_err().to_string();
+    assert!(rejected.contains("set maxWeightBps to 0"), "{rejected}");
+    assert!(matches!(check(REACHABLE_GAS_LIMIT, true).await, Ok(Some(_))));
+}

@@ -1,0 +1,66 @@
+//! The subdirectories of the data directory, and crash-safe ways to move and remove them.
+
+use std::{io, path::Path};
+
+use ande_store::sync_parent;
+
+/// The subdirectory of the consensus WAL.
+pub const ENGINE_DIR: &str = "engine";
+/// The subdirectory of the EVM state.
+pub(crate) const STATE_DIR: &str = "state";
+
+/// Durably removes the consensus WAL from a data directory.
+///
+/// # Errors
+/// The file system fails.
+pub fn remove_wal(data_dir: &Path) -> io::Result<()> {
+    remove_dir(&data_dir.join(ENGINE_DIR))
+}
+
+/// Moves a directory aside until its replacement is complete.
+pub(crate) fn set_aside(dir: &Path, aside: &Path) -> io::Result<()> {
+    // An earlier attempt was interrupted. `aside` is the original, and `dir` is incomplete.
+    if aside.exists() {
+        return remove_dir(dir);
+    }
+    match std::fs::rename(dir, aside) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        renamed => renamed.and_then(|()| sync_parent(aside)),
+    }
+}
+
+/// Removes a directory atomically: it is renamed first, so a crash leaves no partial directory
+/// under its name.
+pub(crate) fn remove_whole(dir: &Path) -> io::Result<()> {
+    let removed = dir.with_extension("removed");
+    remove_dir(&removed)?;
+    set_aside(dir, &removed)?;
+    remove_dir(&removed)
+}
+
+/// Durably removes a directory, if it exists.
+///
+/// # Errors
+/// The file system fails.
+pub fn remove_dir(dir: &Path) -> io::Result<()> {
+    match std::fs::remove_dir_all(dir) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed.and_then(|()| sync_parent(dir)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_second_attempt_keeps_the_state_from_before_the_first() {
+        let dir = tempfile::tempdir().unwrap();
+        let (state, replaced) = (dir.path().join(STATE_DIR), dir.path().join("replaced"));
+        for content in ["whole", "begun"] {
+            std::fs::create_dir_all(state.join(content)).unwrap();
+            set_aside(&state, &replaced).unwrap();
+            assert!(replaced.join("whole").exists() && !state.exists());
+        }
+    }
+}
