@@ -24,8 +24,9 @@ pub struct RawEvm {
     /// with code 4444, `pruned history unavailable`. This key does not prune blocks or
     /// transactions.
     pub receipt_blocks: Option<u64>,
-    /// Number of recent blocks for which `eth_getProof` returns proofs. The state changes of these
-    /// blocks stay in memory, in addition to `state_mib`.
+    /// Number of recent blocks for which `eth_getProof` is fast. The state changes of these blocks
+    /// stay in memory, in addition to `state_mib`. For an older block, such as `finalized`, the node
+    /// rebuilds the trie from the history on disk.
     pub proof_blocks: usize,
     /// Size of the cache for accounts and storage slots of the latest state, in MiB. The node uses
     /// the same amount again for the changes of recent blocks. It reads all other state from disk

@@ -32,6 +32,11 @@ pub struct RawPool {
     /// evicts the transactions of any sender beyond this number, regardless of their fees. The
     /// value must not exceed `max_per_sender`.
     pub guaranteed_per_sender: usize,
+    /// Maximum number of transactions of a sender that has an EIP-7702 delegation or a pending
+    /// authorization, like reth's `--txpool.max-inflight-delegated-slot-limit`. With 2 or more, such
+    /// an account can send an approval and a swap together. One call to the account can invalidate
+    /// all of them at no cost. Set the same value on all nodes.
+    pub max_per_delegated_sender: usize,
     /// Maximum gas limit of a transaction from a client or peer, in every fork. Nothing can
     /// interrupt a running transaction, so raise it only if you trust all senders. From Osaka on
     /// the protocol allows 16777216 at most. Blocks and forced transactions are exempt.
@@ -65,6 +70,7 @@ impl Default for RawPool {
             max_per_sender: limits.max_per_sender,
             max_queued_per_sender: limits.max_queued_per_sender,
             guaranteed_per_sender: limits.guaranteed_per_sender,
+            max_per_delegated_sender: limits.max_per_delegated_sender,
             max_transaction_gas: limits.max_transaction_gas,
             max_authorizations: limits.max_authorizations,
             sender_hints: None,
@@ -125,6 +131,12 @@ impl Checker {
             max_per_sender,
             max_queued_per_sender: raw.max_queued_per_sender,
             guaranteed_per_sender: raw.guaranteed_per_sender,
+            max_per_delegated_sender: self.count(
+                "pool.max_per_delegated_sender",
+                raw.max_per_delegated_sender,
+                1,
+                64,
+            ),
             max_transaction_gas: raw.max_transaction_gas,
             max_authorizations: self.count(
                 "pool.max_authorizations",
@@ -162,6 +174,7 @@ mod tests {
         let text = "max_transactions = 100\nmax_bytes = 200000\nmax_per_sender = 30\n\
                     max_queued_per_sender = 0\nguaranteed_per_sender = 4\nmin_tip = 7\n\
                     max_transaction_gas = 50000000\nmax_authorizations = 5\n\
+                    max_per_delegated_sender = 3\n\
                     price_bump_percent = 12\ngapped_until_percent = 50\nlifetime_ms = 60000";
         let expected = PoolLimits {
             max_transactions: 100,
@@ -169,6 +182,7 @@ mod tests {
             max_per_sender: 30,
             max_queued_per_sender: 0,
             guaranteed_per_sender: 4,
+            max_per_delegated_sender: 3,
             max_transaction_gas: 50_000_000,
             max_authorizations: 5,
             min_tip: 7,

@@ -62,10 +62,12 @@ pub use error::{ExecutionError, PayloadError};
 #[cfg(feature = "fuzzing")]
 pub use evm::fuzzing;
 pub use evm::{
-    BlockReceipts, BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS, CallError, CallRequest,
-    EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, ExecutedReceipt, GATE, GenesisError,
-    ImportError, MAX_GENESIS_BYTES, NoSenders, ReadError, SenderSource, SimulatedBlock,
-    SimulationError, finish_import, simulation_code, system_contracts,
+    BlockOverrides, BlockReceipts, BlockRequest, BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS,
+    Call, CallError, CallRequest, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader,
+    ExecutedReceipt, GATE, GenesisError, ImportError, MAX_GENESIS_BYTES, NoSenders, Position,
+    PrecompileOverrides, ReadError, SenderSource, SimulatedBlock, SimulationError,
+    SimulationRequest, StateOverrides, Trace, TraceTypes, TracedTransaction, Tracer,
+    TransactionTrace, Witness, finish_import, simulation_code, system_contracts,
 };
 pub use executor::{
     Attributes, ExecHead, Executor, ForcedInput, InclusionIndex, PayloadStatus, Recovery,

@@ -29,6 +29,8 @@ pub(crate) struct Context {
     pub(crate) state_reads: Arc<Semaphore>,
     /// Bounds reads that may keep a core busy.
     pub(crate) heavy_reads: Arc<Semaphore>,
+    /// Bounds reads of old tries.
+    pub(crate) trie_rebuilds: Arc<Semaphore>,
     /// Bounds the calls that keep a whole block in memory while they wait for `heavy_reads`.
     pub(crate) block_reads: Semaphore,
     /// Bounds the subscriptions of all clients.
@@ -73,6 +75,7 @@ impl Context {
             sync_waits: Arc::new(Semaphore::new(limits.sync_waits)),
             state_reads: Arc::new(Semaphore::new(limits.state_reads.max(1))),
             heavy_reads: Arc::new(Semaphore::new(limits.heavy_reads.max(1))),
+            trie_rebuilds: Arc::new(Semaphore::new(1)),
             block_reads: Semaphore::new(2 * limits.heavy_reads.max(4)),
             subscriptions: Semaphore::new(limits.total_subscriptions),
             budget: AnswerBudget::new(limits.unsent_bytes),

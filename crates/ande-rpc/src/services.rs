@@ -60,6 +60,8 @@ pub struct NodeInfo {
     pub batcher_enabled: bool,
     /// Whether the process took the place of another one, whose clients wait for it.
     pub is_successor: bool,
+    /// Number of recent blocks that pruning keeps; `None` if it keeps all.
+    pub kept_blocks: Option<u64>,
     /// Most transactions in the pool.
     pub pool_capacity: usize,
 }

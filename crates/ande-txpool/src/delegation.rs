@@ -1,7 +1,8 @@
 //! Delegated accounts (EIP-7702), by geth's rules.
 //!
 //! Anybody's transaction can spend what a delegated account owns, and an authorization uses up a nonce of its
-//! account. Either makes all waiting transactions of that account worthless at no cost, so it may have one.
+//! account. Either makes all waiting transactions of that account worthless at no cost, so by
+//! default it may have one.
 
 use alloy_consensus::Transaction;
 use alloy_eips::eip7702::SignedAuthorization;
@@ -42,15 +43,17 @@ impl Pool {
         tx: &PooledTransaction,
         account: Account,
     ) -> Result<(), PoolError> {
+        let limit = self.limits.max_per_delegated_sender;
         if tx.nonce() > account.nonce
             && (account.is_delegated || self.authorities.contains_key(&tx.sender()))
         {
             let queue = self.by_sender.get(&tx.sender());
             let has = |nonce| queue.is_some_and(|queue| queue.get(nonce).is_some());
-            if !has(account.nonce) {
+            let slots = account.nonce..account.nonce.saturating_add(limit as u64);
+            if !slots.clone().take_while(|nonce| *nonce < tx.nonce()).all(has) {
                 return Err(PoolError::DelegatedGap);
             }
-            if !has(tx.nonce()) {
+            if !slots.contains(&tx.nonce()) && !has(tx.nonce()) {
                 return Err(PoolError::DelegatedLimit);
             }
         }

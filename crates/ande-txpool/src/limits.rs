@@ -18,6 +18,8 @@ pub struct PoolLimits {
     /// Executable transactions of one sender that in a full pool leave after everybody's further
     /// ones, and for which these make room whatever they pay.
     pub guaranteed_per_sender: usize,
+    /// Maximum number of transactions of a sender that is delegated (EIP-7702) or about to be.
+    pub max_per_delegated_sender: usize,
     /// Gas of a block: no transaction may ask for more.
     pub block_gas_limit: u64,
     /// Maximum gas limit of one transaction, in every fork. Nothing can interrupt a running transaction, so this
@@ -45,6 +47,7 @@ impl Default for PoolLimits {
             max_per_sender: 64,
             max_queued_per_sender: 64,
             guaranteed_per_sender: 16,
+            max_per_delegated_sender: 1,
             block_gas_limit: 30_000_000,
             max_transaction_gas: MAX_TX_GAS_LIMIT_OSAKA,
             max_authorizations: 64,

@@ -26,7 +26,7 @@ use crate::{
 /// block with authorizations the caller [refreshes](Self::refresh) all.
 #[derive(Debug)]
 pub struct Pool {
-    limits: PoolLimits,
+    pub(crate) limits: PoolLimits,
     pub(crate) accounts: Arc<dyn AccountSource>,
     knows_accounts: bool,
     pub(crate) base_fee: u128,

@@ -1,7 +1,11 @@
 //! `dev-el <genesis.json> <jwt.hex> <engine port> <http port> [<seconds>]`: an execution client made of
 //! the ethrex libraries, on loopback, with its state in memory and without peers. With a time between
 //! blocks it makes them itself: a chain to settle on, by the rules that its genesis names.
+//!
+//! `dev-el stateless <genesis.json>` executes the blocks on standard input from their witnesses.
 #![forbid(unsafe_code)]
+
+mod stateless;
 
 use std::{
     collections::HashSet,
@@ -47,6 +51,11 @@ async fn main() -> Result<()> {
         )
         .init();
     let args: Vec<String> = std::env::args().skip(1).collect();
+    if let [command, genesis] = args.as_slice()
+        && command == "stateless"
+    {
+        return stateless::run(genesis_of(Path::new(genesis))?.config, std::io::stdin().lock());
+    }
     let ([genesis, secret, engine, http] | [genesis, secret, engine, http, _]) = args.as_slice()
     else {
         bail!("usage: dev-el <genesis.json> <jwt.hex> <engine port> <http port> [<seconds>]");

@@ -1,7 +1,7 @@
 //! The access list that a message would need.
 
 use alloy_eips::eip2930::AccessListResult;
-use alloy_evm::{Evm as _, EvmFactory as _, eth::EthEvmFactory};
+use alloy_evm::Evm as _;
 use alloy_primitives::U256;
 use revm::context_interface::result::ExecutionResult;
 use revm_inspectors::access_list::AccessListInspector;
@@ -26,7 +26,7 @@ impl EvmReader {
             tx.access_list = list.clone();
             // A list makes a legacy message one with a list.
             tx.tx_type = tx.tx_type.max(1);
-            let mut evm = EthEvmFactory::default().create_evm_with_inspector(
+            let mut evm = message.precompiles.inspected(
                 &mut message.database,
                 message.env.clone(),
                 AccessListInspector::new(list.clone()),

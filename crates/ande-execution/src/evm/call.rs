@@ -2,14 +2,12 @@
 
 use alloy_consensus::Header;
 use alloy_evm::{
-    Evm as _, EvmEnv, EvmFactory as _,
+    Evm as _, EvmEnv,
     call::{CallError as AllowanceError, caller_gas_allowance},
-    eth::EthEvmFactory,
     overrides::{apply_block_overrides, apply_state_overrides},
     rpc::TryIntoTxEnv as _,
 };
 use alloy_primitives::{B256, Bytes, U256};
-use alloy_rpc_types_eth::state::StateOverride;
 use ande_clock::now_ms;
 use revm::{
     context::TxEnv,
@@ -18,12 +16,13 @@ use revm::{
 };
 
 use super::{
-    CallError, CallRequest, EvmReader, ReadError,
+    BlockOverrides, CallError, CallRequest, EvmReader, ReadError,
     block::next_header,
     chain::{Chain, Tip},
     database::DatabaseError,
     geth_errors,
     overlay::{Overlay, prepare_block},
+    precompiles::PrecompileOverrides,
 };
 use crate::Attributes;
 
@@ -32,6 +31,7 @@ pub(crate) struct Message {
     pub(crate) database: Overlay,
     pub(crate) env: EvmEnv,
     pub(crate) tx: TxEnv,
+    pub(crate) precompiles: PrecompileOverrides,
     /// The gas limit was not in the request.
     pub(crate) any_gas: bool,
     /// Most gas that it could have as a transaction (EIP-7825).
@@ -75,13 +75,14 @@ impl Message {
                 "chainId does not match node's (have={have}, want={chain_id})"
             )));
         }
-        let time = request.block_overrides.as_ref().and_then(|overrides| overrides.time);
+        let block_overrides = request.block_overrides.map(of_one_call).transpose()?;
+        let time = block_overrides.as_ref().and_then(|overrides| overrides.time);
         let mut env = chain.spec(time.unwrap_or(header.timestamp)).env(&header);
         let mut database = Overlay::new(database);
         if request.pending {
             prepare_block(chain, &header, &mut database)?;
         }
-        if let Some(overrides) = request.block_overrides {
+        if let Some(overrides) = block_overrides {
             // Blocks between the state's and the overridden number do not exist: as in geth their hashes are zero.
             let missing = header.number + u64::from(!request.pending);
             let number: u64 = overrides.number.unwrap_or_default().saturating_to();
@@ -92,16 +93,19 @@ impl Message {
                 .extend(reach.map(|number| (U256::from(number), B256::ZERO)));
             apply_block_overrides(overrides, &mut database, &mut env.block_env);
         }
-        if let Some(overrides) = request.state_overrides {
-            check_overrides(&overrides).map_err(CallError::Invalid)?;
-            apply_state_overrides(overrides, &mut database)
-                .map_err(|error| CallError::Invalid(error.to_string()))?;
-        }
+        let overrides = request.state_overrides.unwrap_or_default();
+        let precompiles = PrecompileOverrides::new(&overrides, &env).map_err(CallError::Invalid)?;
+        apply_state_overrides(overrides, &mut database)
+            .map_err(|error| CallError::Invalid(error.to_string()))?;
         let any_gas = request.tx.gas.is_none();
+        let has_blob_fee = request.tx.max_fee_per_blob_gas.is_some();
         let mut tx = request
             .tx
             .try_into_tx_env(&env)
             .map_err(|error| CallError::Invalid(error.to_string()))?;
+        if !has_blob_fee {
+            waive_blob_fee(&mut tx, &mut env);
+        }
         let cap = if request.gas_cap == 0 { header.gas_limit } else { request.gas_cap };
         tx.gas_limit = if any_gas { cap } else { tx.gas_limit.min(cap) };
 
@@ -115,7 +119,7 @@ impl Message {
             // As in geth: who offers no price is not asked for the base fee and does not see it.
             env.block_env.basefee = 0;
         }
-        Ok(Self { database, env, tx, any_gas, transaction_gas })
+        Ok(Self { database, env, tx, precompiles, any_gas, transaction_gas })
     }
 
     /// Without a gas limit in the request, it is what the sender can pay for.
@@ -138,7 +142,7 @@ impl Message {
         &mut self,
         tx: TxEnv,
     ) -> Result<ExecutionResult, EVMError<DatabaseError>> {
-        let mut evm = EthEvmFactory::default().create_evm(&mut self.database, self.env.clone());
+        let mut evm = self.precompiles.evm(&mut self.database, self.env.clone());
         Ok(evm.transact(tx)?.result)
     }
 }
@@ -151,14 +155,28 @@ pub(crate) fn offer_max_fee(tx: &mut TxEnv, max_fee: Option<u128>) {
     }
 }
 
-/// Refuses an override that would be left out.
-pub(crate) fn check_overrides(overrides: &StateOverride) -> Result<(), String> {
-    match overrides.iter().find(|(_, account)| account.move_precompile_to.is_some()) {
-        Some((address, _)) => {
-            Err(format!("movePrecompileToAddress of {address} is not supported by this node"))
+/// As in geth, a call with blob hashes that offers no blob fee pays none.
+pub(crate) fn waive_blob_fee(tx: &mut TxEnv, env: &mut EvmEnv) {
+    if !tx.blob_hashes.is_empty() {
+        tx.max_fee_per_blob_gas = 0;
+        if let Some(blob) = &mut env.block_env.blob_excess_gas_and_price {
+            blob.blob_gasprice = 0;
         }
-        None => Ok(()),
     }
+}
+
+/// Rejects the overrides that need a whole block, with geth's text.
+fn of_one_call(
+    overrides: BlockOverrides,
+) -> Result<alloy_rpc_types_eth::BlockOverrides, CallError> {
+    let name = match overrides {
+        BlockOverrides { header, .. } if header.beacon_root.is_some() => "beaconRoot",
+        BlockOverrides { withdrawals, .. } if !withdrawals.is_empty() => "withdrawals",
+        BlockOverrides { header, .. } => return Ok(header),
+    };
+    Err(CallError::Invalid(format!(
+        "block override \"{name}\" is not supported for this RPC method"
+    )))
 }
 
 /// Gas that the sender can pay for after the value.

@@ -26,7 +26,7 @@ pub enum ReadError {
     NotProvable {
         /// Block asked for.
         number: u64,
-        /// Oldest block with a trie.
+        /// Oldest block that can be proven.
         oldest: u64,
         /// Newest block.
         head: u64,

@@ -29,6 +29,7 @@ mod import;
 mod overlay;
 mod pending_blocks;
 mod plain_transfer;
+mod precompiles;
 mod processor;
 mod reader;
 mod receipts;
@@ -38,7 +39,7 @@ mod senders;
 mod simulate;
 mod spec;
 mod trace;
-mod trace_budget;
+mod witness;
 
 pub use bridge_deposits::{BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS, GATE};
 pub use chain::EvmConfig;
@@ -47,8 +48,13 @@ pub use error::{CallError, ReadError, SimulationError};
 pub use forks::system_contracts;
 pub use genesis::{EvmGenesis, GenesisError, MAX_GENESIS_BYTES};
 pub use import::{ImportError, finish_import};
+pub use precompiles::PrecompileOverrides;
 pub use reader::EvmReader;
 pub use receipts::{BlockReceipts, ExecutedReceipt};
-pub use request::CallRequest;
+pub use request::{
+    BlockOverrides, BlockRequest, Call, CallRequest, SimulationRequest, StateOverrides,
+};
 pub use senders::{NoSenders, SenderSource};
 pub use simulate::{SimulatedBlock, code as simulation_code};
+pub use trace::{Position, Trace, TraceTypes, TracedTransaction, Tracer, TransactionTrace};
+pub use witness::Witness;

@@ -11,7 +11,7 @@ use super::{
     chain::{Chain, read_error},
     spec::next_base_fee,
 };
-use crate::state::{Account, BlockMeta, StateExport, StateRead as _};
+use crate::state::{Account, BlockMeta, Retention, StateExport, StateRead as _};
 
 /// Answers questions about the state, the receipts, and what code would do.
 ///
@@ -98,10 +98,19 @@ impl EvmReader {
         Ok(value.into())
     }
 
-    /// Proves an account and some of its slots against the state root of block `at`.
+    /// Returns the blocks for which there are states and receipts.
     ///
     /// # Errors
-    /// The block is unknown or older than the tries in memory.
+    /// The database cannot be read.
+    pub fn retention(&self) -> Result<Retention, ReadError> {
+        self.chain.store.retention().map_err(|error| ReadError::State(error.to_string()))
+    }
+
+    /// Proves an account and some of its slots against the state root of block `at`. For a block
+    /// older than [`Retention::oldest_trie`] the time grows with the changes since that block.
+    ///
+    /// # Errors
+    /// The block is unknown or pruned, or too much has changed since.
     pub fn proof(
         &self,
         at: u64,

@@ -1,17 +1,18 @@
 //! Blocks of messages on top of the chain that nobody keeps: `eth_simulateV1`, as geth answers it.
 
-use alloy_consensus::{EthereumReceipt, Header};
-use alloy_eips::eip2718::Encodable2718 as _;
+use alloy_consensus::{
+    EthereumReceipt, Header, Transaction as _, proofs::calculate_withdrawals_root,
+};
+use alloy_eips::{eip2718::Encodable2718 as _, eip4895::Withdrawal};
 use alloy_evm::{
-    Evm as _, EvmEnv, EvmFactory as _,
-    eth::EthEvmFactory,
+    Evm as _, EvmEnv,
     overrides::{apply_block_overrides, apply_state_overrides},
     rpc::{CallFeesError, EthTxEnvError, TryIntoTxEnv as _},
 };
 use alloy_primitives::{Address, B256, Bytes, Log, TxKind, U256};
 use alloy_rpc_types_eth::{
     TransactionInput, TransactionRequest,
-    simulate::{MAX_SIMULATE_BLOCKS, SimBlock, SimCallResult, SimulateError, SimulatePayload},
+    simulate::{MAX_SIMULATE_BLOCKS, SimCallResult, SimulateError},
 };
 use ande_primitives::Transactions;
 use revm::{
@@ -21,12 +22,14 @@ use revm::{
 };
 
 use super::{
-    CallError, EvmReader, ReadError, SimulationError,
+    BlockOverrides, BlockRequest, CallError, EvmReader, ReadError, SimulationError,
+    SimulationRequest,
     block::next_header,
-    call::{check_overrides, offer_max_fee},
+    call::{offer_max_fee, waive_blob_fee},
     ether_transfer_logs::LogsWithTransfers,
     geth_errors,
     overlay::{Overlay, commit, prepare_block},
+    precompiles::PrecompileOverrides,
     receipts::root_and_bloom,
     spec::Spec,
     system_contracts,
@@ -64,6 +67,8 @@ pub mod code {
 
 /// For what has no code of its own.
 const INVALID: i32 = SimulateError::INVALID_PARAMS_ERROR_CODE;
+/// geth's code for a precompile that cannot be moved.
+const OVERRIDE: i32 = -32000;
 
 /// A block that was only simulated. Nobody computed its state root and its requests: its header has zero
 /// and none.
@@ -77,6 +82,8 @@ pub struct SimulatedBlock {
     pub senders: Vec<Address>,
     /// What came of each of them.
     pub calls: Vec<SimCallResult>,
+    /// The withdrawals that the request gave the block.
+    pub withdrawals: Vec<Withdrawal>,
 }
 
 impl EvmReader {
@@ -90,7 +97,7 @@ impl EvmReader {
     pub fn simulate(
         &self,
         at: u64,
-        payload: SimulatePayload,
+        payload: SimulationRequest,
         gas_cap: u64,
     ) -> Result<Vec<SimulatedBlock>, SimulationError> {
         let mut parent = (*self.chain.header(at)?).clone();
@@ -101,6 +108,7 @@ impl EvmReader {
             gas_left: if gas_cap == 0 { parent.gas_limit } else { gas_cap },
             validation: payload.validation,
             transfers: payload.trace_transfers,
+            precompiles: PrecompileOverrides::default(),
         };
         let system = system_code(&mut simulation.database)?;
         let mut simulated = Vec::with_capacity(blocks.len());
@@ -149,18 +157,18 @@ fn system_code(database: &mut Overlay) -> Result<Vec<B256>, ReadError> {
 /// The blocks with their numbers and times. Gaps between numbers are filled with empty blocks.
 fn in_order(
     base: &Header,
-    blocks: Vec<SimBlock>,
-) -> Result<Vec<(u64, u64, SimBlock)>, SimulationError> {
+    blocks: Vec<BlockRequest>,
+) -> Result<Vec<(u64, u64, BlockRequest)>, SimulationError> {
     if blocks.is_empty() {
         return Err(refused(INVALID, "empty input"));
     }
     if blocks.iter().map(|block| block.calls.len()).sum::<usize>() > MAX_CALLS {
         return Err(refused(code::TOO_MUCH, format!("too many calls, at most {MAX_CALLS}")));
     }
-    let mut ordered: Vec<(u64, u64, SimBlock)> = Vec::with_capacity(blocks.len());
+    let mut ordered: Vec<(u64, u64, BlockRequest)> = Vec::with_capacity(blocks.len());
     let (mut last, mut time) = (base.number, base.timestamp);
     for block in blocks {
-        let overrides = block.block_overrides.as_ref();
+        let overrides = block.block_overrides.as_ref().map(|overrides| &overrides.header);
         let number = overrides.and_then(|overrides| overrides.number);
         let number = number.map_or(last + 1, |number| number.saturating_to());
         if number <= last {
@@ -172,7 +180,7 @@ fn in_order(
         }
         for between in last + 1..number {
             time = time.saturating_add(BLOCK_SECONDS);
-            ordered.push((between, time, SimBlock::default()));
+            ordered.push((between, time, BlockRequest::default()));
         }
         let wanted = overrides.and_then(|overrides| overrides.time);
         let wanted = wanted.unwrap_or(time.saturating_add(BLOCK_SECONDS));
@@ -196,6 +204,8 @@ struct Simulation {
     validation: bool,
     /// Whether transfers of ether appear as logs.
     transfers: bool,
+    /// Precompile overrides of the present block. They do not carry over to the next one.
+    precompiles: PrecompileOverrides,
 }
 
 /// What the messages of one block made of it so far.
@@ -206,6 +216,7 @@ struct Progress {
     calls: Vec<SimCallResult>,
     receipts: Vec<EthereumReceipt>,
     gas_used: u64,
+    blob_gas_used: u64,
 }
 
 impl Simulation {
@@ -213,10 +224,13 @@ impl Simulation {
         &mut self,
         spec: Spec,
         mut header: Header,
-        block: SimBlock,
+        block: BlockRequest,
         prepare: impl FnOnce(&Header, &mut Overlay) -> Result<(), CallError>,
     ) -> Result<SimulatedBlock, SimulationError> {
-        let overrides = block.block_overrides.unwrap_or_default();
+        let BlockOverrides { header: overrides, withdrawals } =
+            block.block_overrides.unwrap_or_default();
+        header.difficulty = overrides.difficulty.unwrap_or(header.difficulty);
+        header.withdrawals_root = Some(calculate_withdrawals_root(&withdrawals));
         header.beneficiary = overrides.coinbase.unwrap_or(header.beneficiary);
         header.gas_limit = overrides.gas_limit.unwrap_or(header.gas_limit);
         header.mix_hash = overrides.random.unwrap_or(header.mix_hash);
@@ -234,18 +248,23 @@ impl Simulation {
         env.cfg_env.disable_eip3607 = true;
         env.cfg_env.disable_block_gas_limit = true;
         env.cfg_env.tx_gas_limit_cap = Some(u64::MAX);
-        if let Some(overrides) = block.state_overrides {
-            check_overrides(&overrides).map_err(|text| refused(INVALID, text))?;
-            apply_state_overrides(overrides, &mut self.database)
-                .map_err(|error| refused(INVALID, error.to_string()))?;
-        }
+        let overrides = block.state_overrides.unwrap_or_default().0;
+        self.precompiles =
+            PrecompileOverrides::new(&overrides, &env).map_err(|text| refused(OVERRIDE, text))?;
+        apply_state_overrides(overrides, &mut self.database)
+            .map_err(|error| refused(INVALID, error.to_string()))?;
         prepare(&header, &mut self.database).map_err(unread)?;
 
         let mut progress = Progress::default();
         for call in block.calls {
-            self.message(&env, header.gas_limit, call, &mut progress)?;
+            self.message(&env, header.gas_limit, call.0, &mut progress)?;
         }
-        let Progress { transactions, senders, mut calls, receipts, gas_used } = progress;
+        for withdrawal in &withdrawals {
+            self.credit(withdrawal)?;
+        }
+        let Progress { transactions, senders, mut calls, receipts, gas_used, blob_gas_used } =
+            progress;
+        header.blob_gas_used = Some(blob_gas_used);
         let transactions = Transactions::from(transactions);
         header.gas_used = gas_used;
         header.transactions_root = transactions.root();
@@ -256,7 +275,16 @@ impl Simulation {
             log.block_number = Some(header.number);
             log.block_timestamp = Some(header.timestamp);
         }
-        Ok(SimulatedBlock { header, transactions, senders, calls })
+        Ok(SimulatedBlock { header, transactions, senders, calls, withdrawals })
+    }
+
+    fn credit(&mut self, withdrawal: &Withdrawal) -> Result<(), ReadError> {
+        let account = self.database.basic(withdrawal.address);
+        let mut info =
+            account.map_err(|error| ReadError::State(error.to_string()))?.unwrap_or_default();
+        info.balance = info.balance.saturating_add(withdrawal.amount_wei());
+        self.database.insert_account_info(withdrawal.address, info);
+        Ok(())
     }
 
     /// Runs one message and keeps what it changed.
@@ -277,25 +305,29 @@ impl Simulation {
         })?;
         if self.validation {
             offer_max_fee(&mut tx, call.max_fee_per_gas);
+        } else {
+            // revm rejects the largest nonce even when it does not check nonces.
+            tx.nonce = 0;
+        }
+        let mut env = env.clone();
+        if !self.validation && call.max_fee_per_blob_gas.is_none() {
+            waive_blob_fee(&mut tx, &mut env);
         }
         let transaction = call
             .build_typed_simulate_transaction()
             .map_err(|error| refused(INVALID, error.to_string()))?;
 
         let inspector = LogsWithTransfers::new(self.transfers);
-        let mut evm = EthEvmFactory::default().create_evm_with_inspector(
-            &mut self.database,
-            env.clone(),
-            inspector,
-        );
+        let mut evm = self.precompiles.inspected(&mut self.database, env.clone(), inspector);
         let done = evm.transact(tx.clone());
         let logs = evm.into_inner().inspector.into_logs();
-        let done = done.map_err(|error| invalid(error, &tx, env))?;
+        let done = done.map_err(|error| invalid(error, &tx, &env))?;
         commit(&mut self.database, done.state);
 
         let gas_used = done.result.tx_gas_used();
         self.gas_left = self.gas_left.saturating_sub(gas_used);
         progress.gas_used += gas_used;
+        progress.blob_gas_used += transaction.blob_gas_used().unwrap_or_default();
         progress.receipts.push(EthereumReceipt {
             tx_type: transaction.tx_type(),
             success: done.result.is_success(),
@@ -391,7 +423,7 @@ fn outcome(result: ExecutionResult, capped: bool) -> SimCallResult {
         return_data,
         logs: Vec::new(),
         gas_used: gas.tx_gas_used(),
-        max_used_gas: Some(gas.total_gas_spent()),
+        max_used_gas: Some(gas.total_gas_spent().max(gas.tx_gas_used())),
         status: error.is_none(),
         error,
     }

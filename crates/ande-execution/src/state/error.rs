@@ -121,12 +121,12 @@ pub enum StateError {
         /// Oldest block with state.
         oldest: u64,
     },
-    /// The block's trie is no longer in memory.
+    /// Too much has changed since the block to rebuild its trie.
     #[error("block {number} cannot be proven any more, proofs reach from block {oldest} to {head}")]
     NotProvable {
         /// Block asked for.
         number: u64,
-        /// Oldest block in memory.
+        /// Oldest block that can be proven.
         oldest: u64,
         /// Newest block.
         head: u64,

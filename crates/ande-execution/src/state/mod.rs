@@ -32,6 +32,7 @@ mod disk;
 mod error;
 mod eviction;
 mod export;
+mod historic_trie;
 mod import;
 mod leaves;
 mod nibbles;
@@ -54,6 +55,7 @@ mod trie_eviction;
 mod trie_tests;
 mod types;
 mod view;
+mod witness;
 mod world;
 #[cfg(test)]
 mod world_tests;
@@ -61,8 +63,9 @@ mod writer;
 
 pub use error::{BadChunk, Damage, StateError};
 pub use export::StateExport;
+pub use historic_trie::AccessedKeys;
 pub use import::StateImport;
-pub use options::StateOptions;
+pub use options::{Retention, StateOptions};
 pub use prepared::Prepared;
 pub use proof::{AccountProof, StorageProof};
 pub use store::StateStore;

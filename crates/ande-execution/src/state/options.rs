@@ -7,7 +7,7 @@ pub struct StateOptions {
     pub history_blocks: u64,
     /// Blocks behind the newest durable one whose receipts can be read; none keeps all.
     pub receipt_blocks: Option<u64>,
-    /// Newest states, the head included, that are provable. At least 1.
+    /// Number of newest states, the head included, whose tries stay in memory. At least 1.
     pub recent: usize,
     /// Blocks that may wait for the disk before [`StateStore::apply`](super::StateStore::apply)
     /// waits too. At least 1.
@@ -30,4 +30,17 @@ impl Default for StateOptions {
             cache_bytes: 64 << 20,
         }
     }
+}
+
+/// The blocks for which a store has data.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Retention {
+    /// The oldest block whose state can be read.
+    pub oldest_state: u64,
+    /// The oldest block with receipts.
+    pub oldest_receipts: u64,
+    /// The oldest block whose trie is in memory. A proof for an older block takes longer.
+    pub oldest_trie: u64,
+    /// The configured limits.
+    pub options: StateOptions,
 }

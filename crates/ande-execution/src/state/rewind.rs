@@ -1,15 +1,13 @@
 //! Rolls the state back to an earlier block, using the history of replaced values.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::sync::Arc;
 
 use super::{
     Damage, StateError,
     build::build,
-    codec::{ChangedKeys, Table, get_old_account, get_slot, put_block, slot_key},
+    codec::{Table, get_old_account, get_slot, put_block, slot_key},
     disk::{Disk, HEAD, missing},
+    historic_trie::AccessedKeys,
     world::World,
     writer::{put_changes, remove_history},
 };
@@ -40,18 +38,7 @@ fn step(disk: &Arc<Disk>, from: u64, to: u64) -> Result<(), StateError> {
     let view = Arc::new(disk.view());
     let key = to.to_be_bytes();
     let head = view.block(to)?.ok_or_else(|| missing(Table::Blocks, &key))?;
-    let mut changed = BTreeMap::<_, BTreeSet<_>>::new();
-    for block in to + 1..=from {
-        let key = block.to_be_bytes();
-        let keys = view.read(Table::Changes, &key, ChangedKeys::get)?;
-        let keys = keys.ok_or_else(|| missing(Table::Changes, &key))?;
-        for account in keys.accounts {
-            changed.entry(account).or_default();
-        }
-        for (account, slot) in keys.slots {
-            changed.entry(account).or_default().insert(slot);
-        }
-    }
+    let changed = AccessedKeys::changed(&view, to, from, usize::MAX)?.0;
     let before = World::stored(view.root()?, Arc::clone(&view).into());
     let mut after = before.clone();
     let mut deltas = Vec::with_capacity(changed.len());

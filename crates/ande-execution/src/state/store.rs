@@ -14,19 +14,27 @@ use ande_parallel::Pieces;
 use parking_lot::{Mutex, RwLock};
 
 use super::{
-    Account, AccountProof, BlockChanges, BlockMeta, Prepared, StateError, StateExport,
+    Account, AccountProof, BlockChanges, BlockMeta, Prepared, Retention, StateError, StateExport,
     StateOptions, StateView,
     codec::{Table, put_block},
     codes::Codes,
     delta::AccountDelta,
     disk::{Disk, GENESIS, HEAD, OLDEST, missing},
     eviction::Eviction,
+    historic_trie::{AccessedKeys, roll_back},
     proof::prove,
     rewind::rewind,
     shared::{Chain, Recent, Shared},
+    witness,
     world::World,
     writer::{Job, Queue, Written, put_state, write_blocks},
 };
+
+/// Maximum number of keys that may have changed since a block whose trie is rebuilt for a proof.
+/// Each costs a read of the database.
+const MAX_ROLLED_BACK_KEYS: usize = 50_000;
+/// The same for the blocks from the last finalized one on, which other chains need proofs of.
+const MAX_KEYS_SINCE_FINALIZED: usize = 2_000_000;
 
 /// The state of the chain. All of it is on disk, a few blocks behind the head, and recently changed
 /// nodes are in memory.
@@ -41,7 +49,7 @@ pub struct StateStore {
 
 struct Inner {
     shared: Arc<Shared>,
-    keep: usize,
+    options: StateOptions,
     /// Also serves as the lock that is held while the head moves.
     eviction: Mutex<Eviction>,
     writer: Option<JoinHandle<()>>,
@@ -81,9 +89,9 @@ impl StateStore {
         let writer = writer.map_err(|error| StateError::Thread(error.to_string()))?;
         let inner = Inner {
             shared,
-            keep: options.recent.max(1),
             eviction: Mutex::new(Eviction::new(options.state_bytes)),
             writer: Some(writer),
+            options,
         };
         Ok(Self { inner: Arc::new(inner) })
     }
@@ -230,7 +238,7 @@ impl StateStore {
         let mut retired = chain.evict(durable, eviction.limit());
         // Keep every state that is not durable yet, because only memory has it. Also keep the
         // newest durable state, against which the next block evicts.
-        while chain.recent.len() > self.inner.keep
+        while chain.recent.len() > self.inner.options.recent.max(1)
             && chain.recent.front().is_some_and(|oldest| oldest.meta.number < durable)
         {
             retired.extend(chain.recent.pop_front().map(|oldest| oldest.world));
@@ -281,29 +289,65 @@ impl StateStore {
         Ok(StateView::historic(meta, view, Arc::clone(shared)))
     }
 
-    /// A proof against the state root of one of the newest blocks.
+    /// Returns a proof against the state root of a block.
     ///
     /// # Errors
-    /// The block is unknown or too old, or the tables cannot be read.
+    /// The block is unknown or pruned, too much has changed since, or the database cannot be read.
     pub fn proof(
         &self,
         number: u64,
         address: Address,
         slots: &[B256],
     ) -> Result<AccountProof, StateError> {
-        let recent = {
-            let chain = self.inner.shared.chain.read();
-            let (Some(oldest), Some(head)) = (chain.recent.front(), chain.recent.back()) else {
-                return Err(StateError::NoGenesis);
-            };
-            let (oldest, head) = (oldest.meta.number, head.meta.number);
-            match chain.recent(number).cloned() {
-                Some(recent) => recent,
-                None if number > head => return Err(StateError::Unknown { number, head }),
-                None => return Err(StateError::NotProvable { number, oldest, head }),
-            }
-        };
-        prove(&recent.world, address, slots)
+        let mut keys = AccessedKeys::default();
+        keys.add_account(address);
+        for slot in slots {
+            keys.add_slot(address, *slot);
+        }
+        prove(&self.provable(number, &keys)?, address, slots)
+    }
+
+    /// Returns the trie nodes of the state after a block that are needed to read `keys` and to
+    /// apply the `changes` of the next block.
+    ///
+    /// # Errors
+    /// As [`proof`](Self::proof).
+    pub fn witness(
+        &self,
+        number: u64,
+        keys: &AccessedKeys,
+        changes: &BlockChanges,
+    ) -> Result<Vec<Bytes>, StateError> {
+        witness::nodes(&self.provable(number, keys)?, keys, changes)
+    }
+
+    /// Returns a state in which at least `keys` can be proven.
+    fn provable(&self, number: u64, keys: &AccessedKeys) -> Result<World, StateError> {
+        let shared = &self.inner.shared;
+        let head = self.newest()?.meta.number;
+        if number > head {
+            return Err(StateError::Unknown { number, head });
+        }
+        let recent = shared.chain.read().recent(number).map(|recent| recent.world.clone());
+        let is_kept = number >= shared.kept_from.load(Ordering::Relaxed);
+        let limit = if is_kept { MAX_KEYS_SINCE_FINALIZED } else { MAX_ROLLED_BACK_KEYS };
+        recent.map_or_else(|| roll_back(shared.disk.view(), number, keys, limit), Ok)
+    }
+
+    /// Returns the blocks for which the store has data.
+    ///
+    /// # Errors
+    /// The database cannot be read.
+    pub fn retention(&self) -> Result<Retention, StateError> {
+        let shared = &self.inner.shared;
+        let oldest_trie = shared.chain.read().recent.front().map_or(0, |it| it.meta.number);
+        let view = shared.disk.view();
+        Ok(Retention {
+            oldest_state: view.oldest()?.min(oldest_trie),
+            oldest_receipts: view.oldest_receipts()?,
+            oldest_trie,
+            options: self.inner.options.clone(),
+        })
     }
 
     /// A block by number.

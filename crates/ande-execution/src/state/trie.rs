@@ -229,7 +229,7 @@ pub(super) fn subtrie_of<V: Leaf>(
 }
 
 /// Returns the node, loading it from disk if needed.
-fn fetched<V: Leaf>(
+pub(super) fn fetched<V: Leaf>(
     link: &Link<V>,
     source: &impl Source<V>,
     prefix: Prefix,

@@ -54,6 +54,10 @@ pub(super) struct World {
 }
 
 impl World {
+    pub(super) const fn new(accounts: Trie<AccountLeaf>, stored: Stored) -> Self {
+        Self { accounts, stored }
+    }
+
     /// Creates a state that is entirely on disk. `None` gives an empty state.
     pub(super) fn stored(subtrie: Option<Subtrie>, stored: Stored) -> Self {
         Self { accounts: Trie::stored(subtrie), stored }

@@ -94,7 +94,7 @@ async fn an_account_that_got_nothing_does_not_exist_in_a_trace() {
     let header = block.decode_header().unwrap();
     for only in [None, Some(1)] {
         let traces =
-            node.reader().trace_block(&header, &block.transactions, only, Default::default());
+            node.reader().trace_block(&header, &block.transactions, only, &Default::default());
         let last = serde_json::to_value(traces.unwrap().pop()).unwrap();
         assert_eq!(last["result"]["gas"], header.gas_used - 21_000);
     }

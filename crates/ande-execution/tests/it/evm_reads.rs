@@ -7,7 +7,9 @@ use alloy_rpc_types_eth::{
     BlockOverrides, TransactionRequest,
     state::{AccountOverride, StateOverride},
 };
-use alloy_rpc_types_trace::geth::{GethDebugTracingOptions, GethTrace, PreStateFrame, TraceResult};
+use alloy_rpc_types_trace::geth::{
+    CallFrame, DefaultFrame, DiffMode, FourByteFrame, GethDebugTracingOptions, PreStateMode,
+};
 use alloy_sol_types::{SolCall, SolError as _, SolValue as _};
 use ande_execution::{CallError, CallRequest, Executor as _, Payload, ReadError};
 
@@ -121,11 +123,12 @@ async fn overrides_replace_accounts_and_the_block() {
     assert_eq!(reader.call(request).unwrap(), Bytes::from(value.0));
 
     let mut look = ask(3, 1, probe, &lookCall { number: U256::from(2), time: U256::ZERO });
-    look.block_overrides = Some(BlockOverrides {
+    let header = BlockOverrides {
         random: Some(B256::with_last_byte(5)),
         gas_limit: Some(77),
         ..BlockOverrides::default()
-    });
+    };
+    look.block_overrides = Some(ande_execution::BlockOverrides { header, withdrawals: Vec::new() });
     let seen = lookCall::abi_decode_returns(&reader.call(look).unwrap()).unwrap();
     assert_eq!((seen.random, seen.limit), (U256::from(5), U256::from(77)));
 
@@ -270,29 +273,28 @@ async fn traced() -> (Node, Payload, Address, Address) {
     (node, payload, probe, child)
 }
 
-fn traces(node: &Node, payload: &Payload, only: Option<usize>, json: &str) -> Vec<GethTrace> {
+/// The traces, read with alloy's types.
+fn traces<T: serde::de::DeserializeOwned>(
+    node: &Node,
+    payload: &Payload,
+    only: Option<usize>,
+    json: &str,
+) -> Vec<T> {
     let header = payload.decode_header().unwrap();
     let reader = node.reader();
-    let traces = reader.trace_block(&header, &payload.transactions, only, options(json)).unwrap();
+    let traces = reader.trace_block(&header, &payload.transactions, only, &options(json)).unwrap();
     let hashes = payload.transactions.hashes();
-    traces
-        .into_iter()
-        .enumerate()
-        .map(|(index, trace)| match trace {
-            TraceResult::Success { result, tx_hash } => {
-                assert_eq!(tx_hash, Some(hashes[only.unwrap_or(index)]));
-                result
-            }
-            TraceResult::Error { error, .. } => panic!("{error}"),
-        })
-        .collect()
+    let read = |(index, trace): (usize, ande_execution::TransactionTrace<_>)| {
+        assert_eq!(trace.tx_hash, hashes[only.unwrap_or(index)]);
+        serde_json::from_value(serde_json::json!(trace.result)).unwrap()
+    };
+    traces.into_iter().enumerate().map(read).collect()
 }
 
 #[tokio::test]
 async fn the_call_tracer_shows_the_tree_of_calls() {
     let (node, payload, probe, child) = traced().await;
-    let traces = traces(&node, &payload, None, r#"{"tracer": "callTracer"}"#);
-    let frames: Vec<_> = traces.into_iter().map(|one| one.try_into_call_frame().unwrap()).collect();
+    let frames: Vec<CallFrame> = traces(&node, &payload, None, r#"{"tracer": "callTracer"}"#);
     let root = &frames[0];
     assert_eq!((root.from, root.to), (wallet(1).address, Some(probe)));
     assert_eq!(root.output, Some(Bytes::from(U256::from(6).abi_encode())));
@@ -311,7 +313,7 @@ async fn the_call_tracer_shows_the_tree_of_calls() {
 #[tokio::test]
 async fn struct_logs_show_every_step() {
     let (node, payload, probe, _) = traced().await;
-    let one = traces(&node, &payload, Some(0), "{}").remove(0).try_into_default_frame().unwrap();
+    let one: DefaultFrame = traces(&node, &payload, Some(0), "{}").remove(0);
     assert!(!one.failed);
     assert_eq!(one.gas, node.outcomes()[0].1);
     assert_eq!(one.struct_logs[0].op, "PUSH1");
@@ -319,13 +321,13 @@ async fn struct_logs_show_every_step() {
     assert!(one.struct_logs.iter().any(|log| log.op == "SSTORE" && log.depth == 2));
     assert!(one.struct_logs.iter().any(|log| log.op == "REVERT" && log.depth == 2));
     let lean = r#"{"disableStack": true, "disableStorage": true, "limit": 3}"#;
-    let lean = traces(&node, &payload, Some(0), lean).remove(0).try_into_default_frame().unwrap();
+    let lean: DefaultFrame = traces(&node, &payload, Some(0), lean).remove(0);
     assert_eq!(lean.struct_logs.len(), 3);
     assert_eq!(lean.struct_logs[0].stack, None);
     // A trace that would take too much memory is refused instead.
     let endless = ask(4, 1, probe, &foreverCall {});
-    node.reader().trace_call(endless.clone(), options(r#"{"limit": 3}"#)).unwrap();
-    let error = node.reader().trace_call(endless, options("{}")).unwrap_err();
+    node.reader().trace_call(endless.clone(), &options(r#"{"limit": 3}"#)).unwrap();
+    let error = node.reader().trace_call(endless, &options("{}")).unwrap_err();
     assert!(error.to_string().contains("the trace exceeds 256 MiB"), "{error}");
 }
 
@@ -337,18 +339,17 @@ async fn few_steps_that_record_much_are_refused_too() {
     // Calls nobody 300 times, with 1 MiB each time.
     let inputs = "0x61012c5b5f5f621000005f60ff5afa506001900380600357";
     let mux = r#"{"tracer": "muxTracer", "tracerConfig": {"callTracer": {}}}"#;
-    // 3,000 rounds above a stack of 1,000 words, which this tracer copies whatever it is told.
+    // 3,000 rounds above a stack of 1,000 words.
     let deep = &*format!("0x{}610bb85b60019003806103eb57", "5f".repeat(1_000));
-    // Hashes 1 MiB 200 times above that stack, which alone would take a third.
-    let hashes = &*format!("0x{}60c85b621000005f205060019003806103ea57", "5f".repeat(1_000));
-    let rules = r#"{"tracer": "erc7562Tracer", "disableStack": true}"#;
-    for (code, tracer) in [(slots, "{}"), (inputs, mux), (deep, rules), (hashes, rules)] {
+    for (code, tracer) in
+        [(slots, "{}"), (inputs, mux), (deep, "{}"), (inputs, r#"{"tracer": "erc7562Tracer"}"#)]
+    {
         let to = Address::repeat_byte(9);
         let code = AccountOverride::default().with_code(code.parse::<Bytes>().unwrap());
         let mut request = ask(0, 1, to, &foreverCall {});
         request.state_overrides = Some(StateOverride::from_iter([(to, code)]));
         reader.call(request.clone()).unwrap();
-        let error = reader.trace_call(request, options(tracer)).map(drop).unwrap_err();
+        let error = reader.trace_call(request, &options(tracer)).map(drop).unwrap_err();
         assert!(error.to_string().contains("the trace exceeds 256 MiB"), "{error}");
     }
 }
@@ -356,44 +357,43 @@ async fn few_steps_that_record_much_are_refused_too() {
 #[tokio::test]
 async fn the_other_tracers_answer() {
     let (node, payload, probe, child) = traced().await;
-    let pre = traces(&node, &payload, Some(0), r#"{"tracer": "prestateTracer"}"#).remove(0);
-    let GethTrace::PreStateTracer(PreStateFrame::Default(pre)) = pre else { panic!("{pre:?}") };
+    let pre: PreStateMode =
+        traces(&node, &payload, Some(0), r#"{"tracer": "prestateTracer"}"#).remove(0);
     assert_eq!(pre.0[&wallet(1).address].nonce, Some(1));
     assert_eq!(pre.0[&child].storage[&B256::ZERO], B256::from(U256::from(7)));
     let diff = r#"{"tracer": "prestateTracer", "tracerConfig": {"diffMode": true}}"#;
-    let diff = traces(&node, &payload, Some(0), diff).remove(0);
-    let GethTrace::PreStateTracer(PreStateFrame::Diff(diff)) = diff else { panic!("{diff:?}") };
+    let diff: DiffMode = traces(&node, &payload, Some(0), diff).remove(0);
     assert_eq!(diff.post[&child].storage[&B256::ZERO], B256::from(U256::from(5)));
     assert_eq!(diff.post[&wallet(1).address].nonce, Some(2));
     assert!(diff.post.contains_key(&probe));
-    let four = traces(&node, &payload, Some(1), r#"{"tracer": "4byteTracer"}"#).remove(0);
-    let GethTrace::FourByteTracer(four) = four else { panic!("{four:?}") };
+    let four: FourByteFrame =
+        traces(&node, &payload, Some(1), r#"{"tracer": "4byteTracer"}"#).remove(0);
     assert_eq!(four.0["0xa9059cbb-64"], 1);
-    let noop = traces(&node, &payload, Some(2), r#"{"tracer": "noopTracer"}"#).remove(0);
-    assert!(noop.is_noop());
+    let noop: serde_json::Value =
+        traces(&node, &payload, Some(2), r#"{"tracer": "noopTracer"}"#).remove(0);
+    assert_eq!(noop, serde_json::json!({}));
     let mux = r#"{"tracer": "muxTracer", "tracerConfig": {"callTracer": {}, "4byteTracer": null}}"#;
-    assert!(traces(&node, &payload, Some(0), mux).remove(0).is_mux());
+    let mux: serde_json::Value = traces(&node, &payload, Some(1), mux).remove(0);
+    assert_eq!(mux["4byteTracer"]["0xa9059cbb-64"], 1);
+    assert_eq!(mux["callTracer"]["revertReason"], "too little");
     let header = payload.decode_header().unwrap();
     let ask = |json: &str, only| {
-        node.reader().trace_block(&header, &payload.transactions, only, options(json))
+        node.reader().trace_block(&header, &payload.transactions, only, &options(json))
     };
     assert!(matches!(ask(r#"{"tracer": "function() {}"}"#, None), Err(CallError::Invalid(_))));
     assert!(matches!(ask("{}", Some(3)), Err(CallError::Invalid(_))));
     let genesis = genesis();
-    let first = node.reader().trace_block(genesis.header(), &[], None, options("{}"));
-    assert_eq!(first, Err(CallError::Invalid("genesis is not traceable".into())));
+    let first = node.reader().trace_block(genesis.header(), &[], None, &options("{}"));
+    assert_eq!(first.map(drop), Err(CallError::Invalid("genesis is not traceable".into())));
 }
 
 #[tokio::test]
 async fn calls_can_be_traced() {
     let (node, _, probe, child) = traced().await;
     let request = ask(4, 2, probe, &nestedCall { value: U256::from(8) });
-    let trace = node
-        .reader()
-        .trace_call(request.clone(), options(r#"{"tracer": "callTracer"}"#))
-        .unwrap()
-        .try_into_call_frame()
-        .unwrap();
+    let trace =
+        node.reader().trace_call(request.clone(), &options(r#"{"tracer": "callTracer"}"#)).unwrap();
+    let trace: CallFrame = serde_json::from_value(serde_json::json!(trace)).unwrap();
     assert_eq!(trace.calls[0].to, Some(child));
     let result = node.reader().call(request).unwrap();
     assert_eq!(trace.output, Some(result));
@@ -416,7 +416,7 @@ async fn the_deepest_calls_fit_on_the_stack_of_a_thread() {
     // As small as the threads that a runtime starts for blocking work.
     let work = move || {
         for json in ["{}", r#"{"tracer": "callTracer"}"#, r#"{"tracer": "prestateTracer"}"#] {
-            let trace = reader.trace_call(request.clone(), options(json)).unwrap();
+            let trace = reader.trace_call(request.clone(), &options(json)).unwrap();
             let text = serde_json::to_string(&trace).unwrap();
             assert!(!json.contains("callTracer") || text.matches("CALL").count() > 1_000);
             drop(trace);

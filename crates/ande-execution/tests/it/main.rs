@@ -16,6 +16,8 @@ mod evm_genesis;
 mod evm_reads;
 mod evm_restart;
 mod evm_slow;
+mod evm_tracers;
+mod evm_witness;
 mod none;
 // Part of it is for the crash tests.
 #[allow(dead_code)]

@@ -164,7 +164,8 @@ fn accounts_and_slots_are_proven_present_and_absent() {
         (0..14).map(|index| B256::from(crate::state_common::slot(index))).collect();
     for number in 1..=40 {
         next_block(&store, &mut model, &mut random);
-        let number = number - random.next(4).min(number);
+        // Four tries are in memory, and the store rebuilds the others.
+        let number = number - random.next(20).min(number);
         for index in 0..33 {
             let address = crate::state_common::address(index);
             let proof = store.proof(number, address, &slots).unwrap();
@@ -178,10 +179,59 @@ fn accounts_and_slots_are_proven_present_and_absent() {
             check_proof(model.block(number).state_root, &proof);
         }
     }
-    store.flush().unwrap();
-    next_block(&store, &mut model, &mut random);
-    let refused = store.proof(1, Address::ZERO, &[]).unwrap_err();
-    assert!(matches!(refused, StateError::NotProvable { number: 1, oldest: 38, .. }), "{refused}");
+}
+
+#[test]
+fn old_states_are_proven_after_many_changes_and_without_a_limit_from_the_finalized_block_on() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut random, mut model) = (Random(5), Model::default());
+    let store = StateStore::open(dir.path(), StateOptions { recent: 1, ..StateOptions::default() })
+        .unwrap();
+    genesis(&store, &mut model, &mut random);
+    let contract = Address::repeat_byte(0xc0);
+    let holder = |index: u64| Address::left_padding_from(&index.to_be_bytes());
+    let account = |nonce| Some(Account { nonce, ..Account::default() });
+    // Each block creates, changes and deletes accounts and slots. The last two are empty.
+    let mut roots = vec![model.block(0).state_root];
+    for (number, keys) in (1..).zip([0..3_000, 1_500..4_500, 0..26_000, 0..0, 0..0]) {
+        let mut changes = BlockChanges::default();
+        let is_kept = |index: &u64| index % 3 != number % 3;
+        let value =
+            |index: u64| (U256::from(index), U256::from(number * u64::from(is_kept(&index))));
+        let slots = keys.clone().map(value).collect();
+        changes
+            .accounts
+            .insert(contract, AccountChange { account: account(1), wiped: false, slots });
+        for index in keys
+            .map(|index| index * (1 + number / 3))
+            .chain(100_000..100_000 + u64::from(number == 3) * 20_000)
+        {
+            let account = account(number).filter(|_| is_kept(&index));
+            changes
+                .accounts
+                .insert(holder(index), AccountChange { account, ..AccountChange::default() });
+        }
+        let prepared = store.prepare(changes).unwrap();
+        roots.push(prepared.root());
+        let meta = BlockMeta {
+            number,
+            hash: B256::repeat_byte(number as u8),
+            state_root: prepared.root(),
+            timestamp: number,
+        };
+        store.apply(meta, prepared, Bytes::new()).unwrap();
+        store.flush().unwrap();
+    }
+    let slots = [0, 1, 2, 2_000, 5_000].map(|slot: u64| B256::from(U256::from(slot)));
+    let refused = store.proof(1, contract, &slots).unwrap_err();
+    assert!(matches!(refused, StateError::NotProvable { number: 1, oldest: 3, .. }), "{refused}");
+    store.keep_from(1);
+    let proof = store.proof(1, contract, &slots).unwrap();
+    check_proof(roots[1], &proof);
+    assert_eq!(
+        proof.storage.iter().map(|slot| slot.value.to()).collect::<Vec<u64>>(),
+        [1, 0, 1, 1, 0]
+    );
 }
 
 #[test]

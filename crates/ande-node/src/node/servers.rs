@@ -114,6 +114,10 @@ fn node_info(node: &Node) -> NodeInfo {
         heartbeat: config.chain.heartbeat,
         batcher_enabled: config.batcher.enabled,
         is_successor: false,
+        kept_blocks: match config.chain.executor {
+            ExecutorConfig::Evm { blocks, .. } => blocks,
+            ExecutorConfig::None => None,
+        },
         pool_capacity: config.pool.max_transactions,
     }
 }

@@ -17,7 +17,7 @@ use ande_primitives::{Commit, Height, Transactions};
 use lru::LruCache;
 use parking_lot::Mutex;
 
-use super::{Reference, blocking};
+use super::{Reference, TimedBlock, blocking};
 use crate::{RpcError, context::Context};
 
 /// Blocks with more transactions are converted off the async threads.
@@ -35,16 +35,23 @@ fn eth_header(mut execution: &[u8]) -> Result<EthHeader, RpcError> {
     })
 }
 
-/// A header with its hash.
+/// A header with its hash, and the time of its consensus header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sealed {
     pub(crate) hash: B256,
     pub(crate) header: EthHeader,
+    pub(crate) timestamp_ms: u64,
 }
 
 impl Sealed {
-    pub(crate) fn decode(execution: &[u8]) -> Result<Arc<Self>, RpcError> {
-        Ok(Arc::new(Self { hash: keccak256(execution), header: eth_header(execution)? }))
+    /// Seals the header of a block that has no consensus header: the genesis, or a simulated block.
+    pub(crate) fn new(hash: B256, header: EthHeader) -> Arc<Self> {
+        Arc::new(Self { hash, timestamp_ms: header.timestamp.saturating_mul(1_000), header })
+    }
+
+    pub(crate) fn of(block: &ande_primitives::Block) -> Result<Arc<Self>, RpcError> {
+        let (hash, header) = (keccak256(&block.execution), eth_header(&block.execution)?);
+        Ok(Arc::new(Self { hash, header, timestamp_ms: block.header.timestamp_ms }))
     }
 
     /// As `newHeads` and blocks show it.
@@ -141,7 +148,7 @@ impl Context {
                 break;
             }
             for commit in commits {
-                let sealed = Sealed::decode(&commit.block.execution)?;
+                let sealed = Sealed::of(&commit.block)?;
                 self.headers.put(&sealed);
                 next = sealed.header.number + 1;
                 headers.push(sealed);
@@ -161,7 +168,7 @@ impl Context {
     /// A block that is stored.
     pub(crate) async fn stored_body(&self, height: Height) -> Result<Option<Body>, RpcError> {
         if height == Height(0) {
-            let sealed = Sealed::decode(&self.services.info.genesis)?;
+            let sealed = Sealed::new(self.genesis_hash, eth_header(&self.services.info.genesis)?);
             return Ok(Some(Body { sealed, transactions: Transactions::default() }));
         }
         let commit = self.commit_at(height).await?;
@@ -173,7 +180,7 @@ impl Context {
         let cached = self.headers.get(block.header.height.0);
         let sealed = match cached.filter(|sealed| sealed.hash == block.header.execution_hash) {
             Some(sealed) => sealed,
-            None => Sealed::decode(&block.execution)?,
+            None => Sealed::of(&block)?,
         };
         self.headers.put(&sealed);
         Ok(Body { sealed, transactions: block.transactions })
@@ -200,15 +207,16 @@ impl Context {
         &self,
         height: Height,
         full: bool,
-    ) -> Result<Option<Block>, RpcError> {
+    ) -> Result<Option<TimedBlock>, RpcError> {
         let _block = if full { self.block_reads.acquire().await.ok() } else { None };
         let Some(body) = self.body(height).await? else { return Ok(None) };
         if !full || body.transactions.len() <= INLINE_TRANSACTIONS {
-            return eth_block(&body, full, |_| None).map(Some);
+            return Ok(Some(body.sealed.timed_block(eth_block(&body, full, |_| None)?)));
         }
         let receipts = self.receipts_if_any(height.0).await?;
         let sender = move |index: usize| Some(receipts.as_ref()?.receipts.get(index)?.sender);
-        blocking(&self.heavy_reads, move || eth_block(&body, true, sender)).await.map(Some)
+        let block = move || Ok(body.sealed.timed_block(eth_block(&body, true, sender)?));
+        blocking(&self.heavy_reads, block).await.map(Some)
     }
 }
 

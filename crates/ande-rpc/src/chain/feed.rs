@@ -38,7 +38,10 @@ impl Fresh {
     }
 
     /// Logs that the filter matches, in order.
-    pub(crate) fn logs(&self, filter: &LogFilter) -> impl Iterator<Item = Log> + Send {
+    pub(crate) fn logs(
+        &self,
+        filter: &LogFilter,
+    ) -> impl Iterator<Item = super::Timed<Log>> + Send {
         let header = &self.sealed.header;
         let (from, to) = (filter.get_from_block(), filter.get_to_block());
         let is_within = (from.unwrap_or(0)..=to.unwrap_or(u64::MAX)).contains(&header.number);

@@ -6,7 +6,7 @@ use alloy::rpc::types::{Filter, Log};
 use alloy_primitives::B256;
 use ande_execution::BlockReceipts;
 
-use super::Sealed;
+use super::{Sealed, Timed};
 
 /// Addresses and topics of a filter that count as one more filter.
 const ALTERNATIVES_PER_WEIGHT: usize = 32;
@@ -47,21 +47,23 @@ pub(crate) fn matching_logs(
     sealed: &Sealed,
     hashes: &[B256],
     receipts: &BlockReceipts,
-) -> impl Iterator<Item = Log> + Send {
+) -> impl Iterator<Item = Timed<Log>> + Send {
     let transactions = receipts.receipts.iter().zip(hashes).zip(0..);
     let logs = transactions.flat_map(|((executed, hash), index)| {
         executed.receipt.logs.iter().map(move |log| (log, *hash, index))
     });
     logs.zip(0..).filter(|((log, ..), _)| filter.matches(log)).map(
-        |((log, hash, index), log_index)| Log {
-            inner: log.clone(),
-            block_hash: Some(sealed.hash),
-            block_number: Some(sealed.header.number),
-            block_timestamp: Some(sealed.header.timestamp),
-            transaction_hash: Some(hash),
-            transaction_index: Some(index),
-            log_index: Some(log_index),
-            removed: false,
+        |((log, hash, index), log_index)| {
+            sealed.timed(Log {
+                inner: log.clone(),
+                block_hash: Some(sealed.hash),
+                block_number: Some(sealed.header.number),
+                block_timestamp: Some(sealed.header.timestamp),
+                transaction_hash: Some(hash),
+                transaction_index: Some(index),
+                log_index: Some(log_index),
+                removed: false,
+            })
         },
     )
 }

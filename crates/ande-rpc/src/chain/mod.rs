@@ -3,6 +3,7 @@
 mod blocks;
 mod feed;
 mod logs;
+mod milliseconds;
 mod reference;
 mod state;
 mod transactions;
@@ -11,6 +12,7 @@ pub(crate) use self::{
     blocks::{Body, HeaderCache, Sealed, block_rlp, envelope, eth_block, eth_transaction},
     feed::{Feed, Fresh, feed},
     logs::{LogFilter, matching_logs},
+    milliseconds::{Timed, TimedBlock, TimedHeader, TimedReceipt},
     reference::Reference,
     state::{StateAt, blocking, receipts_of},
     transactions::{Found, Located, find, locate},

@@ -54,6 +54,20 @@ impl Context {
         blocking(&self.heavy_reads, move || work(&evm)).await
     }
 
+    /// A read of the trie after block `number`. Tries that are not in memory are rebuilt one at a
+    /// time, which bounds their memory and leaves the other permits for heavy reads free.
+    pub(crate) async fn read_trie<T, W>(&self, number: u64, work: W) -> Result<T, RpcError>
+    where
+        T: Send + 'static,
+        W: FnOnce(&EvmReader) -> Result<T, RpcError> + Send + 'static,
+    {
+        if number >= self.read(|evm| Ok(evm.retention()?.oldest_trie)).await? {
+            return self.read_heavy(work).await;
+        }
+        let evm = self.evm()?.clone();
+        blocking(&self.trie_rebuilds, move || work(&evm)).await
+    }
+
     /// Receipts of a block that clients see.
     pub(crate) async fn receipts(&self, number: u64) -> Result<Arc<BlockReceipts>, RpcError> {
         self.read(move |evm| receipts_of(evm, number)).await

@@ -104,9 +104,16 @@ impl Args {
     /// A block as Ethereum's methods take it: a tag, a `0x` number, a hash, or an object of
     /// EIP-1898. Left out it is the latest block. All blocks are canonical.
     pub(crate) fn block(&self, index: usize) -> Result<Reference, RpcError> {
-        let Some(value) = self.get(index) else {
-            return Ok(Reference::Block(BlockNumberOrTag::Latest));
-        };
+        self.block_or(index, BlockNumberOrTag::Latest)
+    }
+
+    /// As [`block`](Self::block), with another default.
+    pub(crate) fn block_or(
+        &self,
+        index: usize,
+        default: BlockNumberOrTag,
+    ) -> Result<Reference, RpcError> {
+        let Some(value) = self.get(index) else { return Ok(Reference::Block(default)) };
         if let Some(text) = value.as_str().filter(|text| text.len() == 66) {
             return text.parse().map(Reference::Hash).map_err(|_| invalid(index, "not a hash"));
         }
@@ -138,7 +145,7 @@ fn has_too_many_values(text: &str) -> bool {
         && memchr::memchr3_iter(b'[', b'{', b',', text.as_bytes()).count() > MAX_VALUES
 }
 
-fn tag(value: &Value, index: usize) -> Result<BlockNumberOrTag, RpcError> {
+pub(crate) fn tag(value: &Value, index: usize) -> Result<BlockNumberOrTag, RpcError> {
     let tag = match value.as_str() {
         Some("latest") => BlockNumberOrTag::Latest,
         Some("safe") => BlockNumberOrTag::Safe,

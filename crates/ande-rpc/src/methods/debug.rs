@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use alloy::{eips::Encodable2718 as _, rpc::types::TransactionRequest};
+use alloy::eips::Encodable2718 as _;
 use alloy_primitives::{B256, Bytes};
-use alloy_rpc_types_trace::geth::{
-    GethDebugTracingCallOptions, GethDebugTracingOptions, GethTrace, TraceResult,
-};
+use alloy_rpc_types_trace::geth::GethDebugTracingOptions;
+use ande_execution::{BlockOverrides, Call, StateOverrides, Trace, TransactionTrace, Witness};
+use serde::Deserialize;
+use serde_json::Value;
 
 use super::{
     args::{Args, missing},
@@ -18,10 +19,19 @@ use crate::{
     context::Context,
 };
 
+/// What `debug_traceCall` takes besides the options of a tracer.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct CallOptions {
+    state_overrides: Option<StateOverrides>,
+    block_overrides: Option<BlockOverrides>,
+    tx_index: Option<Value>,
+}
+
 pub(crate) async fn trace_transaction(
     context: Arc<Context>,
     args: Args,
-) -> Result<GethTrace, RpcError> {
+) -> Result<Trace, RpcError> {
     let hash: B256 = args.required(0)?;
     let options: GethDebugTracingOptions = args.object(1)?.unwrap_or_default();
     let _block = context.block_reads.acquire().await;
@@ -29,30 +39,36 @@ pub(crate) async fn trace_transaction(
     let located = located.ok_or_else(|| RpcError::Failed("transaction not found".into()))?;
     let (header, transactions) = (located.sealed, located.transactions);
     let only = located.index as usize;
-    let traces = context
+    let mut traces = context
         .read_heavy(move |evm| {
-            Ok(evm.trace_block(&header.header, &transactions, Some(only), options)?)
+            Ok(evm.trace_block(&header.header, &transactions, Some(only), &options)?)
         })
         .await?;
-    match traces.into_iter().next() {
-        Some(TraceResult::Success { result, .. }) => Ok(result),
-        Some(TraceResult::Error { error, .. }) => Err(RpcError::Failed(error)),
-        None => Err(RpcError::Internal("the trace is empty")),
-    }
+    traces.pop().map(|trace| trace.result).ok_or(RpcError::Internal("the trace is empty"))
 }
 
-pub(crate) async fn trace_call(context: Arc<Context>, args: Args) -> Result<GethTrace, RpcError> {
-    let tx: TransactionRequest = args.object(0)?.ok_or_else(|| missing(0))?;
+pub(crate) async fn trace_call(context: Arc<Context>, args: Args) -> Result<Trace, RpcError> {
+    let Call(tx) = args.object(0)?.ok_or_else(|| missing(0))?;
     let at = context.state_at(args.block(1)?).await?;
-    let options: GethDebugTracingCallOptions = args.object(2)?.unwrap_or_default();
+    let options: GethDebugTracingOptions = args.object(2)?.unwrap_or_default();
+    let CallOptions { state_overrides, block_overrides, tx_index } =
+        args.object(2)?.unwrap_or_default();
     drop(args);
-    let GethDebugTracingCallOptions { tracing_options, state_overrides, block_overrides, tx_index } =
-        options;
     if tx_index.is_some() {
         return Err(RpcError::InvalidParams("invalid argument 2: txIndex is not supported".into()));
     }
     let request = execution::build(&context, tx, at, state_overrides, block_overrides)?;
-    context.read_heavy(move |evm| Ok(evm.trace_call(request, tracing_options)?)).await
+    context.read_heavy(move |evm| Ok(evm.trace_call(request, &options)?)).await
+}
+
+pub(crate) async fn execution_witness(
+    context: Arc<Context>,
+    args: Args,
+) -> Result<Witness, RpcError> {
+    let _block = context.block_reads.acquire().await;
+    let Body { sealed, transactions } = body(&context, args.block(0)?).await?;
+    let parent = sealed.header.number.saturating_sub(1);
+    context.read_trie(parent, move |evm| Ok(evm.witness(&sealed.header, &transactions)?)).await
 }
 
 /// The block of a parameter, or geth's error.
@@ -77,7 +93,7 @@ async fn trace_block(
     context: &Context,
     reference: Reference,
     options: Option<GethDebugTracingOptions>,
-) -> Result<Vec<TraceResult>, RpcError> {
+) -> Result<Vec<TransactionTrace<Trace>>, RpcError> {
     let _block = context.block_reads.acquire().await;
     let body = body(context, reference).await?;
     if body.sealed.header.number == 0 {
@@ -86,7 +102,7 @@ async fn trace_block(
     let options = options.unwrap_or_default();
     context
         .read_heavy(move |evm| {
-            Ok(evm.trace_block(&body.sealed.header, &body.transactions, None, options)?)
+            Ok(evm.trace_block(&body.sealed.header, &body.transactions, None, &options)?)
         })
         .await
 }
@@ -94,14 +110,14 @@ async fn trace_block(
 pub(crate) async fn trace_block_by_number(
     context: Arc<Context>,
     args: Args,
-) -> Result<Vec<TraceResult>, RpcError> {
+) -> Result<Vec<TransactionTrace<Trace>>, RpcError> {
     trace_block(&context, Reference::Block(args.tag(0)?), args.object(1)?).await
 }
 
 pub(crate) async fn trace_block_by_hash(
     context: Arc<Context>,
     args: Args,
-) -> Result<Vec<TraceResult>, RpcError> {
+) -> Result<Vec<TransactionTrace<Trace>>, RpcError> {
     trace_block(&context, Reference::Hash(args.required(0)?), args.object(1)?).await
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use alloy::{
     eips::eip7910::EthConfig,
-    rpc::types::{Block, SyncInfo, SyncStatus, Transaction},
+    rpc::types::{SyncInfo, SyncStatus, Transaction},
 };
 use alloy_primitives::{Address, B256, Bytes, U64, U256};
 use ande_primitives::Height;
@@ -12,7 +12,7 @@ use ande_primitives::Height;
 use super::args::Args;
 use crate::{
     RpcError,
-    chain::{Found, Reference, eth_transaction, find},
+    chain::{Found, Reference, Timed, TimedBlock, eth_transaction, find},
     context::Context,
 };
 
@@ -52,7 +52,7 @@ pub(crate) async fn syncing(context: Arc<Context>, _: Args) -> Result<SyncStatus
 pub(crate) async fn get_block_by_number(
     context: Arc<Context>,
     args: Args,
-) -> Result<Option<Block>, RpcError> {
+) -> Result<Option<TimedBlock>, RpcError> {
     let tag = args.tag(0)?;
     let full = args.optional(1)?.unwrap_or(false);
     match context.height_of_tag(tag) {
@@ -64,7 +64,7 @@ pub(crate) async fn get_block_by_number(
 pub(crate) async fn get_block_by_hash(
     context: Arc<Context>,
     args: Args,
-) -> Result<Option<Block>, RpcError> {
+) -> Result<Option<TimedBlock>, RpcError> {
     let hash: B256 = args.required(0)?;
     let full = args.optional(1)?.unwrap_or(false);
     match context.eth_height(Reference::Hash(hash)).await? {
@@ -129,7 +129,7 @@ pub(crate) async fn get_uncle_count_by_number(
 pub(crate) async fn get_uncle_by_hash(
     _: Arc<Context>,
     args: Args,
-) -> Result<Option<Block>, RpcError> {
+) -> Result<Option<TimedBlock>, RpcError> {
     let _: B256 = args.required(0)?;
     args.index(1).map(|_| None)
 }
@@ -137,7 +137,7 @@ pub(crate) async fn get_uncle_by_hash(
 pub(crate) async fn get_uncle_by_number(
     _: Arc<Context>,
     args: Args,
-) -> Result<Option<Block>, RpcError> {
+) -> Result<Option<TimedBlock>, RpcError> {
     args.tag(0)?;
     args.index(1).map(|_| None)
 }
@@ -146,39 +146,40 @@ async fn transaction_at(
     context: &Context,
     args: &Args,
     by_hash: bool,
-) -> Result<Option<Transaction>, RpcError> {
+) -> Result<Option<Timed<Transaction>>, RpcError> {
     let index = args.index(1)?;
     let Some(height) = named(context, args, by_hash).await? else { return Ok(None) };
     let Some(body) = context.body(height).await? else { return Ok(None) };
     let raw = usize::try_from(index).ok().and_then(|index| body.transactions.get(index));
-    raw.map(|raw| eth_transaction(raw, Some((body.sealed.as_ref(), index)), None)).transpose()
+    let tx = raw.map(|raw| eth_transaction(raw, Some((body.sealed.as_ref(), index)), None));
+    Ok(tx.transpose()?.map(|tx| body.sealed.timed(tx)))
 }
 
 pub(crate) async fn get_transaction_by_block_hash(
     context: Arc<Context>,
     args: Args,
-) -> Result<Option<Transaction>, RpcError> {
+) -> Result<Option<Timed<Transaction>>, RpcError> {
     transaction_at(&context, &args, true).await
 }
 
 pub(crate) async fn get_transaction_by_block_number(
     context: Arc<Context>,
     args: Args,
-) -> Result<Option<Transaction>, RpcError> {
+) -> Result<Option<Timed<Transaction>>, RpcError> {
     transaction_at(&context, &args, false).await
 }
 
 pub(crate) async fn get_transaction_by_hash(
     context: Arc<Context>,
     args: Args,
-) -> Result<Option<Transaction>, RpcError> {
+) -> Result<Option<Timed<Transaction>>, RpcError> {
     let hash: B256 = args.required(0)?;
     match find(&context, hash).await? {
         Some(Found::Included(located)) => {
             let position = (located.sealed.as_ref(), u64::from(located.index));
-            eth_transaction(&located.raw, Some(position), None).map(Some)
+            Ok(Some(located.sealed.timed(eth_transaction(&located.raw, Some(position), None)?)))
         }
-        Some(Found::Pooled(raw)) => eth_transaction(&raw, None, None).map(Some),
+        Some(Found::Pooled(raw)) => Ok(Some(Timed::pending(eth_transaction(&raw, None, None)?))),
         None => Ok(None),
     }
 }

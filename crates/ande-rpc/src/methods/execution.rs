@@ -3,15 +3,11 @@
 use std::sync::Arc;
 
 use alloy::{
-    eips::eip2930::AccessListResult,
-    rpc::types::{
-        Block, BlockOverrides, TransactionRequest,
-        simulate::{SimulatePayload, SimulatedBlock},
-        state::StateOverride,
-    },
+    eips::{BlockNumberOrTag, eip2930::AccessListResult},
+    rpc::types::{TransactionRequest, simulate::SimulatedBlock},
 };
 use alloy_primitives::{Bytes, U64};
-use ande_execution::CallRequest;
+use ande_execution::{BlockOverrides, Call, CallRequest, SimulationRequest, StateOverrides};
 
 use super::args::{Args, missing};
 use crate::{
@@ -20,19 +16,27 @@ use crate::{
     context::Context,
 };
 
-/// The message in argument 0 on the block in argument 1, with overrides after it. The arguments do not
-/// wait with it for a core.
-async fn request(context: &Context, args: Args) -> Result<CallRequest, RpcError> {
-    let tx: TransactionRequest = args.object(0)?.ok_or_else(|| missing(0))?;
-    let at = context.state_at(args.block(1)?).await?;
-    build(context, tx, at, args.object(2)?, args.object(3)?)
+/// Estimates are for a transaction, and that can only run in a block after the latest one.
+const ESTIMATED_IN: BlockNumberOrTag = BlockNumberOrTag::Pending;
+
+/// Reads the call in argument 0, and the block and overrides from argument `block` on. It consumes
+/// the arguments, so that they are freed while the request waits for a core.
+pub(super) async fn request(
+    context: &Context,
+    args: Args,
+    block: usize,
+    default: BlockNumberOrTag,
+) -> Result<CallRequest, RpcError> {
+    let Call(tx) = args.object(0)?.ok_or_else(|| missing(0))?;
+    let at = context.state_at(args.block_or(block, default)?).await?;
+    build(context, tx, at, args.object(block + 1)?, args.object(block + 2)?)
 }
 
 pub(crate) fn build(
     context: &Context,
     tx: TransactionRequest,
     at: StateAt,
-    state_overrides: Option<StateOverride>,
+    state_overrides: Option<StateOverrides>,
     block_overrides: Option<BlockOverrides>,
 ) -> Result<CallRequest, RpcError> {
     if tx.input.unique_input().is_err() {
@@ -51,16 +55,17 @@ pub(crate) fn build(
     }
     let gas_cap = context.services.limits.call_gas;
     let StateAt { number, pending } = at;
+    let state_overrides = state_overrides.map(|overrides| overrides.0);
     Ok(CallRequest { tx, at: number, pending, block_overrides, state_overrides, gas_cap })
 }
 
 pub(crate) async fn call(context: Arc<Context>, args: Args) -> Result<Bytes, RpcError> {
-    let request = request(&context, args).await?;
+    let request = request(&context, args, 1, BlockNumberOrTag::Latest).await?;
     context.read_heavy(move |evm| Ok(evm.call(request)?)).await
 }
 
 pub(crate) async fn estimate_gas(context: Arc<Context>, args: Args) -> Result<U64, RpcError> {
-    let request = request(&context, args).await?;
+    let request = request(&context, args, 1, ESTIMATED_IN).await?;
     context.read_heavy(move |evm| Ok(U64::from(evm.estimate_gas(request)?))).await
 }
 
@@ -68,7 +73,7 @@ pub(crate) async fn create_access_list(
     context: Arc<Context>,
     args: Args,
 ) -> Result<AccessListResult, RpcError> {
-    let request = request(&context, args).await?;
+    let request = request(&context, args, 1, ESTIMATED_IN).await?;
     context.read_heavy(move |evm| Ok(evm.create_access_list(request)?)).await
 }
 
@@ -76,15 +81,16 @@ pub(crate) async fn simulate(
     context: Arc<Context>,
     args: Args,
 ) -> Result<Vec<SimulatedBlock>, RpcError> {
-    let payload: SimulatePayload = args.object(0)?.ok_or_else(|| missing(0))?;
+    let payload: SimulationRequest = args.object(0)?.ok_or_else(|| missing(0))?;
     let at = context.state_at(args.block(1)?).await?;
     drop(args);
     let (gas_cap, full) = (context.services.limits.call_gas, payload.return_full_transactions);
     let shown = move |simulated: ande_execution::SimulatedBlock| {
-        let ande_execution::SimulatedBlock { header, transactions, senders, calls } = simulated;
-        let sealed = Arc::new(Sealed { hash: header.hash_slow(), header });
-        let inner: Block =
-            eth_block(&Body { sealed, transactions }, full, |index| senders.get(index).copied())?;
+        let ande_execution::SimulatedBlock { header, transactions, senders, calls, withdrawals } =
+            simulated;
+        let body = Body { sealed: Sealed::new(header.hash_slow(), header), transactions };
+        let mut inner = eth_block(&body, full, |index| senders.get(index).copied())?;
+        inner.withdrawals = Some(withdrawals.into());
         Ok(SimulatedBlock { inner, calls })
     };
     context

@@ -87,7 +87,7 @@ fn tips(body: &Body, receipts: &BlockReceipts) -> Result<Arc<[Paid]>, RpcError> 
 
 /// The tip that gets a transaction into a block in time: geth's oracle, but that an empty block counts as the default
 /// and not as the last suggestion, which so comes down again.
-async fn suggested_tip(context: &Context) -> Result<u128, RpcError> {
+pub(super) async fn suggested_tip(context: &Context) -> Result<u128, RpcError> {
     let latest = context.heads().latest.0;
     if let Some((at, tip)) = *context.fees.suggested.lock()
         && at == latest
@@ -122,13 +122,22 @@ pub(crate) async fn max_priority_fee(context: Arc<Context>, _: Args) -> Result<U
     suggested_tip(&context).await.map(U256::from)
 }
 
-/// Enough for the next block, and for a call with this price: that runs in the latest one.
 pub(crate) async fn gas_price(context: Arc<Context>, _: Args) -> Result<U256, RpcError> {
-    let tip = suggested_tip(&context).await?;
+    suggested_price(&context).await.map(U256::from)
+}
+
+/// Returns a gas price that suffices for the next block, and for `eth_call` in the latest one.
+pub(super) async fn suggested_price(context: &Context) -> Result<u128, RpcError> {
+    let tip = suggested_tip(context).await?;
     let next = context.read(|evm| Ok(evm.next_base_fee())).await?;
     let head = context.sealed(context.heads().latest).await?;
     let latest = head.and_then(|sealed| sealed.header.base_fee_per_gas).unwrap_or_default();
-    Ok(U256::from(tip.saturating_add(u128::from(next.max(latest)))))
+    Ok(tip.saturating_add(u128::from(next.max(latest))))
+}
+
+/// Returns the base fee of the next block.
+pub(crate) async fn base_fee(context: Arc<Context>, _: Args) -> Result<U64, RpcError> {
+    Ok(U64::from(context.evm()?.next_base_fee()))
 }
 
 pub(crate) async fn blob_base_fee(context: Arc<Context>, _: Args) -> Result<U64, RpcError> {

@@ -8,7 +8,7 @@ use std::{
 
 use alloy::{
     eips::BlockNumberOrTag::Number,
-    rpc::types::{FilterBlockOption, FilterChanges, Log, Transaction},
+    rpc::types::{FilterBlockOption, Log, Transaction},
 };
 use alloy_primitives::B256;
 use jsonrpsee::types::Request;
@@ -19,7 +19,7 @@ use tokio::sync::broadcast::{Receiver, error::TryRecvError};
 use super::{FILTER_CHANGES, args::Args, logs};
 use crate::{
     RpcError,
-    chain::{LogFilter, blocking, eth_transaction},
+    chain::{LogFilter, Timed, blocking, eth_transaction},
     context::Context,
 };
 
@@ -192,7 +192,7 @@ pub(crate) async fn uninstall_filter(context: Arc<Context>, args: Args) -> Resul
 pub(crate) async fn get_filter_logs(
     context: Arc<Context>,
     args: Args,
-) -> Result<Vec<Log>, RpcError> {
+) -> Result<Vec<Timed<Log>>, RpcError> {
     let filter = context.filters.with(&FilterId::of(&args)?, |entry| match &entry.kind {
         Kind::Logs(filter) => Some(filter.clone()),
         Kind::Blocks | Kind::Transactions { .. } => None,
@@ -205,6 +205,14 @@ enum Changes {
     Blocks(u64),
     Logs(u64, Box<LogFilter>),
     Transactions(Vec<B256>, bool),
+}
+
+#[derive(Clone, Debug, serde::Serialize)]
+#[serde(untagged)]
+pub(crate) enum FilterChanges {
+    Logs(Vec<Timed<Log>>),
+    Hashes(Vec<B256>),
+    Transactions(Vec<Transaction>),
 }
 
 pub(crate) async fn get_filter_changes(

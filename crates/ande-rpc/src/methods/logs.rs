@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::args::{Args, invalid, missing};
 use crate::{
     RpcError,
-    chain::{LogFilter, Reference, matching_logs},
+    chain::{LogFilter, Reference, Timed, matching_logs},
     context::Context,
 };
 
@@ -24,7 +24,10 @@ const LOG_OVERHEAD: usize = 700;
 /// The members of a filter; geth ignores others.
 const MEMBERS: [&str; 5] = ["fromBlock", "toBlock", "blockHash", "address", "topics"];
 
-pub(crate) async fn get_logs(context: Arc<Context>, args: Args) -> Result<Vec<Log>, RpcError> {
+pub(crate) async fn get_logs(
+    context: Arc<Context>,
+    args: Args,
+) -> Result<Vec<Timed<Log>>, RpcError> {
     let filter = filter(&args, 0)?;
     drop(args);
     search(&context, &filter).await
@@ -88,7 +91,10 @@ pub(crate) fn number_of(context: &Context, bound: Option<BlockNumberOrTag>) -> u
 }
 
 /// All logs that a filter matches.
-pub(crate) async fn search(context: &Context, filter: &LogFilter) -> Result<Vec<Log>, RpcError> {
+pub(crate) async fn search(
+    context: &Context,
+    filter: &LogFilter,
+) -> Result<Vec<Timed<Log>>, RpcError> {
     let range = match filter.block_option {
         FilterBlockOption::AtBlockHash(hash) => {
             let height = context.eth_height(Reference::Hash(hash)).await?;
@@ -141,7 +147,7 @@ pub(crate) fn too_large(block: u64) -> RpcError {
 /// Result of a scan.
 pub(crate) struct Found {
     /// Logs of whole blocks.
-    pub(crate) logs: Vec<Log>,
+    pub(crate) logs: Vec<Timed<Log>>,
     /// The block whose logs would have been too many.
     pub(crate) stopped_before: Option<u64>,
 }
@@ -166,7 +172,7 @@ pub(crate) async fn scan(
         let Some(body) = context.body(Height(number)).await? else { break };
         let receipts = context.receipts(number).await?;
         let wanted = filter.clone();
-        let mut logs: Vec<Log> = tokio::task::spawn_blocking(move || {
+        let mut logs: Vec<Timed<Log>> = tokio::task::spawn_blocking(move || {
             let logs = matching_logs(&wanted, &body.sealed, body.transactions.hashes(), &receipts);
             // This many logs already exceed the limit.
             logs.take(most_bytes / LOG_OVERHEAD + 1).collect()

@@ -4,10 +4,13 @@ mod admin;
 mod ande;
 mod args;
 mod bridge;
+mod capabilities;
+mod conditional;
 mod debug;
 mod eth;
 mod execution;
 mod fees;
+mod fill;
 mod filters;
 mod forced;
 mod logs;
@@ -41,6 +44,8 @@ pub(crate) const UNSUBSCRIBE: &str = "eth_unsubscribe";
 pub(crate) const FILTER_CHANGES: &str = "eth_getFilterChanges";
 /// Takes a transaction.
 pub(crate) const SEND: &str = "eth_sendRawTransaction";
+/// Takes a transaction if conditions hold.
+pub(crate) const CONDITIONAL: &str = "eth_sendRawTransactionConditional";
 /// Answers only when a block came.
 pub(crate) const WAITING: &str = "eth_sendRawTransactionSync";
 
@@ -72,6 +77,7 @@ impl Table {
         self.add("eth_chainId", 0, eth::chain_id)?;
         self.add("eth_blockNumber", 0, eth::block_number)?;
         self.add("eth_syncing", 0, eth::syncing)?;
+        self.add("eth_capabilities", 0, capabilities::capabilities)?;
         self.add("eth_accounts", 0, eth::accounts)?;
         self.add("eth_getBlockByNumber", 2, eth::get_block_by_number)?;
         self.add("eth_getBlockByHash", 2, eth::get_block_by_hash)?;
@@ -147,12 +153,15 @@ impl Table {
         self.add("eth_getTransactionCount", 2, state::get_transaction_count)?;
         self.add("eth_getCode", 2, state::get_code)?;
         self.add("eth_getStorageAt", 3, state::get_storage_at)?;
+        self.add("eth_getStorageValues", 2, state::get_storage_values)?;
         self.add("eth_getProof", 3, state::get_proof)?;
         self.add("eth_config", 0, eth::config)?;
         self.add("eth_call", 4, execution::call)?;
         self.add("eth_simulateV1", 2, execution::simulate)?;
         self.add("eth_estimateGas", 4, execution::estimate_gas)?;
         self.add("eth_createAccessList", 3, execution::create_access_list)?;
+        self.add("eth_fillTransaction", 1, fill::fill_transaction)?;
+        self.add("eth_baseFee", 0, fees::base_fee)?;
         self.add("eth_gasPrice", 0, fees::gas_price)?;
         self.add("eth_maxPriorityFeePerGas", 0, fees::max_priority_fee)?;
         self.add("eth_feeHistory", 3, fees::fee_history)?;
@@ -162,6 +171,7 @@ impl Table {
         self.add("eth_getLogs", 1, logs::get_logs)?;
         self.add("eth_newFilter", 1, filters::new_filter)?;
         self.add("eth_getFilterLogs", 1, filters::get_filter_logs)?;
+        self.add(CONDITIONAL, 2, conditional::send)?;
         self.add(WAITING, 2, submit::send_raw_transaction_sync)
     }
 
@@ -175,6 +185,10 @@ impl Table {
         self.add("debug_getRawBlock", 1, debug::get_raw_block)?;
         self.add("debug_getRawReceipts", 1, debug::get_raw_receipts)?;
         self.add("debug_getBadBlocks", 0, debug::get_bad_blocks)?;
+        self.add("debug_executionWitness", 1, debug::execution_witness)?;
+        self.add("trace_call", 5, trace::call)?;
+        self.add("trace_replayTransaction", 2, trace::replay_transaction)?;
+        self.add("trace_replayBlockTransactions", 2, trace::replay_block_transactions)?;
         self.add("trace_block", 1, trace::block)?;
         self.add("trace_transaction", 1, trace::transaction)?;
         self.add("trace_filter", 1, trace::filter)

@@ -4,7 +4,7 @@ use std::{ops::Range, sync::Arc};
 
 use alloy::{
     consensus::Transaction as _,
-    rpc::types::{Block, BlockTransactions, Header, TransactionReceipt},
+    rpc::types::{Block, BlockTransactions, TransactionReceipt},
 };
 use alloy_primitives::{Address, B256, Bytes, U256};
 use alloy_rpc_types_trace::{
@@ -21,7 +21,7 @@ use ande_primitives::Height;
 use super::{args::Args, receipts, trace};
 use crate::{
     RpcError,
-    chain::{blocking, eth_block},
+    chain::{TimedHeader, blocking, eth_block},
     context::Context,
 };
 
@@ -43,7 +43,7 @@ pub(crate) async fn has_code(context: Arc<Context>, args: Args) -> Result<bool, 
 pub(crate) async fn get_header_by_number(
     context: Arc<Context>,
     args: Args,
-) -> Result<Option<Header>, RpcError> {
+) -> Result<Option<TimedHeader>, RpcError> {
     let Some(height) = context.eth_height(args.required_reference(0)?).await? else {
         return Ok(None);
     };

@@ -12,7 +12,7 @@ use ande_execution::BlockReceipts;
 use super::args::Args;
 use crate::{
     RpcError,
-    chain::{Body, Located, Sealed, blocking, envelope, locate},
+    chain::{Body, Located, Sealed, TimedReceipt, blocking, envelope, locate},
     context::Context,
 };
 
@@ -22,7 +22,7 @@ const FEW_LOGS: usize = 100;
 pub(crate) async fn get_transaction_receipt(
     context: Arc<Context>,
     args: Args,
-) -> Result<Option<TransactionReceipt>, RpcError> {
+) -> Result<Option<TimedReceipt>, RpcError> {
     receipt(&context, args.required(0)?).await
 }
 
@@ -30,7 +30,7 @@ pub(crate) async fn get_transaction_receipt(
 pub(crate) async fn receipt(
     context: &Context,
     hash: B256,
-) -> Result<Option<TransactionReceipt>, RpcError> {
+) -> Result<Option<TimedReceipt>, RpcError> {
     {
         let Some((located, receipts)) = load(context, hash).await? else { return Ok(None) };
         let executed = receipts.receipts.get(located.index as usize);
@@ -56,12 +56,16 @@ async fn load(
 pub(crate) async fn get_block_receipts(
     context: Arc<Context>,
     args: Args,
-) -> Result<Option<Vec<TransactionReceipt>>, RpcError> {
+) -> Result<Option<Vec<TimedReceipt>>, RpcError> {
     let Some(height) = context.eth_height(args.block(0)?).await? else { return Ok(None) };
     let _block = context.block_reads.acquire().await;
     let Some(body) = context.body(height).await? else { return Ok(None) };
     let receipts = context.receipts(height.0).await?;
-    blocking(&context.heavy_reads, move || all(&body, &receipts)).await.map(Some)
+    blocking(&context.heavy_reads, move || {
+        let receipts = all(&body, &receipts)?.into_iter();
+        Ok(Some(receipts.map(|receipt| body.sealed.timed_receipt(receipt)).collect()))
+    })
+    .await
 }
 
 /// The receipts of a block in Ethereum's form.
@@ -80,11 +84,12 @@ pub(crate) fn all(
         .collect()
 }
 
-fn convert(located: &Located, receipts: &BlockReceipts) -> Result<TransactionReceipt, RpcError> {
+fn convert(located: &Located, receipts: &BlockReceipts) -> Result<TimedReceipt, RpcError> {
     let index = located.index as usize;
     let before = receipts.receipts.iter().take(index);
     let first_log = before.map(|entry| entry.receipt.logs.len() as u64).sum();
-    convert_at(&located.sealed, receipts, index, &located.raw, first_log)
+    let receipt = convert_at(&located.sealed, receipts, index, &located.raw, first_log)?;
+    Ok(located.sealed.timed_receipt(receipt))
 }
 
 fn convert_at(

@@ -2,7 +2,6 @@
 
 use std::{sync::Arc, time::Duration};
 
-use alloy::rpc::types::TransactionReceipt;
 use alloy_primitives::{B256, Bytes};
 use ande_consensus_api::SubmitError;
 use ande_primitives::MAX_TRANSACTION_BYTES;
@@ -12,7 +11,7 @@ use tokio::{
 };
 
 use super::{args::Args, receipts};
-use crate::{RpcError, context::Context};
+use crate::{RpcError, chain::TimedReceipt, context::Context};
 
 pub(crate) async fn send_raw_transaction(
     context: Arc<Context>,
@@ -23,7 +22,7 @@ pub(crate) async fn send_raw_transaction(
 }
 
 /// Checks the size, submits and counts.
-async fn take(context: &Context, raw: Bytes) -> Result<B256, RpcError> {
+pub(super) async fn take(context: &Context, raw: Bytes) -> Result<B256, RpcError> {
     // The pool says the same; this spares it the copy.
     if raw.len() > MAX_TRANSACTION_BYTES {
         context.services.metrics.tx_rejected.inc();
@@ -50,7 +49,7 @@ pub(crate) fn counted(
 pub(crate) async fn send_raw_transaction_sync(
     context: Arc<Context>,
     args: Args,
-) -> Result<TransactionReceipt, RpcError> {
+) -> Result<TimedReceipt, RpcError> {
     let raw: Bytes = args.required(0)?;
     let limits = &context.services.limits;
     let wait = match args.number(1)? {

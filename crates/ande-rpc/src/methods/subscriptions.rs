@@ -274,7 +274,9 @@ async fn heads(client: &Client, mut blocks: Blocks) -> Ended {
             Ok(block) => block,
             Err(ended) => return ended,
         };
-        if let Err(ended) = client.tell(&block.sealed.rpc_header(None)).await {
+        if let Err(ended) =
+            client.tell(&block.sealed.timed_header(block.sealed.rpc_header(None))).await
+        {
             return ended;
         }
     }

@@ -2,15 +2,24 @@
 
 use std::sync::Arc;
 
+use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::B256;
 use alloy_rpc_types_trace::{
     filter::TraceFilter,
-    geth::{GethDebugBuiltInTracerType, GethDebugTracingOptions, GethTrace, TraceResult},
-    parity::LocalizedTransactionTrace as Trace,
+    parity::{
+        LocalizedTransactionTrace as Trace, TraceResults, TraceResultsWithTransactionHash,
+        TraceType,
+    },
 };
+use ande_execution::{TraceTypes, TransactionTrace};
 use ande_primitives::{Height, Transactions};
+use serde::Deserialize as _;
+use serde_json::{Map, Value};
 
-use super::args::{Args, missing};
+use super::{
+    args::{self, Args, invalid, missing},
+    execution, logs,
+};
 use crate::{
     RpcError,
     chain::{Sealed, locate},
@@ -20,6 +29,23 @@ use crate::{
 /// Maximum number of blocks per search, as in reth. All their transactions are re-executed.
 const MAX_BLOCKS: u64 = 100;
 
+/// Executes a block's transactions again, and returns the traces of all of them or of `only` one.
+async fn replay(
+    context: &Context,
+    sealed: Arc<Sealed>,
+    transactions: Transactions,
+    only: Option<usize>,
+    types: TraceTypes,
+) -> Result<Vec<TransactionTrace<TraceResults>>, RpcError> {
+    // This also covers the genesis, which has no state before it.
+    if transactions.is_empty() {
+        return Ok(Vec::new());
+    }
+    context
+        .read_heavy(move |evm| Ok(evm.replay_block(&sealed.header, &transactions, only, types)?))
+        .await
+}
+
 /// The calls of a block's transactions, or those of `only` one.
 async fn traces(
     context: &Context,
@@ -27,26 +53,55 @@ async fn traces(
     transactions: Transactions,
     only: Option<usize>,
 ) -> Result<Vec<Trace>, RpcError> {
-    // Nothing before the genesis could be run again, and nothing is in it.
-    if transactions.is_empty() {
-        return Ok(Vec::new());
-    }
-    let tracer = GethDebugBuiltInTracerType::FlatCallTracer;
-    let options = GethDebugTracingOptions::default().with_tracer(tracer.into());
-    let results = context
-        .read_heavy(move |evm| Ok(evm.trace_block(&sealed.header, &transactions, only, options)?))
-        .await?;
-    let mut traces = Vec::new();
-    for result in results {
-        match result {
-            TraceResult::Success { result: GethTrace::FlatCallTracer(calls), .. } => {
-                traces.extend(calls);
-            }
-            TraceResult::Success { .. } => return Err(RpcError::Internal("not a flat trace")),
-            TraceResult::Error { error, .. } => return Err(RpcError::Failed(error)),
-        }
-    }
-    Ok(traces)
+    let (block_hash, block_number) = (Some(sealed.hash), Some(sealed.header.number));
+    let types = TraceTypes::from_iter([TraceType::Trace]);
+    let replayed = replay(context, sealed, transactions, only, types).await?;
+    let calls = replayed.into_iter().zip(only.unwrap_or(0) as u64..).flat_map(|(one, index)| {
+        let (transaction_hash, transaction_position) = (Some(one.tx_hash), Some(index));
+        one.result.trace.into_iter().map(move |trace| Trace {
+            trace,
+            block_hash,
+            block_number,
+            transaction_hash,
+            transaction_position,
+        })
+    });
+    Ok(calls.collect())
+}
+
+pub(crate) async fn call(context: Arc<Context>, args: Args) -> Result<TraceResults, RpcError> {
+    let types: TraceTypes = args.required(1)?;
+    let request = execution::request(&context, args, 2, BlockNumberOrTag::Latest).await?;
+    context.read_heavy(move |evm| Ok(evm.replay_call(request, types)?)).await
+}
+
+pub(crate) async fn replay_transaction(
+    context: Arc<Context>,
+    args: Args,
+) -> Result<TraceResults, RpcError> {
+    let (hash, types) = (args.required(0)?, args.required(1)?);
+    let _block = context.block_reads.acquire().await;
+    let located = locate(&context, hash).await?;
+    let located = located.ok_or_else(|| RpcError::Failed("transaction not found".into()))?;
+    let only = Some(located.index as usize);
+    let mut traces = replay(&context, located.sealed, located.transactions, only, types).await?;
+    traces.pop().map(|trace| trace.result).ok_or(RpcError::Internal("the trace is empty"))
+}
+
+pub(crate) async fn replay_block_transactions(
+    context: Arc<Context>,
+    args: Args,
+) -> Result<Option<Vec<TraceResultsWithTransactionHash>>, RpcError> {
+    let types = args.required(1)?;
+    let Some(height) = context.eth_height(args.block(0)?).await? else { return Ok(None) };
+    let _block = context.block_reads.acquire().await;
+    let Some(body) = context.body(height).await? else { return Ok(None) };
+    let traces = replay(&context, body.sealed, body.transactions, None, types).await?;
+    let with_hash = |one: TransactionTrace<_>| TraceResultsWithTransactionHash {
+        full_trace: one.result,
+        transaction_hash: one.tx_hash,
+    };
+    Ok(Some(traces.into_iter().map(with_hash).collect()))
 }
 
 /// The calls of a block.
@@ -90,9 +145,22 @@ pub(crate) async fn transaction(
 }
 
 pub(crate) async fn filter(context: Arc<Context>, args: Args) -> Result<Vec<Trace>, RpcError> {
-    let filter: TraceFilter = args.object(0)?.ok_or_else(|| missing(0))?;
+    let mut fields: Map<String, Value> = args.object(0)?.ok_or_else(|| missing(0))?;
+    let mut bound = |name, default| {
+        let tag = match fields.remove(name).filter(|value| !value.is_null()) {
+            Some(Value::Number(number)) => {
+                number.as_u64().ok_or_else(|| invalid(0, "not a block number"))?.into()
+            }
+            Some(value) => args::tag(&value, 0)?,
+            None => default,
+        };
+        Ok::<_, RpcError>(logs::number_of(&context, Some(tag)))
+    };
+    let from = bound("fromBlock", BlockNumberOrTag::Earliest)?;
+    let to = bound("toBlock", BlockNumberOrTag::Latest)?;
+    let filter =
+        TraceFilter::deserialize(fields).map_err(|error| invalid(0, &error.to_string()))?;
     let latest = context.heads().latest.0;
-    let (from, to) = (filter.from_block.unwrap_or(0), filter.to_block.unwrap_or(latest));
     if from > to {
         return Err(RpcError::InvalidParams("invalid block range params".into()));
     }

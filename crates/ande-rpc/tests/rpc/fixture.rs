@@ -453,6 +453,7 @@ impl Node {
                 heartbeat: Duration::from_secs(10),
                 batcher_enabled: true,
                 is_successor: false,
+                kept_blocks: None,
                 pool_capacity: 20_000,
             },
             store: store.clone(),

@@ -23,3 +23,4 @@ mod simulate;
 mod socket;
 mod subscriptions;
 mod transaction_batches;
+mod wallets;

@@ -48,10 +48,22 @@ async fn pruned_receipts_proofs_and_states_are_named_with_what_is_kept() {
     assert_eq!(logs.as_array().unwrap().len(), 5);
 
     let error = node.call("eth_getProof", json!([LOGGER, [], "0x40"])).await.unwrap_err();
-    let text = "required historical state unavailable: block 64 cannot be proven any more, proofs \
-                reach from block 79 to 80";
+    let text = "required historical state unavailable: the state of block 64 is pruned, the oldest \
+                kept is 77";
     assert_eq!((&error["code"], &error["message"]), (&json!(-32000), &json!(text)));
-    node.call("eth_getProof", json!([LOGGER, [], "0x4f"])).await.unwrap();
+    // Only the tries of blocks 79 and 80 are in memory.
+    let proof = node.call("eth_getProof", json!([LOGGER, [], "0x4d"])).await.unwrap();
+    let block = node.call("eth_getBlockByNumber", json!(["0x4d", false])).await.unwrap();
+    let root: alloy_primitives::Bytes =
+        serde_json::from_value(proof["accountProof"][0].clone()).unwrap();
+    assert_eq!(json!(alloy_primitives::keccak256(root)), block["stateRoot"]);
+    let kept = node.call("eth_capabilities", json!([])).await.unwrap();
+    assert_eq!(kept["head"]["number"], "0x50");
+    assert_eq!(kept["blocks"], json!({ "disabled": false, "oldestBlock": "0x0" }));
+    assert_eq!(kept["state"]["deleteStrategy"]["type"], "window");
+    for (resource, oldest) in [("state", "0x4d"), ("stateproofs", "0x4d"), ("logs", "0x4c")] {
+        assert_eq!(kept[resource]["oldestBlock"], oldest, "{resource}");
+    }
     let error = node.call("eth_getBalance", json!([LOGGER, "0x4c"])).await.unwrap_err();
     let text = "required historical state unavailable: the state of block 76 is pruned, the oldest \
                 kept is 77";

@@ -128,7 +128,7 @@ async fn what_no_chain_could_have_is_refused_with_its_code() {
             blocks(
                 json!([{ "stateOverrides": { (sender.to_string()): { "movePrecompileToAddress": LOOP } } }]),
             ),
-            -32602,
+            -32000,
         ),
     ] {
         let error = simulate(&node, payload.clone()).await.unwrap_err();

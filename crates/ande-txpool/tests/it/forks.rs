@@ -70,6 +70,16 @@ fn a_delegated_account_has_one_transaction_and_is_read_after_every_block() {
 }
 
 #[test]
+fn the_limit_of_a_delegated_account_can_be_raised() {
+    let (mut pool, state) =
+        pool(PoolLimits { max_per_delegated_sender: 2, ..PoolLimits::default() });
+    state.set_delegated(1, U256::MAX);
+    let mut send = |nonce| insert(&mut pool, Spec::new(1, nonce, 1).signed()).map(drop);
+    assert_eq!([send(0), send(2)], [Ok(()), Err(PoolError::DelegatedGap)]);
+    assert_eq!([send(1), send(2)], [Ok(()), Err(PoolError::DelegatedLimit)]);
+}
+
+#[test]
 fn an_authorization_reserves_its_account_while_it_waits() {
     let (mut pool, state) = pool(PoolLimits::default());
     state.set_fork(Fork::Prague);

@@ -108,7 +108,7 @@ fn local(port: u16) -> Url {
 }
 
 /// Beside the build of the product: a test runs from `<target>/<profile>/deps`.
-fn program() -> PathBuf {
+pub fn program() -> PathBuf {
     let test = std::env::current_exe().unwrap();
     let program = test.ancestors().nth(3).unwrap().join("dev-el/debug/dev-el");
     assert!(
