@@ -4,6 +4,7 @@ pragma solidity ^0.8.28;
 import {TimelockController} from "@openzeppelin/contracts/governance/TimelockController.sol";
 
 import {Deploy} from "../../script/Deploy.s.sol";
+import {DeployBridge} from "../../script/DeployBridge.s.sol";
 import {DeployMainnet} from "../../script/DeployMainnet.s.sol";
 import {AndeConsensusMainnet} from "../../src/consensus/AndeConsensusMainnet.sol";
 import {ParamOutOfBounds} from "../../src/consensus/AndeErrors.sol";
@@ -311,11 +312,38 @@ contract DeploymentTest is DutiesFixture {
 
     /// R27.
     function test_testnet_run() external {
-        (address deployed, address linked, address stakeToken) = new Deploy().run();
+        (address deployed, address linked, address stakeToken) = new Deploy().deploy(keccak256("genesis"), 0, 0);
         consensus = IAndeConsensus(deployed);
         assertEq(consensus.coordinator(), linked, "linked");
         assertEq(consensus.stakeToken(), stakeToken, "its token");
         assertEq(IAndeSequencerCoordinator(linked).batchHash(0), consensus.genesisBatchHash(), "genesis");
+    }
+
+    /// @notice The scripts reject contracts that no node would start with.
+    function test_testnet_refusals() external {
+        Deploy deployer = new Deploy();
+        ConsensusConfig memory config;
+        VM.expectRevert(_refusal("set ANDE_L2_GENESIS_HASH to the hash of block 0; it is permanent"));
+        deployer.check(config);
+        (config.l2GenesisHash, config.l2ChainId) = (keccak256("genesis"), uint64(block.chainid));
+        VM.expectRevert(_refusal("ANDE_L2_CHAIN_ID is the chain ID of --rpc-url, which must be L1"));
+        deployer.check(config);
+        (config.l2ChainId, config.maxWeightBps) = (4242, 3300);
+        VM.expectRevert(_refusal("ANDE_MAX_WEIGHT_BPS must be 0 with open registration"));
+        deployer.check(config);
+
+        DeployBridge bridge = new DeployBridge();
+        VM.expectRevert(_refusal("no contract at CONSENSUS: check it and --rpc-url"));
+        bridge.run(RELAY, RELAY, 1 days, 1);
+        _deploy();
+        VM.expectRevert(_refusal("CONSENSUS has no coordinator yet"));
+        bridge.run(address(consensus), RELAY, 1 days, 1);
+        VM.expectRevert(_refusal("set ANDE_L2_GENESIS_HASH to the hash of block 0; it is permanent"));
+        deployer.run();
+    }
+
+    function _refusal(string memory reason) private pure returns (bytes memory) {
+        return abi.encodeWithSelector(Deploy.Refused.selector, reason);
     }
 
     /// R102.

@@ -287,11 +287,11 @@ contract RunningChainTest is RunningChainFixture {
     /// R106, R107.
     function test_script_ofARunningChain() external {
         Deploy script = new Deploy();
-        (address deployed, address linked,) = script.runFrom(FIRST, ERA);
+        (address deployed, address linked,) = script.deploy(keccak256("genesis"), FIRST, ERA);
         assertEq(RunningChainCoordinator(payable(linked)).firstHeight(), FIRST, "height");
         assertEq(RunningChainCoordinator(payable(linked)).firstEra(), ERA, "era");
         assertEq(IAndeConsensus(deployed).era(), ERA, "bound");
         VM.expectRevert(Parts.FirstHeightMissing.selector);
-        script.runFrom(0, ERA);
+        script.deploy(keccak256("genesis"), 0, ERA);
     }
 }

@@ -9,7 +9,9 @@ use alloy::{
 };
 use ande_config::{NodeConfig, Overrides};
 use ande_contracts::AndeConsensus::{self, AndeConsensusInstance};
-use ande_primitives::ValidatorKey;
+use ande_l1::{DeploymentError, Timing, check_timing};
+use ande_node::NodeError;
+use ande_primitives::{ValidatorKey, with_causes};
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
@@ -132,6 +134,39 @@ async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Result<De
     let version = consensus.version().call().await;
     version.wrap_err_with(|| format!("the contract at {address} is not AndeConsensus"))?;
     Ok(Deployment { url, consensus })
+}
+
+/// Runs the node's start-up checks of L1. Problems with which a node still starts are only noted.
+///
+/// # Errors
+/// A node with this configuration would not start.
+pub(crate) async fn check_node_starts(config: &NodeConfig) -> Result<()> {
+    let genesis = ande_config::genesis_hash(config)?;
+    let Err(error) = ande_node::check_settlement(config, genesis).await else { return Ok(()) };
+    let starts = match &error {
+        NodeError::UnsafeContract(_)
+        | NodeError::Deployment(
+            DeploymentError::HaltTooSoon { .. }
+            | DeploymentError::NoFinalBlock(_)
+            | DeploymentError::NoBlobs,
+        ) => true,
+        // A node rejects only timing that no L1 could meet.
+        NodeError::Timing(_) => {
+            let reader = ande_l1::L1Reader::connect(config.l1.clone())?;
+            let contract = reader.check_deployment(config.chain.l2_chain_id, genesis).await?;
+            let at_best = Timing::at_best(
+                config.chain.block_time,
+                config.batcher.interval,
+                config.l1.poll_interval,
+            );
+            check_timing(contract.rules.epoch_length(), &at_best).is_ok()
+        }
+        _ => false,
+    };
+    let reason = with_causes(&error);
+    ensure!(starts, "the node would not start with these contracts: {reason}; run `ande doctor`");
+    crate::output::note(&format!("{reason}; run `ande doctor`"));
+    Ok(())
 }
 
 /// A key that pays and signs.

@@ -19,7 +19,7 @@ pub(crate) struct RegisteredValidator {
     pub(crate) status: &'static str,
     owner: Address,
     pub(crate) signer: Address,
-    node: NodeId,
+    pub(crate) node: NodeId,
     pub(crate) endpoint: String,
     /// Whole tokens.
     stake: String,

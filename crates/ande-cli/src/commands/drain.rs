@@ -9,7 +9,10 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::{
-    nodes::{OpsArgs, OpsEndpoint},
+    diagnosis::named,
+    nodes::{
+        Asked, Fitness, NodeStatus, OpsArgs, OpsEndpoint, Role, ask_one, ask_peers, patiently,
+    },
     output::{BadNews, Output},
 };
 
@@ -39,8 +42,11 @@ pub(crate) struct DrainArgs {
     /// Maximum time to wait for clients to leave
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = parse_duration)]
     timeout: Duration,
+    /// Drain even though other validators are down, so that stopping this node stalls the chain
+    #[arg(long)]
+    force: bool,
     /// Put the node back into the load balancer without a restart
-    #[arg(long, conflicts_with_all = ["quiet", "timeout"])]
+    #[arg(long, conflicts_with_all = ["quiet", "timeout", "force"])]
     undo: bool,
 }
 
@@ -69,6 +75,17 @@ impl DrainArgs {
             let answer = json!({ "draining": false });
             return output.show(&answer, |_| "the node accepts clients again\n".to_owned());
         }
+        let own = async || ask_one(&node.http, node.url.as_str()).await;
+        // If the status cannot be read, the request below fails with the reason.
+        if !self.force
+            && let Ok(before) = own().await
+        {
+            patiently(async || {
+                let own = own().await.map_err(eyre::Report::msg)?;
+                check_quorum(&own, before.chain.latest, &ask_peers(&own).await?)
+            })
+            .await?;
+        }
         node.call::<bool>("admin_drain", json!([])).await?;
         let start = Instant::now();
         let (mut last, mut since) = (traffic(&node).await?, start);
@@ -91,6 +108,32 @@ impl DrainArgs {
         output.show(&answer, |answer| text(answer, self.quiet))?;
         if drained { Ok(()) } else { Err(BadNews.into()) }
     }
+}
+
+/// Rejects the drain, which precedes a restart, if only the faults of other validators make the
+/// quorum depend on this node. A node that the quorum always needs, or a stalled chain, is no reason.
+fn check_quorum(own: &NodeStatus, head: u64, peers: &[Asked]) -> Result<()> {
+    let Some(quorum) = own.consensus.quorum else { return Ok(()) };
+    let (mut total, mut mine, mut fit, mut unfit) = (0u64, 0, 0u64, Vec::new());
+    for validator in own.validators() {
+        total = total.saturating_add(validator.weight);
+        if Some(validator.signer) == own.node.signer {
+            mine = validator.weight;
+            continue;
+        }
+        match Fitness::new(own, head).of_validator(peers, validator, Role::Voter) {
+            Some(why) => unfit.push(format!("{} {why}", named(validator))),
+            None => fit = fit.saturating_add(validator.weight),
+        }
+    }
+    let reaches = |weight| quorum.is_reached(weight, total);
+    ensure!(
+        reaches(fit) || !reaches(total - mine) || !reaches(fit.saturating_add(mine)),
+        "the node was not drained, because stopping it would stall the chain: {}; --force drains \
+         it anyway",
+        unfit.join("; ")
+    );
+    Ok(())
 }
 
 async fn traffic(node: &OpsEndpoint) -> Result<Traffic> {
@@ -126,6 +169,20 @@ fn text(answer: &Drained, quiet: Duration) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::nodes::test_support::{asked, signer, status};
+
+    #[test]
+    fn a_node_is_not_drained_while_the_quorum_depends_on_it() {
+        let own = status(1, json!({}));
+        let behind = |id| asked(id, json!({ "chain": { "latest": 7 } }));
+        check_quorum(&own, 100, &[asked(2, json!({})), asked(3, json!({}))]).unwrap();
+        let error = check_quorum(&own, 100, &[asked(2, json!({})), behind(3)]).unwrap_err();
+        assert!(error.to_string().contains("(node-3) is behind"), "{error}");
+        // The chain has stalled already, or has only this validator.
+        check_quorum(&own, 100, &[behind(2), behind(3)]).unwrap();
+        let alone = status(1, json!({ "validators": [{ "signer": signer(1), "weight": 1 }] }));
+        check_quorum(&alone, 100, &[]).unwrap();
+    }
 
     #[test]
     fn calls_and_subscriptions_are_summed() {

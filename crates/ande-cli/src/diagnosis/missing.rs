@@ -36,10 +36,17 @@ pub(super) fn missing<'a>(
         let mut add = |kind, why| missing.push(Missing { validator, kind, why });
         let own = answers.iter().find(|node| node.node.signer == Some(validator.signer));
         if let Some(own) = own {
-            if let Some((kind, why)) = silent(own) {
-                add(kind, why);
-            } else if own.consensus.height.saturating_add(near) < best.consensus.height {
-                add(Cause::QuorumMissing, format!("is behind at height {}", own.consensus.height));
+            let height = own.consensus.height;
+            let behind = (height.saturating_add(near) < best.consensus.height)
+                .then(|| format!("is behind at height {height}"));
+            match (behind, silent(own)) {
+                // The block that it rejects is not the one being decided.
+                (Some(behind), Some((Cause::BlocksRefused, why))) => {
+                    add(Cause::QuorumMissing, format!("{behind} and {why}"));
+                }
+                (_, Some((kind, why))) => add(kind, why),
+                (Some(behind), None) => add(Cause::QuorumMissing, behind),
+                (None, None) => {}
             }
             continue;
         }
@@ -78,7 +85,7 @@ pub(super) fn missing<'a>(
 }
 
 /// Returns the reason why a responding node does not vote.
-fn silent(node: &NodeStatus) -> Option<(Cause, String)> {
+pub(crate) fn silent(node: &NodeStatus) -> Option<(Cause, String)> {
     if let Some(reason) = &node.consensus.halted {
         return Some((Cause::Halted, format!("is halted: {}", plain(reason))));
     }

@@ -15,6 +15,7 @@ use serde::Serialize;
 
 pub(crate) use clocks::CLOCK_SKEW_MS;
 pub(crate) use format::{named, time};
+pub(crate) use missing::silent;
 
 pub(crate) use self::cause::Cause;
 use self::{

@@ -46,7 +46,8 @@ fn node(me: u8) -> Value {
 }
 
 fn answered(document: Value) -> Asked {
-    let answer = serde_json::from_value(document.clone()).unwrap();
+    let answer =
+        serde_json::from_value::<NodeStatus>(document.clone()).unwrap().with_peers_by_key();
     let url = format!("http://{}:8545/", document["node"]["name"].as_str().unwrap());
     Asked { url, answer: Ok(answer), document: Some(document) }
 }
@@ -124,6 +125,23 @@ fn two_of_four_run_with_keys_of_another_epoch() {
     all[3].url = "http://10.0.0.4:9090/".to_owned();
     let words = [3, 4].map(|id| format!("(node-{id}) runs with the key {}", signer(id + 10)));
     expect(&all, Cause::QuorumMissing, &[&words[0], &words[1]]);
+}
+
+#[test]
+fn a_promoted_leader_that_is_behind_is_named_instead_of_a_key() {
+    // The former leader lists the new one, which now has ID 1, with its own endpoint.
+    let mut former = node(1);
+    former["peers"] = json!([former["validators"][1]]);
+    former["validators"] =
+        json!([{ "id": 1, "signer": signer(2), "weight": 1, "endpoint": "http://node-1:8545" }]);
+    let former = answered(former);
+    let endpoint = former.answer.as_ref().unwrap().validators()[0].endpoint.clone();
+    assert_eq!(endpoint.as_deref(), Some("http://node-2:8545"));
+    let mut leader = node(2);
+    leader["consensus"]["height"] = json!(24);
+    leader["consensus"]["refusal"] = json!("it needs Prague");
+    let words = ["validator 1 (node-2) is behind at height 24", "it needs Prague"];
+    expect(&[former, answered(leader)], Cause::QuorumMissing, &words);
 }
 
 #[test]

@@ -167,6 +167,7 @@ pub(crate) async fn ask_one(http: &reqwest::Client, url: &str) -> Result<NodeSta
 
 fn read(document: Value) -> Result<NodeStatus, String> {
     serde_json::from_value(document)
+        .map(NodeStatus::with_peers_by_key)
         .map_err(|error| plain(&format!("unexpected response: {error}")))
 }
 

@@ -22,6 +22,8 @@ pub(crate) struct NodeStatus {
     pub(crate) forks: ForkOutlook,
     pub(crate) consensus: Consensus,
     pub(crate) validators: Option<Vec<Validator>>,
+    /// The other registered or configured nodes.
+    pub(crate) peers: Vec<Validator>,
     pub(crate) blocks: Vec<Block>,
     pub(crate) queue: Queue,
     pub(crate) posting: Option<Posting>,
@@ -196,6 +198,23 @@ impl NodeStatus {
             None => self.uptime_ms,
         };
         self.chain.since_block_ms.map_or(age, |since| since.min(age))
+    }
+
+    /// Takes each validator's endpoint, name and connection from the peer with its key. Nodes look
+    /// them up by ID, which after a membership change can be the ID of another member.
+    pub(crate) fn with_peers_by_key(mut self) -> Self {
+        for validator in self.validators.iter_mut().flatten() {
+            if let Some(peer) = self.peers.iter().find(|peer| peer.signer == validator.signer) {
+                *validator =
+                    Validator { id: validator.id, weight: validator.weight, ..peer.clone() };
+            }
+        }
+        self
+    }
+
+    /// The highest block that the node has or knows to exist.
+    pub(crate) const fn known_height(&self) -> u64 {
+        self.chain.latest.saturating_add(self.chain.lag_blocks)
     }
 
     pub(crate) fn validators(&self) -> &[Validator] {

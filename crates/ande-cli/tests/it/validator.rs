@@ -83,6 +83,17 @@ async fn a_validator_registers_adds_stake_and_moves() {
     let (ok, _, err) = ande(&l1, &register("0.5"));
     assert!(!ok && err.contains("the contract rejects the call"), "{err}");
 
+    // The contract would accept these, but peers and `ande doctor` do not.
+    let taken = other.node.id().to_string();
+    for (old, new, reason) in [
+        (node.as_str(), taken.as_str(), "validator 1 is registered with this node ID"),
+        ("https://mine.example:8545", "https://mine.example/rpc", "has a path"),
+    ] {
+        let words = register("1000").into_iter().map(|word| if word == old { new } else { word });
+        let (ok, _, err) = ande(&l1, &words.collect::<Vec<_>>());
+        assert!(!ok && err.contains(reason), "{err}");
+    }
+
     // A dry run sends nothing and says what cast would send.
     let mut words = register("1000");
     words.push("--dry-run");
@@ -169,6 +180,12 @@ async fn a_validator_registers_adds_stake_and_moves() {
     assert!(out.contains(&format!("leaves after epoch {}:", shown["last_duty_epoch"])), "{out}");
     let (ok, _, err) = ande(&l1, &["validator", "claim", "--key", &key]);
     assert!(!ok && err.contains("the contract rejects the call"), "{err}");
+
+    let last = key_file(dir.path(), &other);
+    let (ok, _, err) = ande(&l1, &["validator", "exit", "--key", &last]);
+    assert!(!ok && err.contains("is the last validator"), "{err}");
+    let (ok, _, err) = ande(&l1, &["validator", "exit", "--key", &last, "--force", "--dry-run"]);
+    assert!(ok, "{err}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

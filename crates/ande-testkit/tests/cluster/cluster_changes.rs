@@ -83,6 +83,8 @@ async fn one_node_becomes_three_and_their_leader_leaves() -> Result<()> {
             cluster.wait_height(1, cluster.height().await + 3, LIMIT).await?;
             let (done, said) = change(cluster, 1, &["remove", &urls[2]]).await?;
             ensure!(!done && said.contains("would stall"), "{said}");
+            let (done, said) = change(cluster, 1, &["promote", &urls[0]]).await?;
+            ensure!(!done && said.contains("does not respond"), "{said}");
             cluster.restart(0)?;
             cluster.wait_height(0, cluster.height().await, LIMIT).await?;
             changed(cluster, 1, &["promote", &urls[2]]).await?;

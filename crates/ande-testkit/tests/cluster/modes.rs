@@ -183,7 +183,7 @@ async fn hand_over(cluster: &TestCluster, leader: usize, to: usize) -> Result<()
 async fn hand_over_in_vain(cluster: &TestCluster) -> Result<()> {
     let paused = &cluster.cluster().nodes()[2];
     ande(cluster, &["pause"], &[2]).await?;
-    let words = ["transfer", "--timeout", "3s", "--to", &paused.address().to_string()];
+    let words = ["transfer", "--force", "--timeout", "3s", "--to", &paused.address().to_string()];
     // It refuses while another one has its turn.
     let asked =
         async || Ok(Some(ande(cluster, &words, &[0]).await?).filter(|(code, _)| *code != 1));

@@ -234,6 +234,10 @@ async fn settle(cluster: &mut TestCluster) -> Result<u64> {
     for (index, dir) in dirs.iter().enumerate() {
         let block =
             if index == 0 { first_machine.replace("--in 2h", &soon) } else { others.to_owned() };
+        if index == 1 {
+            let early = run(others, &variables, &dirs[2]).await.err().wrap_err("out of order")?;
+            ensure!(early.to_string().contains("--any-order"), "{early}");
+        }
         let said = run(&block, &variables, dir).await?;
         let consensus = said.lines().find_map(|line| line.strip_prefix("consensus "));
         let consensus = consensus.wrap_err_with(|| said.clone())?.trim();
@@ -253,6 +257,9 @@ async fn settle(cluster: &mut TestCluster) -> Result<u64> {
     let again = first_machine.replace("node.toml", "other.toml").replace("--in 2h", &soon);
     let refused = run(&again, &variables, &dirs[0]).await.err().wrap_err("it was taken")?;
     ensure!(refused.to_string().contains("of another chain"), "{refused}");
+    let staking = "ande validator top-up --config other.toml --stake 1";
+    let refused = run(staking, &variables, &dirs[0]).await.err().wrap_err("it was staked")?;
+    ensure!(refused.to_string().contains("would not start"), "{refused}");
     cluster.processes().has_contracts(variables["CONSENSUS"].parse()?).await?;
     cluster.processes().anvil().mine_in_intervals().await?;
     for node in 0..cluster.size() {

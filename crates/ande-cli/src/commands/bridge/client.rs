@@ -64,7 +64,12 @@ impl Endpoints {
         })?;
         let wanted = gate.otherChainId().call().await?;
         ensure!(got == wanted, "the bridge is on chain {wanted}, but --l1-rpc serves chain {got}");
-        Ok(BridgeClient { bridge: AndeBridgeInstance::new(gate.bridge().call().await?, l1), gate })
+        let bridge = gate.bridge().call().await?;
+        ensure!(
+            !l1.get_code_at(bridge).await?.is_empty(),
+            "the genesis names the bridge {bridge}, but L1 has no contract at that address"
+        );
+        Ok(BridgeClient { bridge: AndeBridgeInstance::new(bridge, l1), gate })
     }
 }
 

@@ -21,6 +21,7 @@ use super::{
 use crate::{
     address::parse_address,
     amount::parse_tokens,
+    nodes::NodeStatus,
     output::{Output, note},
     send::cast_line,
 };
@@ -38,7 +39,8 @@ pub(super) struct TransferArgs {
     #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     to: Option<Address>,
     /// Send even though the ether may be lost: the recipient is a contract on this chain only or
-    /// rejects ether, or the bridge has a successor
+    /// rejects ether, the bridge has a successor, the rollup has left its L1 contracts, or the
+    /// node is not ready
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -80,10 +82,20 @@ impl TransferArgs {
         Ok(to)
     }
 
+    /// Checks that the rollup still settles on L1. A node that does not serve its status passes.
+    async fn check_rollup(&self, rollup: &DynProvider) -> Result<()> {
+        let status = rollup.client().request_noparams::<NodeStatus>("ande_status").await;
+        match status {
+            Ok(status) if !self.force => check_settles(&status),
+            _ => Ok(()),
+        }
+    }
+
     pub(super) async fn deposit(self, output: Output) -> Result<()> {
         let (client, key) = self.sender.open().await?;
         let own = key.as_ref().map(PrivateKeySigner::address);
         let BridgeClient { bridge, gate } = &client;
+        self.check_rollup(gate.provider()).await?;
         let to = self.receiver(own, bridge.provider(), (gate.provider(), *gate.address())).await?;
         let moves_at = bridge.movesAt().call().await?;
         ensure!(
@@ -123,6 +135,7 @@ impl TransferArgs {
         let (client, key) = self.sender.open().await?;
         let own = key.as_ref().map(PrivateKeySigner::address);
         let BridgeClient { bridge, gate } = &client;
+        self.check_rollup(gate.provider()).await?;
         let to =
             self.receiver(own, gate.provider(), (bridge.provider(), *bridge.address())).await?;
         let moves_at = bridge.movesAt().call().await?;
@@ -171,6 +184,20 @@ impl TransferArgs {
     }
 }
 
+fn check_settles(status: &NodeStatus) -> Result<()> {
+    ensure!(
+        status.l1.is_some(),
+        "the rollup does not settle on L1, as after a fallback, so the ether would never arrive; \
+         --force sends it anyway"
+    );
+    ensure!(
+        status.ready || status.draining,
+        "the rollup node is not ready and may have outdated state: pass another one with --node; \
+         --force sends the ether anyway"
+    );
+    Ok(())
+}
+
 /// Waits until a transaction's withdrawal is in a batch, after which its number is fixed.
 async fn posted(client: &BridgeClient, transaction: B256) -> Result<(u64, Withdrawal)> {
     let look = async || {
@@ -188,4 +215,20 @@ async fn posted(client: &BridgeClient, transaction: B256) -> Result<(u64, Withdr
 
 fn words(to: Address, value: U256) -> [String; 3] {
     [to.to_string(), "--value".to_owned(), value.to_string()]
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::nodes::test_support::status;
+
+    #[test]
+    fn ether_moves_only_through_a_ready_node_of_a_rollup_that_settles() {
+        let refusal = |change| check_settles(&status(1, change)).unwrap_err().to_string();
+        assert!(refusal(json!({ "l1": null })).contains("never arrive"));
+        assert!(refusal(json!({ "l1": { "up": true }, "ready": false })).contains("not ready"));
+        check_settles(&status(1, json!({ "l1": { "up": true } }))).unwrap();
+    }
 }

@@ -5,7 +5,7 @@ use std::{fs::File, io::Write as _, path::PathBuf};
 use alloy::primitives::Address;
 use ande_execution::{BridgeLink, EvmGenesis};
 use clap::Args;
-use eyre::{Context as _, Result};
+use eyre::{Context as _, Result, ensure};
 use serde_json::json;
 
 use crate::{
@@ -36,6 +36,7 @@ impl GenesisArgs {
         let text = ande_keys::read_text(&self.file).wrap_err_with(name)?;
         let text = ande_devnet::with_gate(&text, link).wrap_err_with(name)?;
         let genesis = EvmGenesis::of_new_chain(&text).wrap_err_with(name)?;
+        check_link(self.bridge, self.l1_chain_id, genesis.chain_id())?;
         File::create_new(&self.out)
             .and_then(|mut file| file.write_all(text.as_bytes()))
             .wrap_err_with(|| format!("cannot write {}", self.out.display()))?;
@@ -48,5 +49,29 @@ impl GenesisArgs {
         }
         let made = json!({ "genesis_hash": genesis.hash(), "uncovered": genesis.uncovered() });
         output.show(&made, |_| format!("genesis hash  {}\n", genesis.hash()))
+    }
+}
+
+/// Rejects a link that can never work, because the genesis fixes it permanently.
+fn check_link(bridge: Address, l1_chain_id: u64, l2_chain_id: u64) -> Result<()> {
+    ensure!(!bridge.is_zero(), "no bridge can be deployed at the zero address: check --bridge");
+    ensure!(
+        l1_chain_id != 0 && l1_chain_id != l2_chain_id,
+        "--l1-chain-id must be the chain ID of L1, not 0 or that of the rollup"
+    );
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_that_can_never_work_is_rejected() {
+        let bridge = Address::repeat_byte(1);
+        check_link(bridge, 1, 6174).unwrap();
+        for (bridge, l1_chain_id) in [(Address::ZERO, 1), (bridge, 0), (bridge, 6174)] {
+            assert!(check_link(bridge, l1_chain_id, 6174).is_err());
+        }
     }
 }

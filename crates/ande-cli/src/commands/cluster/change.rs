@@ -8,7 +8,7 @@ use std::{
 
 use alloy::{
     network::{EthereumWallet, TransactionBuilder as _},
-    primitives::B256,
+    primitives::{Address, B256},
     providers::{Provider as _, ProviderBuilder},
     rpc::types::TransactionRequest,
 };
@@ -21,11 +21,14 @@ use clap::Args;
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use serde::Serialize;
 
-use super::members::{REQUEST_TIMEOUT, local_provider, voters};
+use super::{
+    members::{REQUEST_TIMEOUT, local_provider, voters},
+    readiness::require_fit,
+};
 use crate::{
     config_file::ConfigFile,
     deployment::signer,
-    nodes::{Asked, ask_all, direct_client},
+    nodes::{Asked, Role, ask_all, direct_client},
 };
 
 /// Interval at which the configuration is re-read.
@@ -49,8 +52,8 @@ pub(crate) struct Change {
     /// Print the resulting members without changing anything
     #[arg(long)]
     dry_run: bool,
-    /// Apply the change even though the chain may stall: too few of the new voters respond, or L1
-    /// contracts expect the old members
+    /// Apply the change even though the chain may stall: a new or promoted member, or a
+    /// majority of the voters, is down, behind or not ready; or L1 contracts expect the old members
     #[arg(long)]
     force: bool,
     /// Timeout for the change to be included in a block
@@ -81,10 +84,11 @@ impl Change {
     }
 
     /// Switches the chain to `members` after the number of blocks that `delay` takes under load,
-    /// and waits until the local node has stored the change.
+    /// and waits until the local node has stored the change. `leader` is the promoted member.
     pub(super) async fn make(
         &self,
         members: Vec<ClusterMember>,
+        leader: Option<Address>,
         delay: Duration,
     ) -> Result<Changed> {
         let (config, last) = self.read().await?;
@@ -99,7 +103,13 @@ impl Change {
                 "the contracts in [l1] will seat the members that registered there, regardless of \
                  earlier changes; --force changes the members until then"
             );
-            can_go_on(voters(mode, &members), &asked)?;
+            let old = voters(last.mode, &last.members);
+            let role = |signer| match signer {
+                _ if leader == Some(signer) => Role::Leader,
+                _ if old.iter().any(|it| it.signer == signer) => Role::Voter,
+                _ => Role::Newcomer,
+            };
+            require_fit(&config, voters(mode, &members), role).await?;
         }
         let provider = local_provider(&config)?;
         let latest = provider.get_block_number().await;
@@ -182,20 +192,6 @@ fn all_read_changes(asked: &[Asked]) -> Result<()> {
             "{url} runs v0.1.0, which would ignore the change: upgrade all members first"
         );
     }
-    Ok(())
-}
-
-/// Requires a majority of the new voters to respond, because undoing a change needs a block.
-fn can_go_on(voters: &[ClusterMember], asked: &[Asked]) -> Result<()> {
-    let is_up = |url: &&str| asked.iter().any(|it| it.url == *url && it.answer.is_ok());
-    let (up, down): (Vec<_>, Vec<_>) =
-        voters.iter().map(|it| it.endpoint.as_str()).partition(is_up);
-    ensure!(
-        up.len() > down.len(),
-        "the chain would stall without {}, which cannot be reached; --force applies the change \
-         anyway",
-        down.join(", ")
-    );
     Ok(())
 }
 

@@ -16,10 +16,14 @@ use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use super::members::{REQUEST_TIMEOUT, local_provider, newcomer, provider_of, rpc};
+use super::{
+    members::{REQUEST_TIMEOUT, local_provider, newcomer, provider_of, rpc, voters},
+    readiness::require_fit,
+};
 use crate::{
     address::parse_address,
     config_file::ConfigFile,
+    nodes::Role,
     output::{Output, note},
 };
 
@@ -40,6 +44,9 @@ pub(crate) struct Propose {
     /// Consensus mode after the fallback
     #[arg(long, value_enum, default_value_t = Mode::Raft)]
     mode: Mode,
+    /// Propose even though a majority of the new voters is behind or not ready
+    #[arg(long)]
+    force: bool,
     /// Output file for the signed proposal, which must not exist
     #[arg(value_name = "FILE")]
     file: PathBuf,
@@ -108,6 +115,9 @@ impl Propose {
         for url in self.nodes {
             latest = latest.max(height(&url).await?);
             members.push(newcomer(&config, url).await?);
+        }
+        if !self.force {
+            require_fit(&config, voters(self.mode, &members), |_| Role::Voter).await?;
         }
         let blocks = self.time.as_millis().div_ceil(config.chain.block_time.as_millis().max(1));
         let mut first = Height(latest + 1 + u64::try_from(blocks)?);

@@ -47,6 +47,12 @@ pub(super) async fn newcomer(config: &NodeConfig, endpoint: Url) -> Result<Clust
         status.chain.l2_chain_id,
         config.chain.l2_chain_id
     );
+    let genesis = ande_config::genesis_hash(config)?;
+    ensure!(
+        status.chain.genesis_hash.is_none_or(|hash| hash == genesis),
+        "{endpoint} has a different genesis: restart it with this chain's genesis file and an \
+         empty data directory"
+    );
     let (signer, node_id) = status.node.signer.zip(status.node.node_id).wrap_err_with(|| {
         format!(
             "{endpoint} has no validator key: generate one with `ande keys new`, set \

@@ -3,6 +3,7 @@
 mod change;
 mod fallback;
 mod members;
+mod readiness;
 mod settle;
 
 use std::time::Duration;
@@ -78,6 +79,7 @@ impl ClusterCommand {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
         // New members must restart before their votes are needed.
         let delay = if matches!(self, Self::Add { .. }) { JOIN_DELAY } else { Duration::ZERO };
+        let mut leader = None;
         let (members, change) = match self {
             Self::Add { nodes, change } => {
                 let (config, last) = change.read().await?;
@@ -102,12 +104,13 @@ impl ClusterCommand {
                 let mut members = change.read().await?.1.members;
                 let position = position(&members, &member)?;
                 members[..=position].rotate_right(1);
+                leader = Some(members[0].signer);
                 (members, change)
             }
             Self::Settle(settle) => return settle.run(output).await,
             Self::Fallback(propose) => return propose.run(output).await,
             Self::Agree(agree) => return agree.run(output).await,
         };
-        output.show(&change.make(members, delay).await?, Changed::lines)
+        output.show(&change.make(members, leader, delay).await?, Changed::lines)
     }
 }

@@ -1,5 +1,6 @@
 //! `ande validator`: registers and manages a validator.
 
+mod checks;
 mod owner;
 
 use std::path::PathBuf;
@@ -9,7 +10,10 @@ use clap::{Args, Subcommand};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
-use self::owner::{Duty, Owner, OwnerKey, node_key};
+use self::{
+    checks::Checks,
+    owner::{Duty, Owner, OwnerKey, node_key},
+};
 use crate::{
     address::parse_address,
     amount::parse_tokens,
@@ -35,6 +39,8 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
         #[command(flatten)]
+        checks: Checks,
+        #[command(flatten)]
         node: Node,
         #[command(flatten)]
         stake: Stake,
@@ -48,6 +54,8 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
         #[command(flatten)]
+        checks: Checks,
+        #[command(flatten)]
         stake: Stake,
     },
     /// Exit the validator set; the stake stays locked until the unbonding delay after the
@@ -55,6 +63,8 @@ pub(crate) enum ValidatorCommand {
     Exit {
         #[command(flatten)]
         key: OwnerKey,
+        #[command(flatten)]
+        checks: Checks,
     },
     /// Withdraw the stake, minus penalties, once it is unlocked
     Claim {
@@ -67,6 +77,8 @@ pub(crate) enum ValidatorCommand {
     Unjail {
         #[command(flatten)]
         key: OwnerKey,
+        #[command(flatten)]
+        checks: Checks,
     },
     /// After a halt, confirm that the validator is online so that the relaunch includes it
     ///
@@ -75,6 +87,8 @@ pub(crate) enum ValidatorCommand {
     ConfirmPresence {
         #[command(flatten)]
         key: OwnerKey,
+        #[command(flatten)]
+        checks: Checks,
     },
     /// Rotate the signer (voting key); allowed once per epoch
     ///
@@ -115,6 +129,8 @@ pub(crate) enum ValidatorCommand {
     Update {
         #[command(flatten)]
         key: OwnerKey,
+        #[command(flatten)]
+        checks: Checks,
         #[command(flatten)]
         node: Node,
     },
@@ -169,7 +185,7 @@ impl ValidatorCommand {
                 let view = deployment.consensus.getValidator(id).call().await.map_err(refused)?;
                 return output.show(&RegisteredValidator::of(&view), RegisteredValidator::lines);
             }
-            Self::Register { key, node, stake, signer_key } => {
+            Self::Register { key, checks, node, stake, signer_key } => {
                 let node_id = node.id(chain)?;
                 let voting = match (signer_key, chain.node()?) {
                     (Some(file), _) => Some(ande_keys::read_validator_key(&file)?),
@@ -182,19 +198,30 @@ impl ValidatorCommand {
                     "{} already owns a validator; to add stake, run `ande validator top-up`",
                     owner.address
                 );
+                checks.publishing(chain, &owner, (node_id, &node.endpoint)).await?;
+                checks.staking(chain, &owner).await?;
                 let steps =
                     owner.register(node_id, node.endpoint, stake.tokens, voting.as_ref()).await?;
                 (owner, steps)
             }
-            Self::TopUp { key, stake } => {
+            Self::TopUp { key, checks, stake } => {
                 let owner = Owner::open(chain, &key).await?;
+                checks.staking(chain, &owner).await?;
                 let steps = owner.top_up(stake.tokens).await?;
                 (owner, steps)
             }
-            Self::Exit { key } => Owner::open(chain, &key).await?.duty(Duty::Exit).await?,
+            Self::Exit { key, checks } => {
+                let owner = Owner::open(chain, &key).await?;
+                checks.exiting(&owner).await?;
+                owner.duty(Duty::Exit).await?
+            }
             Self::Claim { key } => Owner::open(chain, &key).await?.duty(Duty::Claim).await?,
-            Self::Unjail { key } => Owner::open(chain, &key).await?.duty(Duty::Unjail).await?,
-            Self::ConfirmPresence { key } => {
+            Self::Unjail { key, checks } => {
+                checks.returning(chain).await?;
+                Owner::open(chain, &key).await?.duty(Duty::Unjail).await?
+            }
+            Self::ConfirmPresence { key, checks } => {
+                checks.returning(chain).await?;
                 Owner::open(chain, &key).await?.duty(Duty::ConfirmPresence).await?
             }
             Self::RotateSigner { key, new_key } => {
@@ -213,9 +240,10 @@ impl ValidatorCommand {
                 let step = owner.accept(&who).await?;
                 (owner, vec![step])
             }
-            Self::Update { key, node } => {
+            Self::Update { key, checks, node } => {
                 let node_id = node.id(chain)?;
                 let owner = Owner::open(chain, &key).await?;
+                checks.publishing(chain, &owner, (node_id, &node.endpoint)).await?;
                 let steps = owner.update(node_id, node.endpoint).await?;
                 (owner, steps)
             }

@@ -85,7 +85,7 @@ pub(super) enum Duty {
 
 /// An account that owns a validator or is about to register one.
 pub(super) struct Owner {
-    deployment: Deployment,
+    pub(super) deployment: Deployment,
     signer: PrivateKeySigner,
     pub(super) address: Address,
     pub(super) dry_run: bool,

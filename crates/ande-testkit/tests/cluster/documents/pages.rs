@@ -60,7 +60,7 @@ const LEFT_OUT: [(&str, &str); 21] = [
         "forge script script/DeployMainnet.s.sol",
         "takes 48 hours; `contracts/test/unit/Deployment.t.sol` runs it",
     ),
-    ("export ANDE_", "goes with DeployMainnet"),
+    ("export ANDE_", "has placeholders"),
     ("BRIDGE=$(cast compute-address", "`bridge::documented` runs it"),
     ("ande bridge genesis", "`bridge::documented` runs it"),
     ("forge script contracts/script/DeployBridge.s.sol", "`bridge::documented` runs it"),
@@ -207,6 +207,9 @@ async fn every_command_of_every_document_runs_or_is_named_with_the_reason() -> R
                 let forced = wallet.next_transfer()?;
                 let mut variables = variables.clone();
                 variables.insert("RAW_TX", forced.raw.to_string());
+                if script.contains("Deploy.s.sol") {
+                    variables.insert("ANDE_L2_GENESIS_HASH", keccak256("genesis").to_string());
+                }
                 let dir = cluster.dir().join(document.replace('/', "-"));
                 if script.contains("forge ") {
                     contracts(&dir)?;

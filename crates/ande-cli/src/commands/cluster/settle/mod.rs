@@ -1,5 +1,9 @@
 //! `ande cluster settle`: adds L1 settlement to a running cluster, from a future height.
 
+mod checks;
+mod contracts;
+mod plan;
+
 use std::{
     path::{Path, PathBuf},
     time::Duration,
@@ -9,31 +13,39 @@ use alloy::{
     primitives::{Address, U256},
     providers::Provider as _,
 };
-use ande_config::{ClusterConfig, ClusterMember, NodeConfig, Overrides};
-use ande_contracts::{AndeConsensus, AndeToken, RunningChainCoordinator};
-use ande_devnet::{Account, Contracts, DeployPlan, deploy, has_configured, parse_duration};
+use ande_config::{ClusterConfig, ExecutorConfig, NodeConfig, Overrides};
+use ande_contracts::AndeConsensus;
+use ande_devnet::{Account, Contracts, parse_duration};
 use ande_keys::{read_configured_key, read_text, read_validator_key, replace_text};
 use ande_l1::{L1Client, Timing, check_timing};
 use clap::Args;
-use eyre::{Context as _, ContextCompat as _, Result, ensure};
+use eyre::{Context as _, ContextCompat as _, Report, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use super::members::{local_provider, voters};
+use self::{
+    checks::{check_genesis, check_history, check_order},
+    plan::{lines, steps},
+};
+use super::{
+    members::{local_provider, rpc, voters},
+    readiness::require_fit,
+};
 use crate::{
     address::parse_address,
     amount::parse_tokens,
     config_file::ConfigFile,
-    deployment::signer,
+    deployment::{check_node_starts, signer},
+    nodes::Role,
     output::{Output, note},
-    send::{refused, send_for_receipt},
+    send::refused,
 };
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Run this command on each member's machine: with --owner-key on the first, with \
-    --consensus on the others. Then restart the nodes one at a time. --dry-run lists the steps \
-    and how to undo each.\n\n\
+    after_help = "Run this command on each member's machine, in the order of [[cluster]]: with \
+    --owner-key on the first, with --consensus on the others. Then restart the nodes one at a \
+    time. --dry-run lists the steps and how to undo each.\n\n\
     Examples:\n  \
     ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --dry-run\n  \
     ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --in 2h\n  \
@@ -65,6 +77,15 @@ pub(crate) struct Settle {
     /// if you will change l1.finality or batcher.interval_ms
     #[arg(long)]
     allow_short_epochs: bool,
+    /// Deploy even though no member has the chain's first blocks, which `ande restore` needs
+    #[arg(long)]
+    allow_missing_history: bool,
+    /// Register this member ahead of its place in `[[cluster]]`, which raises its leader priority
+    #[arg(long)]
+    any_order: bool,
+    /// Deploy even though a member is down, behind or not ready
+    #[arg(long)]
+    force: bool,
     /// Ether that the owner sends each member to pay for posting batches
     #[arg(long, value_name = "ETHER", default_value = "0.5", value_parser = parse_tokens)]
     ether: U256,
@@ -88,13 +109,6 @@ struct Settling {
     launched: bool,
 }
 
-/// One step of the `--dry-run` plan.
-#[derive(Debug, Serialize)]
-struct Step {
-    what: String,
-    way_back: &'static str,
-}
-
 impl Settle {
     pub(super) async fn run(self, output: Output) -> Result<()> {
         let config = self.config.node_with_members().await?;
@@ -109,10 +123,13 @@ impl Settle {
         let last = ClusterConfig { members: voters(last.mode, &last.members).to_vec(), ..last };
         let latest = local_provider(&config)?.get_block_number().await;
         let latest = latest.wrap_err("the local node does not respond")?;
+        check_genesis(&config).await?;
         if self.dry_run {
             let first = self.first_height(&config, latest)?;
-            if let Err(error) = self.check_epochs(&config).await {
-                note(&format!("{error:#}"));
+            if self.owner_key.is_some() {
+                for error in self.obstacles(&config, &last, latest).await {
+                    note(&format!("{error:#}"));
+                }
             }
             return output.show(&steps(&last, first), |steps| lines(steps));
         }
@@ -131,7 +148,7 @@ impl Settle {
         if let Some(owner) = &owner {
             self.make_contracts(&config, &last, owner, latest).await?;
         }
-        let (contracts, first) = self.find(&config, consensus, latest).await?;
+        let (contracts, first) = self.find(&config, &last, consensus, latest).await?;
         if let Some(owner) = &owner {
             self.equip(&last, owner, &contracts).await?;
         }
@@ -139,12 +156,11 @@ impl Settle {
         self.register(&config, &last, &contracts).await?;
         let chain_id = l1.get_chain_id().await?;
         self.write(&config, &contracts, chain_id, first)?;
-        let consensus = AndeConsensus::new(contracts.consensus, &l1);
-        let mut registered = 0;
-        for member in &last.members {
-            let id = consensus.idOfSigner(member.signer).call().await.map_err(refused)?;
-            registered += usize::from(id != 0);
+        if let Err(error) = check_node_starts(&self.config.node().await?.since_contract()).await {
+            note(&format!("correct this before height {first}: {error:#}"));
         }
+        let consensus = AndeConsensus::new(contracts.consensus, &l1);
+        let registered = self.registered(&last, contracts.consensus).await?.len();
         let settling = Settling {
             consensus: contracts.consensus,
             coordinator: contracts.coordinator,
@@ -154,21 +170,74 @@ impl Settle {
             members: last.members.len(),
             launched: consensus.launched().call().await.map_err(refused)?,
         };
+        if matches!(config.chain.executor, ExecutorConfig::Evm { blocks: Some(_), .. }) {
+            note(&format!(
+                "this node prunes blocks (evm.history), and `ande restore` needs all blocks below \
+                 {first}: keep an archive node until you have exported a snapshot"
+            ));
+        }
         output.show(&settling, |it| it.lines(&self.l1_rpc))
+    }
+
+    /// Returns every reason not to deploy contracts.
+    async fn obstacles(
+        &self,
+        config: &NodeConfig,
+        last: &ClusterConfig,
+        latest: u64,
+    ) -> Vec<Report> {
+        let mut checks = vec![self.check_order(config, last, &[]), self.check_l1(config).await];
+        if !self.allow_missing_history && latest > 0 {
+            // Standby members keep blocks too.
+            let all = config.clusters.last().unwrap_or(last);
+            let nodes = all.members.iter().map(|it| it.endpoint.clone());
+            checks.push(check_history(nodes.chain(rpc(config).ok())).await);
+        }
+        if !self.force {
+            checks.push(require_fit(config, &last.members, |_| Role::Newcomer).await);
+        }
+        checks.into_iter().filter_map(Result::err).collect()
+    }
+
+    fn check_order(
+        &self,
+        config: &NodeConfig,
+        last: &ClusterConfig,
+        registered: &[Address],
+    ) -> Result<()> {
+        let Some(key) = config.keys.validator.as_ref().filter(|_| !self.any_order) else {
+            return Ok(());
+        };
+        check_order(last, registered, read_configured_key(key)?.address())
+    }
+
+    /// Returns the signers of the members that are registered.
+    async fn registered(&self, last: &ClusterConfig, consensus: Address) -> Result<Vec<Address>> {
+        let consensus = AndeConsensus::new(consensus, crate::deployment::provider(&self.l1_rpc)?);
+        let mut registered = Vec::new();
+        for member in &last.members {
+            let id = consensus.idOfSigner(member.signer).call().await.map_err(refused)?;
+            registered.extend((id != 0).then_some(member.signer));
+        }
+        Ok(registered)
     }
 
     fn epoch_blocks(&self) -> u64 {
         u64::from(self.rotation_interval) * u64::from(self.windows_per_epoch)
     }
 
-    /// Rejects epochs that are too short. The contracts fix the epoch length permanently, and with
-    /// short epochs nodes stall in every epoch or do not start.
-    async fn check_epochs(&self, config: &NodeConfig) -> Result<()> {
+    /// Rejects a wrong L1, and epochs that are too short for it. The contracts fix the epoch length
+    /// permanently, and with short epochs nodes stall in every epoch or do not start.
+    async fn check_l1(&self, config: &NodeConfig) -> Result<()> {
+        let chain_id = crate::deployment::provider(&self.l1_rpc)?.get_chain_id().await;
+        let chain_id = chain_id.wrap_err("the L1 endpoint does not respond")?;
+        ensure!(
+            chain_id != config.chain.l2_chain_id,
+            "--l1-rpc serves chain {chain_id}, which is the chain ID of the rollup itself"
+        );
         if self.allow_short_epochs {
             return Ok(());
         }
-        let chain_id = crate::deployment::provider(&self.l1_rpc)?.get_chain_id().await;
-        let chain_id = chain_id.wrap_err("the L1 endpoint does not respond")?;
         let client =
             L1Client::new(std::slice::from_ref(&self.l1_rpc), chain_id, config.l1.timeout)?;
         let timing = Timing::at_best(
@@ -189,119 +258,6 @@ impl Settle {
         ensure!(epoch > 0, "an epoch needs at least one block");
         let blocks = self.time.as_millis().div_ceil(config.chain.block_time.as_millis().max(1));
         Ok((latest + 1 + u64::try_from(blocks)?).next_multiple_of(epoch))
-    }
-
-    /// Deploys contracts in which only the members can register. Resumes an interrupted deployment.
-    async fn make_contracts(
-        &self,
-        config: &NodeConfig,
-        last: &ClusterConfig,
-        owner: &Account,
-        latest: u64,
-    ) -> Result<()> {
-        let plan = DeployPlan {
-            l2_chain_id: config.chain.l2_chain_id,
-            genesis_hash: ande_config::genesis_hash(config)?,
-            rotation: self.rotation_interval,
-            windows_per_epoch: self.windows_per_epoch,
-            min_validators: u16::try_from(last.members.len())?,
-            mode: last.mode,
-            first_height: self.first_height(config, latest)?,
-            first_era: last.era.0 + ande_membership::ERA_ROOM,
-        };
-        if !has_configured(owner).await? {
-            self.check_epochs(config).await?;
-        }
-        deploy(owner, &plan).await.map(|_| ())
-    }
-
-    /// Gives each unregistered member the permission, stake and ether it needs to register.
-    async fn equip(
-        &self,
-        last: &ClusterConfig,
-        owner: &Account,
-        contracts: &Contracts,
-    ) -> Result<()> {
-        let consensus = AndeConsensus::new(contracts.consensus, owner.provider());
-        let token = AndeToken::new(contracts.token, owner.provider());
-        let stake = U256::from(consensus.config().call().await?.minStake);
-        for ClusterMember { signer, .. } in &last.members {
-            let signer = *signer;
-            if consensus.idOfSigner(signer).call().await? != 0 {
-                continue;
-            }
-            if !consensus.isAllowed(signer).call().await? {
-                let call = consensus.setAllowed(signer, true);
-                owner.send("setAllowed", call.into_transaction_request()).await?;
-            }
-            if token.balanceOf(signer).call().await? < stake {
-                let call = token.transfer(signer, stake);
-                owner.send("transfer the stake", call.into_transaction_request()).await?;
-            }
-            if owner.provider().get_balance(signer).await? < self.ether {
-                owner.send_ether(signer, self.ether).await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Finds the contracts and their first height, and checks that this chain can still use them.
-    /// An owner key that was used before points to other contracts.
-    async fn find(
-        &self,
-        config: &NodeConfig,
-        consensus: Address,
-        latest: u64,
-    ) -> Result<(Contracts, u64)> {
-        let provider = crate::deployment::provider(&self.l1_rpc)?;
-        let contract = AndeConsensus::new(consensus, &provider);
-        let coordinator = contract.coordinator().call().await;
-        let coordinator = coordinator
-            .wrap_err_with(|| format!("{consensus} is not AndeConsensus on this chain"))?;
-        let rules = contract.config().call().await?;
-        ensure!(
-            (rules.l2ChainId, rules.l2GenesisHash)
-                == (config.chain.l2_chain_id, ande_config::genesis_hash(config)?),
-            "{consensus} is the contract of another chain; deploy new contracts with an unused \
-             owner key"
-        );
-        let first = RunningChainCoordinator::new(coordinator, &provider).firstHeight().call().await;
-        let first =
-            first.wrap_err("these contracts were not deployed for an already running chain")?;
-        ensure!(
-            latest < first,
-            "the chain has passed height {first}, where {consensus} would take over; deploy new \
-             contracts with an unused owner key"
-        );
-        Ok((
-            Contracts { token: contract.stakeToken().call().await?, consensus, coordinator },
-            first,
-        ))
-    }
-
-    /// Registers the local member, unless it is registered already or does not vote.
-    async fn register(
-        &self,
-        config: &NodeConfig,
-        last: &ClusterConfig,
-        contracts: &Contracts,
-    ) -> Result<()> {
-        let Some(key) = &config.keys.validator else { return Ok(()) };
-        let key = read_configured_key(key)?;
-        let member = last.members.iter().find(|it| it.signer == key.address());
-        let Some(member) = member else { return Ok(()) };
-        let account = Account::new(self.l1_rpc.as_str(), signer(&key))?;
-        let consensus = AndeConsensus::new(contracts.consensus, account.provider());
-        if consensus.idOfSigner(member.signer).call().await? != 0 {
-            return Ok(());
-        }
-        let stake = U256::from(consensus.config().call().await?.minStake);
-        let token = AndeToken::new(contracts.token, account.provider());
-        let call = token.approve(contracts.consensus, stake);
-        account.send("approve the stake", call.into_transaction_request()).await?;
-        let endpoint = member.endpoint.as_str().trim_end_matches('/').to_owned();
-        let call = consensus.registerValidator(member.node_id.0, endpoint, stake);
-        send_for_receipt(call, &signer(&key)).await.map(drop)
     }
 
     /// Appends `[l1]` to the local configuration file, unless the file has it already.
@@ -341,51 +297,6 @@ impl Settle {
     }
 }
 
-fn steps(last: &ClusterConfig, first: u64) -> Vec<Step> {
-    let members = last.members.len();
-    let step = |what: String, way_back| Step { what, way_back };
-    vec![
-        step(
-            format!(
-                "deploy L1 contracts that define the validator set from height {first}, the start \
-                 of an epoch"
-            ),
-            "ignore the contracts: the chain does not depend on them yet",
-        ),
-        step(
-            format!(
-                "register the {members} members, each from its own machine; the last registration \
-                 launches the contracts"
-            ),
-            "`ande validator exit` on each machine, and `ande validator claim` later",
-        ),
-        step(
-            "add the contracts to [l1] in each node.toml, and restart the nodes one at a time"
-                .to_owned(),
-            "remove [l1] and restart the nodes before the chain reaches that height",
-        ),
-        step(
-            format!(
-                "at height {first} all nodes restart themselves. The contracts take over with the \
-                 same validators and mode, and blocks are posted to L1 in batches"
-            ),
-            "not possible; change members and mode in the contracts instead",
-        ),
-        step(
-            "optionally, open registration to anyone with three transactions from the owner"
-                .to_owned(),
-            "not possible once a frozen validator set includes outside validators",
-        ),
-    ]
-}
-
-fn lines(steps: &[Step]) -> String {
-    let line = |(number, step): (usize, &Step)| {
-        format!("{number}. {}\n   to undo: {}\n", step.what, step.way_back)
-    };
-    (1..).zip(steps).map(line).collect()
-}
-
 impl Settling {
     fn lines(&self, l1_rpc: &Url) -> String {
         let Self { consensus, coordinator, first_height, next_height, registered, members, .. } =
@@ -400,7 +311,7 @@ impl Settling {
         if !self.launched {
             let l1_rpc = ande_keys::without_secrets(l1_rpc.as_str());
             text.push_str(&format!(
-                "next         on the other machines: ande cluster settle --config node.toml --l1-rpc {l1_rpc} --consensus {consensus}\n"
+                "next         on the other machines, in the order of [[cluster]]: ande cluster settle --config node.toml --l1-rpc {l1_rpc} --consensus {consensus}\n"
             ));
         }
         text.push_str("then         restart this node before that height\n");

@@ -1,0 +1,116 @@
+//! Checks that `ande cluster settle` runs before it sends a transaction.
+
+use alloy::{primitives::Address, providers::Provider as _};
+use ande_config::{ClusterConfig, Mode, NodeConfig};
+use eyre::{Result, bail, ensure, eyre};
+use futures::future::join_all;
+use serde_json::Value;
+use url::Url;
+
+use crate::commands::cluster::members::{REQUEST_TIMEOUT, provider_of, rpc};
+use crate::nodes::{ask_one, direct_client};
+
+/// Requires the configured genesis to be that of the running node, because contracts bind it
+/// permanently.
+pub(super) async fn check_genesis(config: &NodeConfig) -> Result<()> {
+    let own = ask_one(&direct_client(REQUEST_TIMEOUT)?, rpc(config)?.as_str()).await;
+    let own = own.map_err(|error| eyre!("the local node does not respond: {error}"))?;
+    let genesis = ande_config::genesis_hash(config)?;
+    ensure!(
+        own.chain.l2_chain_id == config.chain.l2_chain_id
+            && own.chain.genesis_hash.is_none_or(|hash| hash == genesis),
+        "{} names the genesis or chain ID of another chain than the local node runs",
+        config.file.display()
+    );
+    Ok(())
+}
+
+/// Requires a node that still has block 1. The blocks from before the contracts are never posted.
+pub(super) async fn check_history(nodes: impl Iterator<Item = Url>) -> Result<()> {
+    let has_first_block = nodes.map(async |url| {
+        let provider = provider_of(url).ok()?;
+        let block = provider.client().request::<_, Value>("eth_getBlockByNumber", ("0x1", false));
+        let block = tokio::time::timeout(REQUEST_TIMEOUT, block).await.ok()?.ok()?;
+        Some(!block.is_null())
+    });
+    ensure!(
+        join_all(has_first_block).await.contains(&Some(true)),
+        "no member has the first blocks of the chain, and blocks from before the contracts are \
+         never posted, so `ande restore` and `ande verify-l1` could not rebuild the chain from L1; \
+         pass --allow-missing-history if an archive node or a snapshot has those blocks, or to \
+         accept this"
+    );
+    Ok(())
+}
+
+/// Requires the members to register in the order of the list, in the modes where that order is the
+/// leader priority: the contracts rank validators by registration.
+pub(super) fn check_order(
+    cluster: &ClusterConfig,
+    registered: &[Address],
+    own: Address,
+) -> Result<()> {
+    let mut waiting = cluster.members.iter().filter(|it| !registered.contains(&it.signer));
+    if matches!(cluster.mode, Mode::Health | Mode::Raft)
+        && let Some(next) = waiting.next()
+        && waiting.any(|it| it.signer == own)
+    {
+        bail!(
+            "the order of registration becomes the leader priority: run this command on the \
+             machine of {} first, or pass --any-order to change the priority",
+            next.endpoint
+        );
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use ande_config::ClusterMember;
+    use ande_l1::test_support::Anvil;
+    use ande_primitives::{Era, Height, NodeId};
+
+    use super::*;
+    use crate::nodes::test_support::signer;
+
+    #[tokio::test]
+    async fn one_node_must_have_the_first_block() {
+        let node = Anvil::start().await;
+        let error = check_history([node.url()].into_iter()).await.unwrap_err();
+        assert!(error.to_string().contains("`ande restore`"), "{error}");
+        let provider = provider_of(node.url()).unwrap();
+        provider.client().request_noparams::<Value>("evm_mine").await.unwrap();
+        check_history([node.url()].into_iter()).await.unwrap();
+    }
+
+    #[test]
+    fn members_register_in_the_order_of_their_priority() {
+        let member = |id: u8| ClusterMember {
+            signer: signer(id),
+            node_id: NodeId([id; 32].into()),
+            endpoint: format!("http://node-{id}").parse().unwrap(),
+        };
+        let cluster = |mode| ClusterConfig {
+            first: Height(1),
+            era: Era(0),
+            mode,
+            rotation_interval: None,
+            members: [1, 2, 3].map(member).into(),
+            fallback: None,
+        };
+        for mode in [Mode::Health, Mode::Raft] {
+            for (registered, own, next) in
+                [(0, 1, None), (0, 3, Some(1)), (1, 3, Some(2)), (2, 3, None), (1, 1, None)]
+            {
+                let registered: Vec<_> = (1..=registered).map(signer).collect();
+                let refusal = check_order(&cluster(mode), &registered, signer(own)).err();
+                assert_eq!(refusal.is_some(), next.is_some(), "{refusal:?}");
+                if let Some((refusal, next)) = refusal.zip(next) {
+                    assert!(refusal.to_string().contains(&format!("node-{next}/ first")));
+                }
+            }
+            assert!(check_order(&cluster(mode), &[], signer(9)).is_ok(), "a follower");
+        }
+        assert!(check_order(&cluster(Mode::Rotating), &[], signer(3)).is_ok());
+    }
+}

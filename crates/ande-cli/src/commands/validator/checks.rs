@@ -1,0 +1,147 @@
+//! Checks that `ande validator` runs before it sends a transaction: what the node or `ande doctor`
+//! would reject afterwards, and the contract does not.
+
+use std::time::Duration;
+
+use alloy::primitives::{Address, B256};
+use ande_config::NodeConfig;
+use ande_devnet::is_loopback;
+use ande_haproxy::{Backend, Trust};
+use clap::Args;
+use eyre::{Result, WrapErr as _, bail, ensure};
+use url::Url;
+
+use super::owner::{Owner, node_key};
+use crate::{
+    config_file::local_url,
+    deployment::{ChainArgs, check_node_starts},
+    nodes::{Fitness, Role, ask_one, direct_client},
+    output::{note, plain},
+    send::refused,
+    validators::{RegisteredValidator, list},
+};
+
+/// Timeout for the status of the validator's node.
+const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
+const NOT_SENT: &str = "nothing was sent (--force skips this check)";
+
+#[derive(Debug, Args)]
+pub(crate) struct Checks {
+    /// Skip the checks of the node, its configuration and the validator set
+    #[arg(long)]
+    force: bool,
+}
+
+impl Checks {
+    /// Before stake is locked: the configured node must be able to start with these contracts.
+    pub(super) async fn staking(&self, chain: &ChainArgs, owner: &Owner) -> Result<()> {
+        let Some(config) = chain.node()?.filter(|_| !self.force) else { return Ok(()) };
+        let mut config = config.since_contract();
+        config.l1.rpc_urls = vec![owner.deployment.url.clone()];
+        config.l1.consensus = *owner.deployment.consensus.address();
+        check_node_starts(&config).await.wrap_err(NOT_SENT)
+    }
+
+    /// Before a node ID and endpoint are published, which the contract allows once per epoch.
+    pub(super) async fn publishing(
+        &self,
+        chain: &ChainArgs,
+        owner: &Owner,
+        (node_id, endpoint): (B256, &str),
+    ) -> Result<()> {
+        if self.force {
+            return Ok(());
+        }
+        let checked = async {
+            Backend::of("own", endpoint, None, Trust::Operator).wrap_err_with(|| {
+                format!("cannot use the endpoint {endpoint}; register http(s)://host:port")
+            })?;
+            let own = owner.validator().await?;
+            let all = list(&owner.deployment).await?;
+            if let Some(other) = staying(&all, own).find(|it| it.node.0 == node_id) {
+                bail!(
+                    "validator {} is registered with this node ID: generate a node key with `ande \
+                     keys new`",
+                    other.id
+                );
+            }
+            match chain.node()? {
+                Some(config) => is_configured_node(&config, node_id, endpoint).await,
+                None => Ok(()),
+            }
+        };
+        checked.await.wrap_err(NOT_SENT)
+    }
+
+    /// Before an exit: the contract cannot freeze an empty validator set, so the chain would stall.
+    pub(super) async fn exiting(&self, owner: &Owner) -> Result<()> {
+        let consensus = &owner.deployment.consensus;
+        let Some(own) = owner.validator().await?.filter(|_| !self.force) else { return Ok(()) };
+        let all = list(&owner.deployment).await?;
+        let stays = staying(&all, None).any(|it| it.id == own);
+        if !stays || !consensus.launched().call().await.map_err(refused)? {
+            return Ok(());
+        }
+        let others = staying(&all, Some(own)).count();
+        ensure!(
+            others > 0,
+            "{NOT_SENT}: validator {own} is the last validator, and the chain would stall without \
+             it; register another validator first"
+        );
+        let least = consensus.config().call().await.map_err(refused)?.minValidators;
+        if others < usize::from(least) {
+            note(&format!("this exit leaves {others} validators; minValidators is {least}"));
+        }
+        Ok(())
+    }
+
+    /// Before a validator gets its duties back: its node must be able to do them.
+    pub(super) async fn returning(&self, chain: &ChainArgs) -> Result<()> {
+        let Some(config) = chain.node()?.filter(|_| !self.force) else { return Ok(()) };
+        let signer = node_key(&config).map(|key| key.address());
+        let answer = ask_one(&direct_client(STATUS_TIMEOUT)?, &local_url(config.ops_listen)).await;
+        let own = answer.clone().unwrap_or_default();
+        // The owner may be unable to read the node's key.
+        let signer = signer.ok().or(own.node.signer).unwrap_or(Address::ZERO);
+        match Fitness::new(&own, 0).obstacle(&answer, signer, Role::Newcomer) {
+            Some(why) => bail!("{NOT_SENT}: the configured node {why}; run `ande doctor`"),
+            None => Ok(()),
+        }
+    }
+}
+
+/// The validators that future validator sets can contain, except `own`.
+fn staying(
+    all: &[RegisteredValidator],
+    own: Option<u32>,
+) -> impl Iterator<Item = &RegisteredValidator> {
+    all.iter().filter(move |it| matches!(it.status, "active" | "jailed") && Some(it.id) != own)
+}
+
+/// Requires the node ID and the endpoint to be those of the configured node, which need not run yet.
+async fn is_configured_node(config: &NodeConfig, node_id: B256, endpoint: &str) -> Result<()> {
+    // The owner may be unable to read the node's keys.
+    let key = config.keys.node.as_ref().and_then(|file| ande_keys::read_node_key(file).ok());
+    if let Some(own) = key.map(|key| key.id()) {
+        ensure!(own.0 == node_id, "--node-id differs from keys.node, whose ID is {own}");
+    }
+    let url: Url = endpoint.parse()?;
+    let advertised = config.p2p.advertise.rsplit_once(':').map_or("", |(host, _)| host);
+    ensure!(
+        !is_loopback(advertised) || is_loopback(url.host_str().unwrap_or_default()),
+        "p2p.advertise = \"{}\" is a loopback address, which other machines cannot reach: set it \
+         to the address at which they reach p2p.listen",
+        config.p2p.advertise
+    );
+    let Ok(status) = ask_one(&direct_client(STATUS_TIMEOUT)?, endpoint).await else {
+        return Ok(());
+    };
+    // During a rotation of the node key, the node still runs with the old key.
+    let has_signer = || node_key(config).is_ok_and(|key| Some(key.address()) == status.node.signer);
+    ensure!(
+        status.node.node_id.is_some_and(|id| id.0 == node_id) || has_signer(),
+        "a different node, \"{}\", responds at {endpoint}",
+        plain(&status.node.name)
+    );
+    Ok(())
+}
