@@ -109,6 +109,8 @@ services:
         target: validator.key
       - source: node-1-node
         target: node.key
+      - source: admin-token
+        target: admin.token
     ports:
       - "${ANDE_BIND:-127.0.0.1}:8545:8545"
       - "${ANDE_BIND:-127.0.0.1}:8546:8546"
@@ -126,6 +128,8 @@ services:
         target: validator.key
       - source: node-2-node
         target: node.key
+      - source: admin-token
+        target: admin.token
     ports:
       - "${ANDE_BIND:-127.0.0.1}:8547:8545"
       - "${ANDE_BIND:-127.0.0.1}:8548:8546"
@@ -143,6 +147,8 @@ services:
         target: validator.key
       - source: node-3-node
         target: node.key
+      - source: admin-token
+        target: admin.token
     ports:
       - "${ANDE_BIND:-127.0.0.1}:8549:8545"
       - "${ANDE_BIND:-127.0.0.1}:8550:8546"
@@ -160,6 +166,8 @@ services:
         target: validator.key
       - source: node-4-node
         target: node.key
+      - source: admin-token
+        target: admin.token
     ports:
       - "${ANDE_BIND:-127.0.0.1}:8551:8545"
       - "${ANDE_BIND:-127.0.0.1}:8552:8546"
@@ -174,6 +182,9 @@ services:
       - ${ANDE_TESTNET_DIR:-./testnet}/nodes/follower/node.toml:/etc/ande/node.toml:ro
       - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
       - follower:/var/lib/ande
+    secrets:
+      - source: admin-token
+        target: admin.token
     ports:
       - "${ANDE_BIND:-127.0.0.1}:8553:8545"
       - "${ANDE_BIND:-127.0.0.1}:8554:8546"
@@ -301,5 +312,8 @@ secrets:
     file: ${ANDE_TESTNET_DIR:-./testnet}/secrets/node-4/validator.key
   node-4-node:
     file: ${ANDE_TESTNET_DIR:-./testnet}/secrets/node-4/node.key
+  # A testnet of an earlier release has no token.
+  admin-token:
+    file: ${ANDE_ADMIN_TOKEN_FILE:-/dev/null}
   grafana-password:
     file: ${ANDE_TESTNET_DIR:-./testnet}/secrets/grafana-password

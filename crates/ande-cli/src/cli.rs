@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use ande_node::{LONG_VERSION, exit_codes, without_empty_variables};
+use ande_node::{LONG_VERSION, exit_codes, parse_arguments};
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use eyre::Result;
 
@@ -171,7 +171,7 @@ pub(crate) fn command() -> clap::Command {
 /// Runs `ande` with the arguments of this process, and returns its exit code.
 #[must_use]
 pub fn main() -> ExitCode {
-    let matches = without_empty_variables(command()).get_matches();
+    let matches = parse_arguments(command());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     ande_http_client::install_tls();
     match run(cli) {

@@ -8,7 +8,6 @@ use std::{
 use ande_config::{NodeConfig, Overrides};
 use ande_membership::present;
 use eyre::Result;
-use url::Url;
 
 /// The configuration file of a node.
 #[derive(Clone, Debug, clap::Args)]
@@ -35,12 +34,6 @@ impl ConfigFile {
     /// Like [`Self::node`], with the membership changes that only the data directory records.
     pub(crate) async fn node_with_members(&self) -> Result<NodeConfig> {
         present_with_members(ande_config::load(&self.path, &Overrides::default())?).await
-    }
-
-    /// Returns the local URL of the node's ops listener.
-    pub(crate) fn ops_url(&self) -> Result<Url> {
-        let listen = ande_config::load(&self.path, &Overrides::default())?.ops_listen;
-        Ok(local_url(listen).parse()?)
     }
 }
 

@@ -23,7 +23,8 @@ const ENDPOINTS: [&str; 6] = [
     "celestia.url",
 ];
 /// Prefixes of the keys that hold the path of a secret file.
-const SECRET_FILES: [&str; 3] = ["keys.", "celestia.token", "execution_client.jwt_secret"];
+const SECRET_FILES: [&str; 4] =
+    ["keys.", "celestia.token", "ops.admin_token_file", "execution_client.jwt_secret"];
 
 /// A value and where it was set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -2,13 +2,14 @@
 //! `ANDE_` variable is an error.
 
 /// Variables of the ANDE binaries and their build.
-const PROGRAMS: [&str; 9] = [
+const PROGRAMS: [&str; 10] = [
     "CONFIG",
     "FAILPOINT",
     "GIT_SHA",
     "NODE_BIN",
     "TARGET_CACHE",
     // Key and password sources of the `ande` command.
+    "ADMIN_TOKEN_FILE",
     "OWNER_KEY_FILE",
     "OWNER_KEYSTORE",
     "PASSWORD_FILE",

@@ -55,6 +55,7 @@ mod l2_variables;
 mod layers;
 mod log;
 mod memory;
+mod migration_hints;
 mod mode;
 mod node;
 mod ops;
@@ -82,6 +83,7 @@ pub use l1::LaterContract;
 use l2_variables::L2Variables;
 pub use l2_variables::remarks;
 pub use layers::{Overrides, is_variable};
+pub use migration_hints::{flag_hints, ignored_variables};
 pub use mode::{Mode, ModeRules};
 pub use node::{NodeConfig, RawConfig};
 pub use p2p::P2pConfig;
@@ -106,7 +108,11 @@ pub enum ConfigError {
         source: std::io::Error,
     },
     /// A layer does not parse or has an unknown key.
-    #[error("configuration: {}", .0.to_string().replace("key \"default.", "key \""))]
+    #[error(
+        "configuration: {}{}",
+        .0.to_string().replace("key \"default.", "key \""),
+        migration_hints::key_hint(.0)
+    )]
     Parse(Box<figment::Error>),
     /// The values are invalid.
     #[error(transparent)]
@@ -140,5 +146,6 @@ fn load_with(
         NodeConfig::check(raw, base.unwrap_or_else(|| Path::new(".")), memory::limit())?;
     config.file = file.into();
     l2_variables.check(&config)?;
+    config.remarks.extend(l2_variables.idle_remark(&config));
     Ok(config)
 }

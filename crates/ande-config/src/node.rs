@@ -156,6 +156,8 @@ pub struct NodeConfig {
     pub rpc: RpcConfig,
     /// Metrics and status listener.
     pub ops_listen: SocketAddr,
+    /// The file with the token that `admin_*` calls must send.
+    pub admin_token_file: Option<PathBuf>,
     /// The mempool limits. The block gas limit is a placeholder until the genesis is read.
     pub pool: PoolLimits,
     /// Whether transaction gossip carries sender hints.
@@ -240,6 +242,7 @@ impl NodeConfig {
             p2p,
             rpc: c.rpc(&raw.rpc, raw.pool.min_tip.into()),
             ops_listen: c.listen("ops.listen", &raw.ops.listen),
+            admin_token_file: raw.ops.admin_token_file.map(|file| c.path(file)),
             pool: c.pool(&raw.pool),
             sender_hints: raw.pool.sender_hints(mode),
             batcher,

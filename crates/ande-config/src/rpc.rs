@@ -30,6 +30,8 @@ pub struct RawRpc {
     /// Whether the node rejects client transactions, with code -32601 and HTTP status 403. A node
     /// that is not read-only accepts transactions and forwards them to the validators.
     pub read_only: bool,
+    /// Whether the public listeners also serve `/status` and `/metrics`, as IPPAN-L2 does.
+    pub serve_status: bool,
     /// Maximum number of client connections on both listeners together. Further connections get
     /// HTTP status 429. Connections from validators do not count.
     pub connections: usize,
@@ -129,6 +131,7 @@ impl Default for RawRpc {
             namespaces: ["eth", "net", "web3", "ande", "txpool"].map(Into::into).to_vec(),
             pending_transactions: false,
             read_only: false,
+            serve_status: false,
             connections: limits.connections,
             connections_per_address: limits.connections_per_address,
             trusted_proxies: private_networks().iter().map(ToString::to_string).collect(),
@@ -175,6 +178,8 @@ pub struct RpcConfig {
     pub ws_listen: SocketAddr,
     /// The APIs that the listeners serve.
     pub apis: RpcApis,
+    /// Whether the listeners also serve `/status` and `/metrics`.
+    pub serve_status: bool,
     /// The resource limits of the listeners.
     pub limits: RpcLimits,
     /// Networks of load balancers.
@@ -192,6 +197,7 @@ impl Checker {
                 read_only: raw.read_only,
                 ..RpcApis::default()
             },
+            serve_status: raw.serve_status,
             limits: self.rpc_limits(raw, min_tip),
             trusted_proxies: raw.trusted_proxies.iter().filter_map(|it| self.proxy(it)).collect(),
         }

@@ -1,7 +1,8 @@
 //! Generates the files of a cluster without L1 settlement: one directory per machine.
 
+mod listeners;
+
 use std::{
-    collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
     time::Duration,
@@ -10,16 +11,17 @@ use std::{
 use alloy::primitives::Address;
 use ande_config::Mode;
 use ande_execution::EvmGenesis;
+use ande_keys::ADMIN_TOKEN_FILE;
 use ande_primitives::NodeId;
-use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
+use eyre::{Context as _, Result, bail, ensure};
 use reqwest::Url;
 use serde::Serialize;
 
+use self::listeners::listeners;
 use crate::{
     genesis::{Executor, GENESIS_FILE, L2_CHAIN_ID, genesis_file, write_public_genesis},
     keys::{NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE},
     node_config::{CONFIG_FILE, ChainConfig, ConfigFile, Members, NodeSettings, Validators},
-    ports::{Ports, is_loopback},
 };
 
 /// Options of `ande init cluster`.
@@ -33,6 +35,8 @@ pub struct MachinesOptions {
     pub block_time: Duration,
     /// Genesis in geth's format. Without one, a test genesis with public account keys is used.
     pub genesis: Option<PathBuf>,
+    /// Whether the nodes of a new cluster require a token for the `admin_*` methods.
+    pub admin_token: bool,
     /// JSON-RPC endpoint of each node as the others reach it, in order of leader priority.
     pub endpoints: Vec<Url>,
 }
@@ -46,6 +50,8 @@ pub struct Machine {
     pub dir: PathBuf,
     /// JSON-RPC endpoint.
     pub endpoint: Url,
+    /// Port of the WebSocket listener.
+    pub ws_port: u16,
     /// Address of the key that signs its votes.
     pub signer: Address,
     /// Node ID on the peer network.
@@ -75,13 +81,21 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
     };
     keeps_its_chain(dir, options.endpoints.len(), &genesis)?;
     let mut machines = Vec::new();
-    for (number, endpoint) in (1..).zip(&options.endpoints) {
+    for (number, (endpoint, its)) in (1..).zip(options.endpoints.iter().zip(&listeners)) {
         let name = format!("node-{number}");
         let dir = dir.join(&name);
         let keys = NodeKeys::load_or_create(&dir)?;
         let (signer, node_id) = (keys.address(), keys.node_id());
-        machines.push(Machine { name, dir, endpoint: endpoint.clone(), signer, node_id });
+        machines.push(Machine {
+            name,
+            dir,
+            endpoint: endpoint.clone(),
+            ws_port: its.ws,
+            signer,
+            node_id,
+        });
     }
+    let has_token = share_admin_token(&machines, options.admin_token)?;
     let member = |it: &Machine| {
         (it.signer, it.node_id, it.endpoint.as_str().trim_end_matches('/').to_owned())
     };
@@ -97,7 +111,11 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
         block_time_ms: u64::try_from(options.block_time.as_millis())?,
     };
     let settings = NodeSettings {
-        heartbeat: Duration::from_secs(10).max(options.block_time),
+        heartbeat: match options.mode {
+            // A turn is a number of blocks, so an idle chain must keep its pace to rotate on time.
+            Mode::Rotating => options.block_time,
+            _ => Duration::from_secs(10).max(options.block_time),
+        },
         drain: Duration::from_secs(3),
         ..NodeSettings::local()
     };
@@ -116,6 +134,7 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
             rpc: &listen(its.rpc),
             ws: &listen(its.ws),
             ops: &format!("127.0.0.1:{}", its.ops),
+            admin_token: has_token.then_some(ADMIN_TOKEN_FILE),
             is_public: true,
         }
         .text(&chain, &settings);
@@ -127,6 +146,30 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
         fs::write(machine.dir.join(GENESIS_FILE), &genesis)?;
     }
     Ok(machines)
+}
+
+/// Gives all machines the same admin token, and returns whether they have one. Creates a token only
+/// for a new cluster, because the scripts of an existing cluster may not send it.
+fn share_admin_token(machines: &[Machine], is_wanted: bool) -> Result<bool> {
+    let files: Vec<_> = machines.iter().map(|it| it.dir.join(ADMIN_TOKEN_FILE)).collect();
+    let configs: Vec<_> = machines
+        .iter()
+        .filter_map(|it| fs::read_to_string(it.dir.join(CONFIG_FILE)).ok())
+        .collect();
+    let had_token = configs.iter().any(|text| text.contains("\nadmin_token_file"));
+    let first = match (files.iter().find(|file| file.exists()), files.first()) {
+        (Some(existing), _) => existing,
+        (None, Some(new)) if had_token || (is_wanted && configs.is_empty()) => {
+            ande_keys::create_password(new)?;
+            new
+        }
+        (None, _) => return Ok(false),
+    };
+    let token = ande_keys::read_admin_token(first)?;
+    for file in files.iter().filter(|file| !file.exists()) {
+        ande_keys::write_secret(file, &token)?;
+    }
+    Ok(true)
 }
 
 /// Fails if a member would get new keys, or a node with data would get a different genesis.
@@ -165,63 +208,10 @@ fn given(path: &Path, is_new: bool) -> Result<(String, u64)> {
     Ok((text.to_string(), genesis.chain_id()))
 }
 
-/// Listen addresses of one node.
-struct Listeners {
-    /// Host name or address at which the other nodes reach this one.
-    host: String,
-    /// Address that it binds.
-    bind: &'static str,
-    rpc: u16,
-    ws: u16,
-    ops: u16,
-    p2p: u16,
-}
-
-/// Assigns ports to each node. Nodes on the same host get different ports.
-fn listeners(endpoints: &[Url]) -> Result<Vec<Listeners>> {
-    let mut on_host: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut taken = Vec::new();
-    let mut all = Vec::new();
-    for endpoint in endpoints {
-        ensure!(
-            endpoint.scheme() == "http" && endpoint.path() == "/",
-            "{endpoint}: a node serves http://HOST:PORT; put TLS in front of it later"
-        );
-        let host = endpoint.host_str().wrap_err_with(|| format!("{endpoint} has no host"))?;
-        let rpc = endpoint.port_or_known_default().unwrap_or(80);
-        let ws = rpc
-            .checked_add(1)
-            .wrap_err("the port is too high: the node needs the next port for WebSocket")?;
-        let before = on_host.entry(host).or_default();
-        let usual = Ports::documented(*before + 1, 0)?.nodes[*before];
-        *before += 1;
-        for port in [rpc, ws, usual.ops, usual.p2p] {
-            ensure!(
-                !taken.contains(&(host, port)),
-                "{endpoint}: port {port} of {host} would be used twice; space the nodes' ports \
-                 two apart, because each also uses the next port for WebSocket"
-            );
-            taken.push((host, port));
-        }
-        all.push(Listeners {
-            host: host.to_owned(),
-            bind: match (host.starts_with('['), is_loopback(host)) {
-                (false, true) => "127.0.0.1",
-                (false, false) => "0.0.0.0",
-                (true, true) => "[::1]",
-                (true, false) => "[::]",
-            },
-            rpc,
-            ws,
-            ops: usual.ops,
-            p2p: usual.p2p,
-        });
-    }
-    Ok(all)
-}
-
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use ande_config::{Overrides, load};
 
     use super::*;
@@ -232,6 +222,7 @@ mod tests {
             rotation: 50,
             block_time: Duration::from_millis(500),
             genesis: None,
+            admin_token: true,
             endpoints: endpoints.iter().map(|url| url.parse().unwrap()).collect(),
         }
     }
@@ -287,6 +278,32 @@ mod tests {
     }
 
     #[test]
+    fn nodes_on_adjacent_ports_rotate_while_idle_and_share_a_token() {
+        let dir = tempfile::tempdir().unwrap();
+        let urls = ["http://localhost:3001", "http://127.0.0.1:3002", "http://localhost:9090"];
+        let make = || {
+            let machines = init_machines(dir.path(), &options(Mode::Rotating, &urls)).unwrap();
+            let config = |it: &Machine| load(&it.dir.join(CONFIG_FILE), &Overrides::default());
+            machines.iter().map(|it| config(it).unwrap()).collect::<Vec<_>>()
+        };
+        let (mut ports, mut tokens) = (BTreeSet::new(), BTreeSet::new());
+        for it in make() {
+            ports.extend(
+                [it.rpc.listen, it.rpc.ws_listen, it.ops_listen, it.p2p.listen].map(|it| it.port()),
+            );
+            assert_eq!(it.chain.heartbeat, it.chain.block_time);
+            let file = it.admin_token_file.unwrap();
+            tokens.insert(ande_keys::read_admin_token(&file).unwrap().to_string());
+            // Turn the cluster into one of an earlier release.
+            fs::remove_file(file).unwrap();
+            let text = fs::read_to_string(&it.file).unwrap();
+            fs::write(&it.file, text.replace("admin_token_file", "#")).unwrap();
+        }
+        assert_eq!((ports.len(), tokens.len()), (12, 1), "{ports:?}");
+        assert!(make().iter().all(|it| it.admin_token_file.is_none()));
+    }
+
+    #[test]
     fn addresses_may_be_of_version_6() {
         let dir = tempfile::tempdir().unwrap();
         let endpoints = ["http://[fd00::1]:8545", "http://[fd00::2]:8545", "http://[::1]:8545"];
@@ -307,7 +324,10 @@ mod tests {
             (vec!["https://a:1"], "serves http://"),
             (vec!["http://a:1/x"], "serves http://"),
             (vec!["http://a:65535"], "WebSocket"),
-            (vec!["http://a:1", "http://a:2"], "port 2 of a would be used twice"),
+            (
+                vec!["http://localhost:2", "http://127.0.0.1:2"],
+                "port 2 of 127.0.0.1 would be used twice",
+            ),
         ] {
             let error = init_machines(dir.path(), &options(Mode::Raft, &endpoints)).unwrap_err();
             assert!(format!("{error:#}").contains(words), "{error:#}");

@@ -188,6 +188,7 @@ impl Node {
             rpc: &listen(self.ports.rpc),
             ws: &listen(self.ports.ws),
             ops: &listen(self.ports.ops),
+            admin_token: None,
             is_public: false,
         }
         .text(&deployment.chain(l1_url), settings)

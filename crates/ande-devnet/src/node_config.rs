@@ -39,6 +39,8 @@ pub(crate) struct ConfigFile<'a> {
     pub(crate) rpc: &'a str,
     pub(crate) ws: &'a str,
     pub(crate) ops: &'a str,
+    /// Path of the admin token; `None` leaves the `admin_*` methods open.
+    pub(crate) admin_token: Option<&'a str>,
     /// Whether others may reach the chain, so that transactions must pay a tip.
     pub(crate) is_public: bool,
 }
@@ -187,7 +189,7 @@ ws_listen = "{ws}"
 
 [ops]
 listen = "{ops}"
-
+{admin_token}
 {pool_section}{consensus_section}[log]
 filter = "{log}"
 
@@ -211,6 +213,9 @@ drain_ms = {drain}
             rpc = self.rpc,
             ws = self.ws,
             ops = self.ops,
+            admin_token = self
+                .admin_token
+                .map_or_else(String::new, |file| format!("admin_token_file = \"{file}\"\n")),
             pool_section = match self.is_public {
                 // The tip that nodes suggest by default, so wallets need no setting.
                 true => format!("[pool]\nmin_tip = {}\n\n", RawConfig::default().rpc.default_tip),

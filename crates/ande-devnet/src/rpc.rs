@@ -5,6 +5,7 @@ use std::time::Duration;
 use alloy::primitives::{Address, B256, Bytes};
 use ande_primitives::with_causes;
 use eyre::Result;
+use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
@@ -53,6 +54,7 @@ impl std::error::Error for RpcError {}
 pub struct Rpc {
     url: String,
     http: reqwest::Client,
+    headers: HeaderMap,
 }
 
 impl Rpc {
@@ -73,7 +75,18 @@ impl Rpc {
     /// A client of `url` that asks with `http`.
     #[must_use]
     pub fn with_client(url: impl Into<String>, http: reqwest::Client) -> Self {
-        Self { url: url.into(), http }
+        Self { url: url.into(), http, headers: HeaderMap::new() }
+    }
+
+    /// Makes the client send a bearer token with every call.
+    ///
+    /// # Errors
+    /// The token has characters that a header cannot hold.
+    pub fn with_bearer_token(mut self, token: &str) -> Result<Self> {
+        let mut value = HeaderValue::try_from(format!("Bearer {token}"))?;
+        value.set_sensitive(true);
+        self.headers.insert(AUTHORIZATION, value);
+        Ok(self)
     }
 
     /// The endpoint.
@@ -93,7 +106,8 @@ impl Rpc {
     ) -> Result<T, RpcError> {
         let body = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params});
         let transport = |error: reqwest::Error| RpcError::Transport(with_causes(&error));
-        let response = self.http.post(&self.url).json(&body).send().await.map_err(transport)?;
+        let request = self.http.post(&self.url).headers(self.headers.clone());
+        let response = request.json(&body).send().await.map_err(transport)?;
         let status = response.status();
         let bytes = response.bytes().await.map_err(transport)?;
         let answer: Answer = serde_json::from_slice(&bytes).map_err(|_| {

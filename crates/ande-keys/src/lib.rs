@@ -31,6 +31,7 @@
 //! The crate also holds the file helpers that key files share with the configuration:
 //! [`read_text`], [`replace_text`] and [`FileError`].
 
+mod admin_token;
 mod file_error;
 mod keyfile;
 mod keystore;
@@ -39,6 +40,7 @@ mod secrets;
 pub mod test_support;
 mod text_file;
 
+pub use admin_token::{ADMIN_TOKEN_FILE, read_admin_token};
 pub use file_error::FileError;
 pub use keyfile::{
     KeyFileError, create_node_key, create_password, create_validator_key, guard_beside,

@@ -36,13 +36,26 @@ pub fn replace_text<E: From<Error>>(
     draft.write_all(text.as_bytes())?;
     check(draft.path())?;
     let old = std::fs::metadata(&path)?;
-    // Only root may change the owner. Failure is harmless for other users, but a file left to root
-    // would be unreadable for the node.
-    let _ = fchown(draft.as_file(), Some(old.uid()), Some(old.gid()));
+    let new = draft.as_file().metadata()?;
+    let status = std::fs::read_to_string("/proc/self/status").ok();
+    if should_chown((new.uid(), new.gid()), (old.uid(), old.gid()), status.as_deref()) {
+        // A file left to root would be unreadable for the node. Some file systems have no owners.
+        let _ = fchown(draft.as_file(), Some(old.uid()), Some(old.gid()));
+    }
     draft.as_file().set_permissions(old.permissions())?;
     draft.as_file().sync_all()?;
     draft.persist(&path).map_err(Error::from)?;
     Ok(ande_store::sync_parent(&path)?)
+}
+
+/// Returns whether changing a new file's user and group from `new` to `old` is needed and can
+/// succeed. A seccomp filter such as systemd's `~@privileged` kills a process that merely tries.
+/// `status` is the text of `/proc/self/status`, on systems that have that file.
+fn should_chown(new: (u32, u32), old: (u32, u32), status: Option<&str>) -> bool {
+    let groups = status.and_then(|text| text.lines().find_map(|it| it.strip_prefix("Groups:")));
+    let is_member =
+        groups.is_none_or(|all| all.split_whitespace().any(|it| it.parse() == Ok(old.1)));
+    new != old && (new.0 == 0 || (new.0 == old.0 && is_member))
 }
 
 /// Decodes the bytes and drops a byte-order mark.
@@ -97,6 +110,21 @@ mod tests {
         for bytes in [&little[..], &big, b"name = \"\xe9\""] {
             let error = decode(bytes).unwrap_err().to_string();
             assert!(error.contains("save it as UTF-8"), "{bytes:x?}: {error}");
+        }
+    }
+
+    #[test]
+    fn chown_is_attempted_only_where_it_is_needed_and_permitted() {
+        for (new, old, expected) in [
+            ((7, 7), (7, 7), false),
+            ((0, 0), (0, 0), false),
+            ((7, 7), (0, 0), false),
+            ((7, 7), (7, 0), false),
+            ((7, 7), (7, 20), true),
+            ((0, 0), (7, 7), true),
+        ] {
+            let status = Some("Name:\tande\nGroups:\t4 20 \n");
+            assert_eq!(should_chown(new, old, status), expected, "{new:?} {old:?}");
         }
     }
 }

@@ -43,8 +43,7 @@ pub fn exit_codes(table: &[(u8, &str)]) -> String {
 }
 
 /// Makes the command ignore empty environment variables, which compose files and scripts often set.
-#[must_use]
-pub fn without_empty_variables(command: clap::Command) -> clap::Command {
+fn without_empty_variables(command: clap::Command) -> clap::Command {
     let is_empty = |name: &std::ffi::OsStr| std::env::var_os(name).is_some_and(|it| it.is_empty());
     command
         .mut_args(|arg| match arg.get_env() {
@@ -52,6 +51,20 @@ pub fn without_empty_variables(command: clap::Command) -> clap::Command {
             _ => arg,
         })
         .mut_subcommands(without_empty_variables)
+}
+
+/// Parses the arguments of this process, or exits. Ignores empty environment variables, and names
+/// the ANDE equivalent of another sequencer's flags.
+#[must_use]
+pub fn parse_arguments(command: clap::Command) -> clap::ArgMatches {
+    without_empty_variables(command).try_get_matches().unwrap_or_else(|error| {
+        let _ = error.print();
+        let words = std::env::args_os().skip(1).filter_map(|word| word.into_string().ok());
+        for hint in ande_config::flag_hints(&error, words) {
+            let _ = writeln!(std::io::stderr(), "hint: {hint}");
+        }
+        std::process::exit(error.exit_code())
+    })
 }
 
 /// Run an ANDE node, as a validator or as a follower
@@ -103,7 +116,7 @@ enum Command {
 /// Parses the command line, runs the node, and returns the exit code.
 #[must_use]
 pub fn main() -> ExitCode {
-    let matches = without_empty_variables(Cli::command()).get_matches();
+    let matches = parse_arguments(Cli::command());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     ande_http_client::install_tls();
     let sockets = Sockets::default();
@@ -138,6 +151,10 @@ fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
         .build()
         .map_err(NodeError::Runtime)?;
     let result = runtime.block_on(async {
+        preflight::libraries::check_libraries(&config).await?;
+        if cli.check_config || cli.command.is_none() {
+            preflight::ops_access(&config)?;
+        }
         if cli.check_config {
             return check_only(&config).await;
         }

@@ -21,7 +21,7 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tower_http::timeout::TimeoutLayer;
 
-use crate::{Log, Payload, Refusal};
+use crate::{Log, Payload, Refusal, parts::INCLUSION_TIMEOUT};
 
 /// Longest wait for the node, and for the head of a request.
 const LIMIT: Duration = Duration::from_secs(10);
@@ -62,14 +62,16 @@ pub async fn serve(
     token: Option<Token>,
     shutdown: impl Future<Output = ()>,
 ) {
+    let commit_timeout =
+        TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, LIMIT + INCLUSION_TIMEOUT);
     let front = Router::new()
         .route("/health", get(health))
         .route("/leader", get(leader))
         .route("/latest", get(latest))
         .route("/payload/{height}", get(payload))
-        .route("/commit", post(commit))
         .route("/acknowledge", post(acknowledge))
         .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, LIMIT))
+        .route("/commit", post(commit).layer(commit_timeout))
         .layer(from_fn_with_state(token.clone(), reserve_for_sequencer))
         .with_state(Adapter { log: Arc::new(log), token });
     let metrics = Metrics::new();

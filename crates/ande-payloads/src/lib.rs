@@ -10,6 +10,7 @@
 
 mod http;
 mod log;
+mod parts;
 mod payload;
 
 pub use http::{Token, serve};

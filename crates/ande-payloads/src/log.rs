@@ -11,15 +11,12 @@ use alloy::{
     transports::TransportErrorKind,
 };
 use ande_contracts::PayloadLog::{self, PayloadLogErrors, PayloadLogInstance};
-use ande_primitives::MAX_TRANSACTION_BYTES;
 use serde::Deserialize;
 use tokio::sync::Mutex;
 use url::Url;
 
-use crate::Payload;
+use crate::{Payload, parts};
 
-/// Most bytes of a payload as JSON: what a transaction has room for beside its other fields.
-const MAX_PAYLOAD_BYTES: usize = MAX_TRANSACTION_BYTES - 512;
 /// Time between looks for the new contract, and how many there are.
 const LOOK: Duration = Duration::from_millis(200);
 const LOOKS: usize = 50;
@@ -120,7 +117,8 @@ impl Log {
         }
         let committed = self.contract.Committed_filter().from_block(block).to_block(block);
         let found = committed.topic1(U256::from(height)).query().await?;
-        Ok(found.into_iter().next().map(|(event, _)| event.payload))
+        let Some((event, _)) = found.into_iter().next() else { return Ok(None) };
+        parts::load(self.contract.provider(), event.payload).await.map(Some)
     }
 
     /// Height of the last payload that was committed, if it is certified.
@@ -135,23 +133,30 @@ impl Log {
     /// [`Refusal`]
     pub async fn commit(&self, payload: &Payload) -> Result<(), Refusal> {
         let invalid = |why: String| Err(Refusal::Invalid(why));
-        let json = serde_json::to_vec(payload).unwrap_or_default();
-        if json.len() > MAX_PAYLOAD_BYTES {
-            return invalid(format!("{} bytes, the limit is {MAX_PAYLOAD_BYTES}", json.len()));
-        }
+        let json = Bytes::from(serde_json::to_vec(payload).unwrap_or_default());
         // A second transaction with the nonce of the first could replace it.
         let _turn = self.committing.lock().await;
         if !self.status().await?.leader.is_leader {
             return Err(Refusal::NotSequencer);
         }
         let Some(parent) = payload.parent() else { return invalid(OTHER_PARENT.into()) };
-        let (done, known) = self.transactions().await?;
-        let call = self.contract.commit(payload.height(), parent, payload.digest(), json.into());
-        let gas = call.estimate_gas().await.map_err(refused)?;
-        if known > done {
+        let (mut nonce, known) = self.transactions().await?;
+        let commit =
+            |entry| self.contract.commit(payload.height(), parent, payload.digest(), entry);
+        let is_large = json.len() > parts::PART_BYTES;
+        // The estimate validates height and parent, before any part is paid for.
+        let mut call = commit(if is_large { Bytes::new() } else { json.clone() });
+        let mut gas = call.estimate_gas().await.map_err(refused)?;
+        if known > nonce {
             return invalid(format!("height {} waits for its certificate", payload.height()));
         }
-        Ok(call.nonce(done).gas(gas).send().await.map(drop)?)
+        if is_large {
+            call = commit(
+                parts::store(self.contract.provider(), self.writer, &mut nonce, &json).await?,
+            );
+            gas = call.estimate_gas().await.map_err(refused)?;
+        }
+        Ok(call.nonce(nonce).gas(gas).send().await.map(drop)?)
     }
 
     /// Transactions of the writer in blocks, and with those that wait. These are asked for first, so that

@@ -55,7 +55,7 @@ pub use methods::openrpc;
 pub use namespaces::{Namespace, RpcApis, UnknownNamespace};
 #[cfg(feature = "fuzzing")]
 pub use server::fuzzing;
-pub use server::{HEADER_NODE, HEADER_PROPOSER, Threads, serve_ops, serve_public};
+pub use server::{HEADER_NODE, HEADER_PROPOSER, OpsAccess, Threads, serve_ops, serve_public};
 pub use services::{NodeInfo, PeerBook, RpcLimits, RpcServices};
 
 use error::RpcError;

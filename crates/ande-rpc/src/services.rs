@@ -14,7 +14,7 @@ use ande_store::Store;
 use ande_telemetry::Metrics;
 use tokio::sync::watch;
 
-use crate::{Draining, RpcApis};
+use crate::{Draining, OpsAccess, RpcApis};
 
 /// What other nodes last said of themselves.
 pub type PeerBook = watch::Receiver<BTreeMap<NodeId, Hello>>;
@@ -214,6 +214,8 @@ pub struct RpcServices {
     pub client: Option<watch::Receiver<ClientStatus>>,
     /// What the listeners serve.
     pub apis: RpcApis,
+    /// Access to the endpoints for operators.
+    pub access: OpsAccess,
     /// Where transactions go.
     pub ingress: Arc<dyn TransactionIngress>,
     /// Metrics of the node.

@@ -65,6 +65,7 @@ mod recent;
 mod sets;
 mod slashing_protection;
 mod sql;
+mod sqlite_version;
 mod store;
 
 pub use batch_row::{BatchRow, BatchState, BatchSummary, DataSize};
@@ -83,4 +84,5 @@ pub use reader::ChainReader;
 #[cfg(feature = "fuzzing")]
 pub use slashing_protection::fuzzing;
 pub use slashing_protection::{GUARDED_BATCHES, GuardError, GuardedSigner, HighWater, check_guard};
+pub use sqlite_version::sqlite_version;
 pub use store::{Store, StoreOptions};

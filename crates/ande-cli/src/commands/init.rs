@@ -33,7 +33,9 @@ pub(crate) enum InitCommand {
     /// Generate configuration and keys for a cluster without L1 settlement
     ///
     /// Writes one directory per node; copy each directory to its machine. A second run keeps the
-    /// keys, and saves a node.toml that differs as node.toml.old.
+    /// keys, and saves a node.toml that differs as node.toml.old. The nodes of a new cluster share
+    /// the admin token in admin.token. In mode rotating, an idle chain makes empty blocks at the
+    /// block time, so that the leader changes on time.
     #[command(after_help = "Examples:\n  \
         ande init cluster --mode raft --genesis genesis.json http://10.0.0.1:8545 \
         http://10.0.0.2:8545 http://10.0.0.3:8545\n  \
@@ -194,6 +196,7 @@ impl ClusterOptions {
             rotation: self.rotation,
             block_time: self.block_time,
             genesis: self.genesis,
+            admin_token: true,
             endpoints: self.endpoints,
         };
         ande_devnet::init_machines(&self.dir, &options)
@@ -203,7 +206,10 @@ impl ClusterOptions {
 fn lines(machines: &[Machine]) -> String {
     let mut text = String::new();
     for machine in machines {
-        text.push_str(&format!("{}  {}  {}\n", machine.name, machine.signer, machine.endpoint));
+        text.push_str(&format!(
+            "{}  {}  {}  WebSocket port {}\n",
+            machine.name, machine.signer, machine.endpoint, machine.ws_port
+        ));
     }
     text.push_str("\nCopy each directory to its machine, then start the node there:\n");
     for machine in machines {

@@ -10,7 +10,10 @@ use serde_json::json;
 use tokio::net::TcpListener;
 use url::Url;
 
-use crate::{deployment::signer, output::Output};
+use crate::{
+    deployment::signer,
+    output::{Output, note},
+};
 
 #[derive(Debug, Args)]
 #[command(
@@ -40,6 +43,9 @@ pub(crate) struct PayloadsArgs {
 
 impl PayloadsArgs {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
+        for remark in ande_config::ignored_variables() {
+            note(&remark);
+        }
         let token = self.token()?;
         let key = signer(&ande_keys::read_validator_key(&self.key)?);
         let listener = TcpListener::bind(self.listen).await;

@@ -1,7 +1,8 @@
 //! Sends admin requests to a node's ops endpoint.
 
-use std::time::Duration;
+use std::{path::PathBuf, time::Duration};
 
+use ande_config::{NodeConfig, Overrides};
 use ande_devnet::{Rpc, RpcError};
 use clap::Args;
 use eyre::{Context as _, Result, bail};
@@ -11,7 +12,10 @@ use serde_json::Value;
 use url::Url;
 
 use super::direct_client;
-use crate::{config_file::ConfigFile, output::plain};
+use crate::{
+    config_file::{ConfigFile, local_url},
+    output::plain,
+};
 
 /// Timeout for one request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -19,11 +23,15 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// JSON-RPC error code for an unknown method.
 const NO_METHOD: i64 = -32601;
 
+/// The variable that names the file with the admin token. It overrides `ops.admin_token_file`.
+const TOKEN_VARIABLE: &str = "ANDE_ADMIN_TOKEN_FILE";
+
 /// Selects the node that receives an admin request.
 #[derive(Debug, Args)]
 #[command(mut_arg("path", |config| config.required(false)))]
 pub(crate) struct OpsArgs {
-    /// Ops endpoint of the node [default: ops.listen of the configuration]
+    /// Ops endpoint of the node; ANDE_ADMIN_TOKEN_FILE names the file with its admin token [default: ops.listen of the configuration]
+    #[allow(clippy::doc_markdown, reason = "help text")]
     #[arg(long, value_name = "URL", required_unless_present = "path")]
     node: Option<Url>,
     #[command(flatten)]
@@ -35,13 +43,17 @@ pub(crate) struct OpsArgs {
 pub(crate) struct OpsEndpoint {
     pub(crate) url: Url,
     pub(crate) http: Client,
+    /// The admin token file of the node's configuration.
+    token_file: Option<PathBuf>,
 }
 
 impl OpsArgs {
     pub(crate) fn endpoint(&self) -> Result<OpsEndpoint> {
         match (&self.node, &self.file) {
             (Some(url), _) => OpsEndpoint::named(url.clone()),
-            (None, Some(file)) => OpsEndpoint::configured(file.ops_url()?),
+            (None, Some(file)) => {
+                OpsEndpoint::of(&ande_config::load(&file.path, &Overrides::default())?)
+            }
             (None, None) => bail!("no node given: pass --node or --config"),
         }
     }
@@ -50,22 +62,44 @@ impl OpsArgs {
 impl OpsEndpoint {
     /// Creates the endpoint of a node given by URL.
     pub(crate) fn named(url: Url) -> Result<Self> {
-        Ok(Self { http: ande_http_client::within([&url], REQUEST_TIMEOUT).build()?, url })
+        let http = ande_http_client::within([&url], REQUEST_TIMEOUT).build()?;
+        Ok(Self { url, http, token_file: None })
     }
 
     /// Creates the endpoint of the local node, ignoring proxy variables.
     pub(crate) fn configured(url: Url) -> Result<Self> {
-        Ok(Self { url, http: direct_client(REQUEST_TIMEOUT)? })
+        Ok(Self { url, http: direct_client(REQUEST_TIMEOUT)?, token_file: None })
+    }
+
+    /// Creates the endpoint of the node that has this configuration, with its admin token.
+    pub(crate) fn of(config: &NodeConfig) -> Result<Self> {
+        let endpoint = Self::configured(local_url(config.ops_listen).parse()?)?;
+        Ok(Self { token_file: config.admin_token_file.clone(), ..endpoint })
+    }
+
+    /// Returns a JSON-RPC client that sends the admin token, if there is one.
+    fn rpc(&self) -> Result<Rpc> {
+        let rpc = Rpc::with_client(self.url.as_str(), self.http.clone());
+        let named = std::env::var_os(TOKEN_VARIABLE).filter(|file| !file.is_empty());
+        let Some(file) = named.map(PathBuf::from).or_else(|| self.token_file.clone()) else {
+            return Ok(rpc);
+        };
+        let token = ande_keys::read_admin_token(&file).wrap_err("cannot read the admin token")?;
+        rpc.with_bearer_token(&token)
     }
 
     /// Calls an `admin_*` method.
     pub(crate) async fn call<T: DeserializeOwned>(&self, method: &str, params: Value) -> Result<T> {
         let url = &self.url;
-        match Rpc::with_client(url.as_str(), self.http.clone()).call(method, params).await {
+        match self.rpc()?.call(method, params).await {
             Ok(answer) => Ok(answer),
             Err(RpcError::Server { code: NO_METHOD, .. }) => {
                 bail!("{url} does not serve {method}; is it the ops endpoint?")
             }
+            Err(RpcError::Server { message, .. }) if message.starts_with("unauthorized") => bail!(
+                "{url} needs its admin token: set {TOKEN_VARIABLE} to a copy of the node's \
+                 ops.admin_token_file"
+            ),
             Err(RpcError::Server { message, .. }) => {
                 bail!("{url} rejected the request: {}", plain(&message))
             }

@@ -6,6 +6,7 @@ mod doctor;
 mod haproxy;
 mod init;
 mod keys;
+mod migration;
 mod offline;
 mod status;
 mod validator;

@@ -125,6 +125,7 @@ impl Service {
                 self.on_validated(height, hash, block, verdict);
             }
             Report::Built { height, block } => self.on_built(height, block),
+            Report::Unvalidated { reply, reason } => self.on_unvalidated(reply, &reason),
             Report::Committed(height) => self.on_committed(height),
         }
         Ok(())
@@ -136,6 +137,7 @@ impl Service {
             HostMsg::StartedRound { height, round, proposer, role: _, reply_to } => {
                 // Blocks are delivered as soon as they are validated, so none is pending here.
                 let _ = reply_to.send(Vec::new());
+                self.state.overtaken.on_started(height.into());
                 self.on_started_round(height.into(), chain_round(round), proposer.0);
             }
             HostMsg::GetValue { height, round, timeout, reply_to } => {

@@ -18,6 +18,7 @@ mod delays;
 mod event_loop;
 mod leaders;
 mod next_height;
+mod overtaken;
 mod peer_activity;
 mod peer_heights;
 mod proposals;

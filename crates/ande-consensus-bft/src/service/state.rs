@@ -18,6 +18,7 @@ use tokio::sync::watch;
 
 use super::{
     leaders::Leaders,
+    overtaken::{OvertakenSyncs, SyncReply},
     proposers::Proposers,
     streamed::{BlockStatus, StreamedBlock},
 };
@@ -51,6 +52,8 @@ pub(super) enum Report {
     Validated { height: Height, hash: B256, block: Arc<Block>, verdict: Verdict },
     /// This node's own block, which the application has stored.
     Built { height: Height, block: Arc<Block> },
+    /// The application could not validate a synced block, for this reason.
+    Unvalidated { reply: SyncReply, reason: String },
     /// A block became part of the chain.
     Committed(Height),
 }
@@ -166,6 +169,7 @@ pub(super) struct State {
     /// Proposals for future heights, in order of arrival.
     pub early_proposals: VecDeque<SignedMessage<Ctx, Proposal>>,
     pub late_votes: LateVotes,
+    pub overtaken: OvertakenSyncs,
     /// Counter that distinguishes this node's streams.
     pub nonce: u32,
 }
@@ -191,6 +195,7 @@ impl Default for State {
             early_shares: Backlog::default(),
             early_proposals: VecDeque::new(),
             late_votes: LateVotes::default(),
+            overtaken: OvertakenSyncs::default(),
             // The nonce differs between runs, so that peers do not confuse streams from before and
             // after a restart.
             nonce: now_ms() as u32,

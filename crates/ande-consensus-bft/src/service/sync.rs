@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use alloy_primitives::Address;
+use alloy_primitives::{Address, B256};
 use ande_consensus_api::{AppError, BuiltIn, Candidate, StartHeight, Verdict};
 use ande_primitives::{Canonical as _, Commit, Height, Round};
 use bytes::Bytes;
@@ -12,7 +12,7 @@ use malachitebft_sync::RawDecidedValue;
 use ractor::RpcReplyPort;
 use tracing::{error, warn};
 
-use super::{Service, shared::Shared, state::Report, streamed::decode_whole};
+use super::{Service, overtaken::SyncReply, shared::Shared, state::Report, streamed::decode_whole};
 use crate::{
     certificate::to_engine,
     context::{self, BlockHash, Ctx},
@@ -70,20 +70,58 @@ impl Service {
         bytes: Bytes,
         reply: RpcReplyPort<SyncedValueOutcome<Ctx>>,
     ) {
-        let Some(running) = self.state.open(height) else {
-            let _ = reply.send(SyncedValueOutcome::LocalTransientError);
-            return;
-        };
-        let start = running.start.clone();
+        let start = self.state.open(height).map(|running| running.start.clone());
         let (shared, report) = (self.shared.clone(), self.report.clone());
         self.spawn(async move {
-            let outcome = validate_synced(&shared, &start, round, proposer, &bytes).await;
-            let outcome = outcome.unwrap_or_else(|fatal| {
-                let _ = report.send(Report::Failed(fatal.into()));
-                SyncedValueOutcome::LocalTransientError
-            });
+            let Ok(block) = decode_whole(&bytes) else {
+                let _ = reply.send(SyncedValueOutcome::PeerFault);
+                return;
+            };
+            let hash = block.hash();
+            let value = |validity| proposed_value(height, round, proposer, hash, validity);
+            let candidate = Candidate { block, round, valid_round: None, proposer };
+            let verdict = match &start {
+                Some(start) => validate_synced(&shared, start, &candidate).await,
+                None => Some(Verdict::Unknown("its height is not running".into())),
+            };
+            let outcome = match verdict {
+                None => SyncedValueOutcome::PeerFault,
+                Some(Verdict::Valid) => SyncedValueOutcome::Verdict(value(Validity::Valid)),
+                Some(Verdict::Invalid(reason)) => {
+                    error!(
+                        height = height.0, %hash, reason,
+                        "a block received during catch-up is invalid on this node; if it matches its certificate, \
+                         this node disagrees with the quorum"
+                    );
+                    SyncedValueOutcome::Verdict(value(Validity::Invalid))
+                }
+                Some(Verdict::Unknown(reason)) => {
+                    // A block that was not validated is never reported as valid.
+                    let reply = SyncReply { value: value(Validity::Invalid), port: reply };
+                    let _ = report.send(Report::Unvalidated { reply, reason });
+                    return;
+                }
+                // Malachite would wait until a restart, so the node exits instead.
+                Some(Verdict::Damaged(reason)) => {
+                    let fatal = AppError::Fatal(format!("block {height} cannot be executed: {reason}"));
+                    let _ = report.send(Report::Failed(fatal.into()));
+                    SyncedValueOutcome::LocalTransientError
+                }
+            };
             let _ = reply.send(outcome);
         });
+    }
+
+    /// Has Malachite fetch a synced block again, unless its height has been decided meanwhile.
+    pub(super) fn on_unvalidated(&mut self, reply: SyncReply, reason: &str) {
+        let height = Height::from(reply.value.height);
+        if height < self.state.lowest() {
+            self.state.overtaken.dismiss(reply);
+            return;
+        }
+        let hash = reply.value.value.0;
+        warn!(height = height.0, %hash, reason, "cannot validate a block received during catch-up yet");
+        let _ = reply.port.send(SyncedValueOutcome::LocalTransientError);
     }
 }
 
@@ -91,50 +129,34 @@ fn decided_value(commit: Commit) -> RawDecidedValue<Ctx> {
     RawDecidedValue::new(commit.block.to_canonical().into(), to_engine(commit.certificate))
 }
 
+/// Returns the application's verdict, or `None` if the peer did not send the certified block.
 async fn validate_synced(
     shared: &Shared,
     start: &StartHeight,
+    candidate: &Candidate,
+) -> Option<Verdict> {
+    let (chain, header) = (shared.config.l2_chain_id, &candidate.block.header);
+    // The certificate is valid, so a block with an invalid header is not the certified block.
+    if let Err(error) = start.check_header(chain, header, BuiltIn::UpTo(candidate.round)) {
+        warn!(height = start.height.0, %error, "a peer sent an invalid block during catch-up");
+        return None;
+    }
+    Some(shared.app.adopt(start, candidate).await)
+}
+
+pub(super) fn proposed_value(
+    height: Height,
     round: Round,
     proposer: Address,
-    bytes: &[u8],
-) -> Result<SyncedValueOutcome<Ctx>, AppError> {
-    let height = start.height;
-    let chain = shared.config.l2_chain_id;
-    let Ok(block) = decode_whole(bytes) else {
-        return Ok(SyncedValueOutcome::PeerFault);
-    };
-    // The certificate is valid, so a block with an invalid header is not the certified block.
-    if let Err(error) = start.check_header(chain, &block.header, BuiltIn::UpTo(round)) {
-        warn!(height = height.0, %error, "a peer sent an invalid block during catch-up");
-        return Ok(SyncedValueOutcome::PeerFault);
-    }
-    let hash = block.hash();
-    let candidate = Candidate { block, round, valid_round: None, proposer };
-    let validity = match shared.app.adopt(start, &candidate).await {
-        Verdict::Valid => Validity::Valid,
-        Verdict::Invalid(reason) => {
-            error!(
-                height = height.0, %hash, reason,
-                "a block received during catch-up is invalid on this node; if it matches its certificate, \
-                 this node disagrees with the quorum"
-            );
-            Validity::Invalid
-        }
-        Verdict::Unknown(reason) => {
-            warn!(height = height.0, %hash, reason, "cannot validate a block received during catch-up yet");
-            return Ok(SyncedValueOutcome::LocalTransientError);
-        }
-        // Malachite would wait until a restart, so the node exits instead.
-        Verdict::Damaged(reason) => {
-            return Err(AppError::Fatal(format!("block {height} cannot be executed: {reason}")));
-        }
-    };
-    Ok(SyncedValueOutcome::Verdict(ProposedValue {
+    hash: B256,
+    validity: Validity,
+) -> ProposedValue<Ctx> {
+    ProposedValue {
         height: height.into(),
         round: EngineRound::new(round.0),
         valid_round: EngineRound::Nil,
         proposer: context::Address(proposer),
         value: BlockHash(hash),
         validity,
-    }))
+    }
 }

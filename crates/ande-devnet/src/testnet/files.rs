@@ -12,6 +12,7 @@ use ande_haproxy::{
     LoadBalancer, TESTNET_FOLLOWER, TESTNET_OPS, TESTNET_P2P, TESTNET_RPC, TESTNET_STATS,
     TESTNET_WS, testnet_follower,
 };
+use ande_keys::ADMIN_TOKEN_FILE;
 use ande_monitoring::{follower_target, targets_file};
 use ande_node::{FORCED_PACE, MIN_PROPOSE_TIMEOUT};
 use eyre::{Context as _, Result, ensure};
@@ -72,6 +73,11 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
     if !password.exists() {
         ande_keys::create_password(&password)?;
     }
+    let token = secrets.join(ADMIN_TOKEN_FILE);
+    // An existing testnet gets no token, because its scripts may not send one.
+    if before.is_none() && !token.exists() {
+        ande_keys::create_password(&token)?;
+    }
     let testnet = Testnet::new(options, before.as_ref(), genesis, validators)?;
     if let Some(before) = &before {
         testnet.check_unchanged(before, dir)?;
@@ -86,18 +92,26 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
     }
     let owner = give_secrets(&secrets, owner)?;
     testnet.save(dir)?;
-    write_configuration(dir, &testnet, options.follower)?;
-    let env = format!(
+    write_configuration(dir, &testnet, options.follower, token.exists())?;
+    let mut env = format!(
         "# {HEADER}\nANDE_TESTNET_DIR={}\nANDE_UID={}\nANDE_GID={}\n",
         dir.canonicalize()?.display(),
         owner.uid,
         owner.gid
     );
+    if token.exists() {
+        env += &format!("ANDE_ADMIN_TOKEN_FILE={}\n", token.canonicalize()?.display());
+    }
     write_public(&dir.join(ENV_FILE), &env)?;
     Ok((testnet, owner))
 }
 
-fn write_configuration(dir: &Path, testnet: &Testnet, follower: bool) -> Result<()> {
+fn write_configuration(
+    dir: &Path,
+    testnet: &Testnet,
+    follower: bool,
+    has_token: bool,
+) -> Result<()> {
     let block_time = Duration::from_millis(testnet.block_time_ms);
     let settings = NodeSettings {
         heartbeat: Duration::from_secs(10).max(block_time),
@@ -124,6 +138,7 @@ fn write_configuration(dir: &Path, testnet: &Testnet, follower: bool) -> Result<
             rpc: &any(TESTNET_RPC),
             ws: &any(TESTNET_WS),
             ops: &any(TESTNET_OPS),
+            admin_token: has_token.then_some("/run/secrets/admin.token"),
             is_public: true,
         }
         .text(&testnet.chain(), &settings);
@@ -166,6 +181,7 @@ fn write_configuration(dir: &Path, testnet: &Testnet, follower: bool) -> Result<
 /// Makes the containers' user the owner and only reader of the secrets.
 fn give_secrets(secrets: &Path, owner: Owner) -> Result<Owner> {
     let mut files = vec![secrets.join(GRAFANA_PASSWORD_FILE)];
+    files.extend(Some(secrets.join(ADMIN_TOKEN_FILE)).filter(|file| file.exists()));
     let mut dirs = vec![secrets.to_path_buf()];
     for name in names() {
         let node = secrets.join(name);
@@ -259,6 +275,7 @@ mod tests {
         let config = root.path().join("nodes/node-1").join(CONFIG_FILE);
         let text = fs::read_to_string(&config)
             .unwrap()
+            .replace("/run/secrets/admin.token", "../../secrets/admin.token")
             .replace("/run/secrets/", "../../secrets/node-1/")
             .replace("/etc/ande/genesis.json", "../../genesis.json")
             .replace("/var/lib/ande", root.path().to_str().unwrap());
@@ -266,6 +283,7 @@ mod tests {
         let loaded = ande_config::load(&config, &Default::default()).unwrap();
         assert_eq!(loaded.p2p.advertise, "node-1:30303");
         ande_keys::read_configured_key(&loaded.keys.validator.unwrap()).unwrap();
+        ande_keys::read_admin_token(&loaded.admin_token_file.unwrap()).unwrap();
         ande_keys::read_node_key(&loaded.keys.node.unwrap()).unwrap();
     }
 }

@@ -44,6 +44,7 @@ pub(super) fn start(
         evm: chain.execution.reader(),
         client: chain.execution.client(),
         apis: config.rpc.apis.clone(),
+        access: crate::ops_access(config)?,
         ingress,
         metrics: node.metrics.clone(),
         engine_metrics: Some(ande_consensus_bft::export_metrics),

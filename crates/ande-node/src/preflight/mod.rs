@@ -2,13 +2,15 @@
 //! such as `ande doctor` run them without starting a node.
 
 pub(crate) mod deployment;
+pub(crate) mod libraries;
 pub(crate) mod risks;
 
 use alloy_primitives::B256;
 use ande_config::{ExecutorConfig, Genesis, NodeConfig, data_layer};
 use ande_execution::{EvmGenesis, ExecutionClient, ExecutionClientConfig};
-use ande_keys::{read_jwt_secret, without_secrets};
+use ande_keys::{read_admin_token, read_jwt_secret, without_secrets};
 use ande_l1::L1Reader;
+use ande_rpc::OpsAccess;
 use ande_store::ChainReader;
 
 use crate::error::NodeError;
@@ -80,4 +82,13 @@ pub fn check_client_secret(config: &NodeConfig) -> Result<(), NodeError> {
         read_jwt_secret(&client.jwt_secret)?;
     }
     Ok(())
+}
+
+/// Reads the admin token, if one is configured, and returns who may use the operators' endpoints.
+///
+/// # Errors
+/// The file does not hold a valid token.
+pub fn ops_access(config: &NodeConfig) -> Result<OpsAccess, NodeError> {
+    let token = config.admin_token_file.as_deref().map(read_admin_token).transpose()?;
+    Ok(OpsAccess::new(token.as_deref().map(String::as_str), config.rpc.serve_status))
 }

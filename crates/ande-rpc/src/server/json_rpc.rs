@@ -6,7 +6,7 @@ use ande_http::{Client, Room, Shed, Unread, Unsent};
 use axum::{
     body::Body,
     extract::Request,
-    http::{Method, StatusCode},
+    http::{HeaderValue, Method, StatusCode, header},
     response::{IntoResponse, Response},
 };
 use jsonrpsee::server::{
@@ -19,7 +19,7 @@ use tokio::sync::Semaphore;
 use super::{
     call_ids,
     message_lease::MessageLease,
-    middleware::{CallMiddleware, Calls, Forbidden},
+    middleware::{CallMiddleware, Calls, Forbidden, Unauthorized},
     parameter_budget::ParameterBudget,
     rejection::reject,
 };
@@ -80,6 +80,7 @@ pub(super) fn json_rpc(
     let builder = Server::builder().set_config(config).to_service_builder();
     let rpc = tower::service_fn(move |mut request: Request| {
         let is_post = request.method() == Method::POST;
+        let is_admin = all.context.services.access.is_admin(request.headers());
         let socket = request.extensions().get::<Unsent>().filter(|_| !is_post).cloned();
         let (builder, methods, stop, all) =
             (builder.clone(), methods.clone(), stop.clone(), all.clone());
@@ -95,6 +96,7 @@ pub(super) fn json_rpc(
                 own: own.clone(),
                 client: caller.clone(),
                 socket: socket.clone(),
+                is_admin,
             });
             let service = builder.set_rpc_middleware(around).build(methods, stop);
             Ok(if is_post {
@@ -144,6 +146,9 @@ where
     let mut response = answer(service, Request::from_parts(parts, body.into())).await;
     if response.extensions().get::<Forbidden>().is_some() {
         *response.status_mut() = StatusCode::FORBIDDEN;
+    } else if response.extensions().get::<Unauthorized>().is_some() {
+        *response.status_mut() = StatusCode::UNAUTHORIZED;
+        response.headers_mut().insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
     }
     let (mut parts, body) = response.into_parts();
     let Ok(mut body) = axum::body::to_bytes(body, usize::MAX).await else {

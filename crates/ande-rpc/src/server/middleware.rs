@@ -14,7 +14,7 @@ use tokio::sync::Semaphore;
 
 use super::{parameter_budget::ParameterBudget, transaction_batch::TransactionBatch};
 use crate::{
-    RpcLimits,
+    Namespace, RpcLimits,
     context::Context,
     error_codes,
     methods::{CONDITIONAL, SEND, SUBSCRIBE, UNSUBSCRIBE, WAITING},
@@ -35,6 +35,14 @@ const READS_ONLY: &str = "not leader - reads only";
 /// Marks the response to a single call that this node never serves to clients.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Forbidden;
+
+/// Marks the response to a single `admin_*` call that lacks the token.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Unauthorized;
+
+/// Message for an `admin_*` call that lacks the token.
+const NEEDS_TOKEN: &str =
+    "unauthorized: send the token of ops.admin_token_file as `Authorization: Bearer TOKEN`";
 
 /// State shared by the calls of all clients.
 pub(crate) struct Calls {
@@ -84,6 +92,8 @@ pub(crate) struct CallMiddleware<S> {
     pub(crate) client: Client,
     /// The responses queued for the WebSocket; `None` over HTTP.
     pub(crate) socket: Option<Unsent>,
+    /// Whether the client may call the `admin_*` methods.
+    pub(crate) is_admin: bool,
 }
 
 impl<S> RpcServiceT for CallMiddleware<S>
@@ -105,10 +115,13 @@ where
         let this = self.clone();
         async move {
             let forbidden = this.all.forbids(&request.method);
+            let lacks_token = this.lacks_token(&request.method);
             let room = this.room();
             let mut answer = this.queued(this.observed(request, &room).await, room);
             if forbidden {
                 answer.extensions_mut().insert(Forbidden);
+            } else if lacks_token {
+                answer.extensions_mut().insert(Unauthorized);
             }
             answer
         }
@@ -141,6 +154,12 @@ impl<S> CallMiddleware<S>
 where
     S: RpcServiceT<MethodResponse = MethodResponse>,
 {
+    fn lacks_token(&self, method: &str) -> bool {
+        !self.is_admin
+            && Namespace::of(method) == Some(Namespace::Admin)
+            && self.all.methods.contains(method)
+    }
+
     fn room(&self) -> Room {
         self.socket.as_ref().map_or_else(|| self.client.room(), Unsent::room)
     }
@@ -263,6 +282,8 @@ where
         marks.before(&request);
         let answer = if self.all.forbids(&request.method) {
             failure(id.clone(), error_codes::NOT_SERVED, READS_ONLY.into())
+        } else if self.lacks_token(&request.method) {
+            failure(id.clone(), error_codes::FAILED, NEEDS_TOKEN.into())
         } else if known.is_some() {
             match (self.own.try_acquire(), self.all.admitted.try_acquire()) {
                 (Ok(_own), Ok(_admitted)) => self.limited(id.clone(), request).await,

@@ -1,6 +1,7 @@
 //! The two servers: one for the public, one for operators. Both serve JSON-RPC, each with namespaces
 //! of its own, and other paths beside it.
 
+mod access;
 mod call_ids;
 mod front;
 #[cfg(feature = "fuzzing")]
@@ -32,6 +33,7 @@ use tower_http::timeout::TimeoutLayer;
 
 use self::front::Front;
 pub use self::{
+    access::OpsAccess,
     ops::serve_ops,
     public::serve_public,
     response_headers::{HEADER_NODE, HEADER_PROPOSER},

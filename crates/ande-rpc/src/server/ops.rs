@@ -5,9 +5,9 @@ use std::sync::Arc;
 use ande_clock::now_ms;
 use ande_telemetry::{Gauge, METRICS_CONTENT_TYPE};
 use axum::{
-    Json,
+    Json, Router,
     extract::State,
-    http::header,
+    http::{StatusCode, header},
     response::{IntoResponse, Response},
     routing::get,
 };
@@ -41,13 +41,23 @@ pub fn serve_ops(
     let (rpc, sessions) = json_rpc(&context).map_err(std::io::Error::other)?;
     let routes = health::routes()
         .merge(page::routes())
-        .route("/metrics", get(metrics))
-        .route("/status", get(status_json))
+        .merge(status_routes(true))
         .with_state(context.clone())
         .layer(timeout(&limits));
     let rpc = page::before(ServiceBuilder::new().layer(timeout(&limits)).service(rpc));
     let front = Front { rpc, routes, clients: Handle::current(), context };
     Ok(serve(vec![listener], front, sessions, OPS_CONNECTIONS, Gauge::default(), shutdown))
+}
+
+/// Returns the routes `/metrics` and `/status`. Unless `are_served`, both say where to look instead.
+pub(super) fn status_routes(are_served: bool) -> Router<Arc<Context>> {
+    if are_served {
+        return Router::new().route("/metrics", get(metrics)).route("/status", get(status_json));
+    }
+    let text =
+        "this path is served at ops.listen; set rpc.serve_status = true to serve it here too\n";
+    let elsewhere = get(async move || (StatusCode::NOT_FOUND, text));
+    Router::new().route("/metrics", elsewhere.clone()).route("/status", elsewhere)
 }
 
 async fn metrics(State(context): State<Arc<Context>>) -> Response {

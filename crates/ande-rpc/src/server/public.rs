@@ -19,7 +19,8 @@ use tower::ServiceBuilder;
 use tower_http::cors::{Any, CorsLayer};
 
 use super::{
-    HEADER_NODE, HEADER_PROPOSER, front::Front, health, json_rpc::json_rpc, rest, serve, timeout,
+    HEADER_NODE, HEADER_PROPOSER, front::Front, health, json_rpc::json_rpc, ops::status_routes,
+    rest, serve, timeout,
 };
 use crate::{RpcServices, context::Context};
 
@@ -51,6 +52,7 @@ pub fn serve_public(
         .max_age(PREFLIGHT_AGE)
         .expose_headers([HEADER_NODE, HEADER_PROPOSER, "retry-after"].map(HeaderName::from_static));
     let routes = health::routes()
+        .merge(status_routes(context.services.access.public_status))
         .route("/tx/{hash}", get(rest::tx))
         .route("/batch/{hash}", get(rest::batch))
         .with_state(context.clone())

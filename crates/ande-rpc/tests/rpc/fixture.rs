@@ -432,6 +432,7 @@ impl Node {
         let (draining, stop) = (Draining::default(), CancellationToken::new());
         let transfer = Transfer::default();
         let services = RpcServices {
+            access: ande_rpc::OpsAccess::default(),
             forks: watch::channel(Default::default()).1,
             info: NodeInfo {
                 former_contract: None,

@@ -99,8 +99,11 @@ impl Application for Chain {
         match self.validate_block(start, candidate, Stage::Certified).await {
             Ok(()) => Verdict::Valid,
             Err(verdict) => {
-                let height = candidate.block.header.height.0;
-                warn!(height, ?verdict, "cannot import the certified block");
+                let height = candidate.block.header.height;
+                // Consensus may have committed the height meanwhile, which is no fault.
+                if self.tip.lock().parent.height < height {
+                    warn!(height = height.0, ?verdict, "cannot import the certified block");
+                }
                 verdict
             }
         }

@@ -43,7 +43,7 @@ impl Chain {
         let outcome = match self.parts.executor.client_block(attributes, &chosen).await {
             Ok(None) => return Material::Transactions(chosen),
             Ok(Some(payload)) => {
-                self.validate_client_block(attributes, payload, !chosen.is_empty(), room).await
+                self.validate_client_block(attributes, payload, &chosen, room).await
             }
             Err(error) => Err(with_causes(&error)),
         };
@@ -79,11 +79,18 @@ impl Chain {
         &self,
         attributes: &Attributes,
         payload: Payload,
-        some_wait: bool,
+        chosen: &Transactions,
         limit: usize,
     ) -> Result<ClientBlockVerdict, String> {
-        if payload.transactions.is_empty() && some_wait {
+        if payload.transactions.is_empty() && !chosen.is_empty() {
             return Err("its block is empty although transactions are pending".into());
+        }
+        let omitted = self.omissions.lock().record(chosen.hashes(), payload.transactions.hashes());
+        if omitted > 0 {
+            return Err(format!(
+                "it omitted {omitted} pending transactions twice in a row; compare the client's \
+                 minimum tip (geth: --miner.gasprice) with pool.min_tip"
+            ));
         }
         let bytes = payload.transactions.length();
         if bytes > limit {

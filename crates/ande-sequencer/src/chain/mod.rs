@@ -11,6 +11,7 @@ mod candidate_rules;
 mod client_block;
 mod commit;
 mod forced_entries;
+mod omissions;
 mod ordering;
 mod pace;
 mod replay;
@@ -102,6 +103,7 @@ pub struct Chain {
     tip: Mutex<Tip>,
     unposted: Mutex<Unposted>,
     timely_bytes: Mutex<TimelyBytes>,
+    omissions: Mutex<omissions::Omissions>,
     inclusion_grace: InclusionGrace,
 }
 
@@ -127,6 +129,7 @@ impl Chain {
             tip: Mutex::new(tip),
             unposted: Mutex::new(unposted),
             timely_bytes: Mutex::new(TimelyBytes::ANY),
+            omissions: Mutex::default(),
             inclusion_grace: InclusionGrace::default(),
         })
     }

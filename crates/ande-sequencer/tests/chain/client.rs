@@ -191,6 +191,19 @@ async fn what_the_client_chooses_is_proposed_in_the_order_of_the_chain() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_transaction_that_the_client_omits_twice_is_included_by_the_embedded_evm() {
+    let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let mut pair = Pair::open(dir_a.path(), dir_b.path()).await;
+    let (low, high) = (wallet(0).tip(0, 1), wallet(1).tip(0, 9));
+    for raw in [&low, &high] {
+        pair.proposer.pool.admit(raw.clone()).await.unwrap();
+    }
+    assert_eq!(pair.proposes(of(&[&high])).await, std::slice::from_ref(&high));
+    assert_eq!(pair.proposes(of(&[&high])).await, [high, low]);
+    assert_eq!(pair.counts(), [1, 0, 1]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn without_a_block_of_use_the_embedded_evm_builds() {
     let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let mut pair = Pair::open(dir_a.path(), dir_b.path()).await;

@@ -17,8 +17,8 @@ use tokio::{
 };
 
 const LIMIT: Duration = Duration::from_secs(30);
-/// Most bytes of a payload as JSON, as the documentation says.
-const MAX_BYTES: usize = 130_560;
+/// Maximum size of a payload that fits into one transaction, as JSON.
+const PART_BYTES: usize = 130_560;
 
 /// The adapter beside one node.
 struct Adapter {
@@ -142,8 +142,8 @@ async fn refuses(leader: &Adapter, next: u64) -> Result<()> {
         (parent, mismatch.to_owned()),
         (named, mismatch.to_owned()),
         (
-            filled(payload(next, "a"), MAX_BYTES + 1),
-            format!("payload validation failed: {} bytes, the limit is {MAX_BYTES}", MAX_BYTES + 1),
+            filled(payload(next + 1, "a"), PART_BYTES + 1),
+            format!("invalid height: expected {next}, got {}", next + 1),
         ),
     ] {
         let answer = leader.commit(&payload).await?;
@@ -224,9 +224,12 @@ async fn payloads_of_an_external_sequencer_outlive_the_leader() -> Result<()> {
             ensure!(following.get("/latest").await? == none);
             let none = (404, json!({ "error": "payload at height 0 not found" }));
             ensure!(following.get("/payload/0").await? == none);
-            for height in 0..=3 {
+            for height in 0..=2 {
                 leading.certify(height, &payload(height, "a")).await?;
             }
+            // A block of 100 kB, which takes two transactions.
+            let large = filled(payload(3, "a"), 200_000);
+            leading.certify(3, &large).await?;
             refuses(leading, 4).await?;
             let refused = json!({ "success": false, "error": "not the current sequencer" });
             ensure!(following.commit(&payload(4, "a")).await? == (400, refused));
@@ -242,12 +245,16 @@ async fn payloads_of_an_external_sequencer_outlive_the_leader() -> Result<()> {
             cluster.kill(first).await?;
             let second = leader(Some(first)).await?;
             let leading = &adapters[second];
-            ensure!(leading.get("/latest").await? == (200, payload(3, "a")));
+            ensure!(leading.get("/latest").await? == (200, large));
             ensure!(leading.get("/payload/1").await? == (200, payload(1, "a")));
             let (_, after) = leading.get("/leader").await?;
             ensure!(after["next_height"] == 4, "{after}");
             ensure!(after["epoch"].as_u64() > before["epoch"].as_u64(), "{before} {after}");
-            leading.certify(4, &filled(payload(4, "a"), MAX_BYTES)).await?;
+            leading.certify(4, &filled(payload(4, "a"), PART_BYTES)).await?;
+            // A block of 1 MB, which is close to the limit of a request.
+            let largest = filled(payload(5, "a"), 2_000_000);
+            leading.certify(5, &largest).await?;
+            ensure!(leading.get("/latest").await? == (200, largest));
             let cut_off =
                 tokio::time::timeout(LIMIT, slow.read_to_end(&mut Vec::new())).await.is_ok();
             ensure!(cut_off, "a request that never ends keeps its connection");
