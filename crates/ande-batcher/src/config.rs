@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ande_batch_codec::{BatchLimits, TRANSACTION_BLOBS, TRANSACTION_DATA_BYTES};
+use ande_batch_codec::{BLOB_DATA_BYTES, BatchLimits, TRANSACTION_BLOBS, TRANSACTION_DATA_BYTES};
 use ande_l1::BlobForm;
 use ande_primitives::{DaKind, Signature};
 
@@ -11,6 +11,11 @@ pub const MAX_CALLDATA_BYTES: usize = 120_000;
 
 /// Signatures that have room in a transaction beside so much data.
 const ROOM_FOR_SIGNATURES: usize = 128;
+
+/// Bytes of a blob in a transaction, with its commitment, versioned hash and 128 cell proofs.
+const BLOB_WIRE_BYTES: usize = 137_400;
+/// Bytes of a batch transaction without its data, with the signatures of the largest validator set.
+const ENVELOPE_BYTES: usize = 24_000;
 
 /// Most transactions under way: half of what pools keep of one account.
 pub const MAX_IN_FLIGHT: usize = 8;
@@ -137,6 +142,21 @@ impl BatcherConfig {
         self.max_data_bytes > TRANSACTION_DATA_BYTES
     }
 
+    /// Size in bytes of the largest JSON-RPC request with which this node posts a batch.
+    #[must_use]
+    pub fn max_request_bytes(&self) -> usize {
+        let data = match self.fixed_place(self.max_data_bytes) {
+            Some(DaKind::Celestia) => 0,
+            Some(DaKind::Calldata) => self.max_data_bytes,
+            Some(DaKind::Blobs) | None => {
+                let blobs = self.max_data_bytes.div_ceil(BLOB_DATA_BYTES);
+                blobs.min(TRANSACTION_BLOBS) * BLOB_WIRE_BYTES
+            }
+        };
+        // JSON has two hexadecimal digits per byte.
+        2 * (data + ENVELOPE_BYTES)
+    }
+
     /// Transactions that a batch with so many bytes of data takes.
     pub(crate) fn transactions(&self, bytes: usize) -> u32 {
         match self.fixed_place(bytes) {
@@ -203,6 +223,18 @@ mod tests {
                 "{validators}: {most}"
             );
         }
+    }
+
+    #[test]
+    fn the_largest_request_follows_from_the_blobs_of_one_transaction() {
+        let of = |data, max_blobs: usize| {
+            let max_data_bytes = (max_blobs * BLOB_DATA_BYTES).max(100_000);
+            BatcherConfig { data, max_blobs, max_data_bytes, ..BatcherConfig::default() }
+                .max_request_bytes()
+        };
+        let sizes = [0, 3, 4, 6, 16].map(|blobs| of(DataChoice::Auto, blobs));
+        assert_eq!(sizes, [248_000, 872_400, 1_147_200, 1_696_800, 1_696_800]);
+        assert_eq!(of(DataChoice::Celestia, 6), 48_000);
     }
 
     #[test]

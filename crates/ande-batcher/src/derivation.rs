@@ -87,7 +87,8 @@ pub struct L1Derivation {
 
 impl L1Derivation {
     /// Prepares to derive the batches after the last batch in `store`, up to the final L1 block
-    /// `until`. `from` is an L1 block before the first batch, or 0 if none is known.
+    /// `until`. `from` is an L1 block before the first batch, or 0 if none is known. From now on
+    /// the clients of `source` wait out rate limits.
     ///
     /// # Errors
     /// The store or L1 cannot be read.
@@ -97,6 +98,7 @@ impl L1Derivation {
         from: u64,
         until: L1Block,
     ) -> Result<Self, BatcherError> {
+        source.client.wait_out_rate_limits();
         let client = source.client.by_majority();
         let accepted = Accepted::of(&source, &store, &until).await?;
         let last = read_tip(&client, accepted.coordinators.present(), until.hash).await?;

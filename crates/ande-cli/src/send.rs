@@ -2,13 +2,14 @@
 
 use alloy::{
     contract::{CallBuilder, CallDecoder, Error as CallError},
+    eips::BlockId,
     primitives::{Address, B256},
     providers::{Provider, ProviderBuilder, SendableTx},
     rpc::types::TransactionReceipt,
     signers::local::PrivateKeySigner,
 };
 use ande_contracts::Reverted;
-use ande_l1::SPARE_GAS;
+use ande_l1::{L1Block, spare_gas};
 use eyre::{Report, Result, bail, ensure};
 use serde::Serialize;
 
@@ -78,10 +79,12 @@ pub(crate) async fn send_for_receipt<P: Provider, D: CallDecoder>(
     // Simulate first, so that a revert costs nothing and comes with its reason.
     call.call_raw().await.map_err(refused)?;
     let mut request = call.as_ref().clone();
-    if request.gas.is_none() {
-        request.gas = Some(call.estimate_gas().await.map_err(refused)? + SPARE_GAS);
-    }
     let chain = call.provider.root();
+    if request.gas.is_none() {
+        let latest = chain.get_block(BlockId::latest()).await?;
+        let spare = spare_gas(latest.is_some_and(|block| L1Block::from(block).is_amsterdam));
+        request.gas = Some(call.estimate_gas().await.map_err(refused)?.saturating_add(spare));
+    }
     let wallet = ProviderBuilder::default()
         .with_gas_estimation()
         .with_simple_nonce_management()

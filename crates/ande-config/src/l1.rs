@@ -32,7 +32,7 @@ pub struct RawL1 {
     /// Interval between polls of L1 while the node is not waiting for a batch, a forced transaction
     /// or a validator set, in milliseconds.
     pub idle_interval_ms: u64,
-    /// Timeout for one L1 request, in milliseconds.
+    /// Timeout for one L1 request, in milliseconds. Large uploads and blob downloads get more time.
     pub timeout_ms: u64,
     /// Minimum priority fee of the node's L1 transactions, in wei per gas. The node pays the
     /// typical priority fee of recent blocks if that is higher.
@@ -44,7 +44,7 @@ pub struct RawL1 {
     /// Blob fee cap of the node's L1 transactions, in wei per blob gas. The first offer is at least
     /// 1 gwei. It doubles with each replacement, even if only the ordinary gas fee was too low.
     pub max_blob_fee_wei: u64,
-    /// Beacon node URLs from which the node downloads the blobs of batches, tried in order. If the
+    /// Beacon node or blob archive URLs from which the node downloads the blobs of batches, tried in order. If the
     /// list is empty, the node requests blobs from `rpc_urls`, which works only on development
     /// chains.
     pub beacon_urls: Vec<String>,

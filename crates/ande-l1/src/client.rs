@@ -16,6 +16,7 @@ use url::Url;
 
 use crate::{
     L1Block, L1Error,
+    backoff::Backoff,
     endpoint::{Answer, EndpointStatus, Params, bounded},
     endpoints::Endpoints,
 };
@@ -46,6 +47,16 @@ impl L1Client {
         Self { endpoints: self.endpoints.clone(), by_majority: true }
     }
 
+    /// Makes this client, its clones and their [`BlobSource`](crate::BlobSource)s retry a rate
+    /// limited read for up to three minutes. For commands that a failed read would abort.
+    pub fn wait_out_rate_limits(&self) {
+        *self.endpoints.backoff() = Some(Backoff::default());
+    }
+
+    pub(crate) fn shared(&self) -> &Endpoints {
+        &self.endpoints
+    }
+
     /// Expected chain id.
     #[must_use]
     pub fn chain_id(&self) -> u64 {
@@ -73,7 +84,7 @@ impl L1Client {
         P: Params,
         R: Answer,
     {
-        self.endpoints.first(method, &params).await
+        self.endpoints.retrying(|| self.endpoints.first(method, &params)).await
     }
 
     async fn read<P, R>(&self, method: &'static str, params: P) -> Result<R, L1Error>
@@ -82,9 +93,9 @@ impl L1Client {
         R: Answer + PartialEq,
     {
         if self.by_majority {
-            self.endpoints.majority(method, &params).await
+            self.endpoints.retrying(|| self.endpoints.majority(method, &params)).await
         } else {
-            self.endpoints.first(method, &params).await
+            self.request(method, params).await
         }
     }
 
@@ -93,7 +104,7 @@ impl L1Client {
     /// # Errors
     /// When no majority of them answers the same.
     pub async fn served_chain_id(&self) -> Result<u64, L1Error> {
-        self.endpoints.served_chain_id().await
+        self.endpoints.retrying(|| self.endpoints.served_chain_id()).await
     }
 
     /// Number of the latest block.
@@ -112,7 +123,7 @@ impl L1Client {
     /// See [`request`](Self::request).
     pub async fn block(&self, block: BlockNumberOrTag) -> Result<Option<L1Block>, L1Error> {
         if self.by_majority && !matches!(block, BlockNumberOrTag::Number(_)) {
-            return self.endpoints.head(block).await;
+            return self.endpoints.retrying(|| self.endpoints.head(block)).await;
         }
         self.read("eth_getBlockByNumber", (block, false)).await
     }
@@ -299,14 +310,6 @@ impl L1Client {
     pub async fn blob_base_fee(&self) -> Result<u128, L1Error> {
         let fee: U128 = self.request("eth_blobBaseFee", ()).await?;
         Ok(fee.to::<u128>())
-    }
-
-    /// Hands a signed transaction to the chain, through every endpoint.
-    ///
-    /// # Errors
-    /// [`L1Error::Rpc`] when it is refused.
-    pub async fn send_raw(&self, raw: &Bytes) -> Result<B256, L1Error> {
-        self.endpoints.everywhere("eth_sendRawTransaction", &(raw.clone(),)).await
     }
 }
 

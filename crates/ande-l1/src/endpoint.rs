@@ -1,12 +1,16 @@
 //! One L1 endpoint: sends requests to it, checks its chain id and classifies its errors.
 
 use std::{
-    sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering},
+    collections::VecDeque,
+    sync::{
+        Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
 use alloy::{
-    primitives::{Bytes, U64},
+    primitives::{B256, Bytes, U64},
     rpc::client::RpcClient,
     transports::{RpcError, TransportErrorKind},
 };
@@ -16,7 +20,8 @@ use tracing::{info, warn};
 use url::Url;
 
 use crate::{
-    L1Error,
+    L1Error, SizeLimit,
+    size_limit::SizeCheck,
     transport::{Transport, cause},
 };
 
@@ -66,6 +71,17 @@ pub struct EndpointStatus {
     pub url: String,
     /// How the endpoint compared with the others.
     pub standing: Standing,
+    /// Set while the endpoint rejects this node's largest transaction as too large.
+    #[serde(skip)]
+    pub size_limit: Option<SizeLimit>,
+}
+
+/// What an endpoint's earlier responses have shown.
+#[derive(Debug, Default)]
+pub(crate) struct Memory {
+    pub(crate) size: SizeCheck,
+    /// Hashes of recently rejected transactions with their errors, newest first.
+    pub(crate) rejections: VecDeque<(B256, L1Error)>,
 }
 
 #[derive(Debug)]
@@ -79,6 +95,7 @@ pub(crate) struct Endpoint {
     checked: AtomicBool,
     standing: AtomicU8,
     requests: AtomicU64,
+    memory: Mutex<Memory>,
 }
 
 impl Endpoint {
@@ -92,7 +109,17 @@ impl Endpoint {
             checked: AtomicBool::new(false),
             standing: AtomicU8::new(Standing::Agrees as u8),
             requests: AtomicU64::new(0),
+            memory: Mutex::default(),
         })
+    }
+
+    /// Scheme, host and port.
+    pub(crate) fn shown(&self) -> &str {
+        &self.shown
+    }
+
+    pub(crate) fn memory(&self) -> MutexGuard<'_, Memory> {
+        self.memory.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Requests sent since the start.
@@ -105,7 +132,11 @@ impl Endpoint {
     }
 
     pub(crate) fn status(&self) -> EndpointStatus {
-        EndpointStatus { url: self.shown.clone(), standing: self.standing() }
+        EndpointStatus {
+            url: self.shown.clone(),
+            standing: self.standing(),
+            size_limit: self.size_limit(),
+        }
     }
 
     /// Records the endpoint's standing and logs a change.
@@ -136,6 +167,17 @@ impl Endpoint {
         P: Params,
         R: Answer,
     {
+        self.ask_large(chain_id, method, params, Duration::ZERO).await
+    }
+
+    /// Like [`ask`](Self::ask), with the timeout extended by `upload`.
+    pub(crate) async fn ask_large<P: Params, R: Answer>(
+        &self,
+        chain_id: u64,
+        method: &'static str,
+        params: &P,
+        upload: Duration,
+    ) -> Result<R, L1Error> {
         if !self.checked.load(Ordering::Relaxed) {
             let got: U64 = self.send("eth_chainId", ()).await?;
             let got = got.to::<u64>();
@@ -148,7 +190,7 @@ impl Endpoint {
             }
             self.checked.store(true, Ordering::Relaxed);
         }
-        let answer = self.send(method, params.clone()).await;
+        let answer = self.send_large(method, params.clone(), upload).await;
         if answer.as_ref().is_err_and(is_silent) {
             self.checked.store(false, Ordering::Relaxed);
         }
@@ -161,6 +203,17 @@ impl Endpoint {
         P: Params,
         R: Answer,
     {
+        self.send_large(method, params, Duration::ZERO).await
+    }
+
+    /// Like [`send`](Self::send), with the timeout extended by `upload`.
+    pub(crate) async fn send_large<P: Params, R: Answer>(
+        &self,
+        method: &'static str,
+        params: P,
+        upload: Duration,
+    ) -> Result<R, L1Error> {
+        let timeout = self.timeout.saturating_add(upload);
         self.requests.fetch_add(1, Ordering::Relaxed);
         let unreachable = |reason: String| L1Error::Unreachable {
             tried: 1,
@@ -168,9 +221,9 @@ impl Endpoint {
             reason: bounded(&reason),
         };
         let request = self.client.request::<P, R>(method, params);
-        let answer = tokio::time::timeout(self.timeout, request)
+        let answer = tokio::time::timeout(timeout, request)
             .await
-            .map_err(|_| unreachable(format!("{NO_RESPONSE} {:?}", self.timeout)))?;
+            .map_err(|_| unreachable(format!("{NO_RESPONSE} {timeout:?}")))?;
         answer.map_err(|error| match error {
             RpcError::ErrorResp(payload) => match payload.as_revert_data() {
                 Some(data) => L1Error::Reverted(Reverted::decode(data)),

@@ -1,8 +1,10 @@
 //! The endpoints of the settlement chain: a request to the first that works, to all, to a majority.
 
 use std::{
-    cmp::Reverse,
-    sync::atomic::{AtomicUsize, Ordering},
+    sync::{
+        Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicUsize, Ordering},
+    },
     time::Duration,
 };
 
@@ -13,20 +15,24 @@ use tokio::time::{Instant, timeout_at};
 use url::Url;
 
 use crate::{
-    Broadcast, L1Error, classify_refusal,
+    L1Error,
+    backoff::Backoff,
     endpoint::{Answer, Endpoint, EndpointStatus, Params, Standing, is_silent},
     log_span::{is_pruned, is_throttled},
     quorum::{agreed, largest, majority_of},
+    transport::transfer_time,
 };
 
 /// Wait for the slow ones once a majority answered.
-const PATIENCE: Duration = Duration::from_secs(1);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(crate) struct Endpoints {
     list: Vec<Endpoint>,
     current: AtomicUsize,
     chain_id: u64,
+    /// `None` if a request fails at a rate limit without waiting.
+    backoff: Mutex<Option<Backoff>>,
 }
 
 impl Endpoints {
@@ -35,7 +41,39 @@ impl Endpoints {
             return Err(L1Error::NoEndpoint);
         }
         let list = urls.iter().map(|url| Endpoint::new(url, timeout)).collect::<Result<_, _>>()?;
-        Ok(Self { list, current: AtomicUsize::new(0), chain_id })
+        Ok(Self { list, current: AtomicUsize::new(0), chain_id, backoff: Mutex::new(None) })
+    }
+
+    pub(crate) fn iter(&self) -> core::slice::Iter<'_, Endpoint> {
+        self.list.iter()
+    }
+
+    /// Time to allow for uploading `bytes` to all endpoints at once.
+    pub(crate) const fn upload_time(&self, bytes: usize) -> Duration {
+        transfer_time(bytes.saturating_mul(self.list.len()))
+    }
+
+    pub(crate) fn backoff(&self) -> MutexGuard<'_, Option<Backoff>> {
+        self.backoff.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Repeats a request while it is rate limited, if the client is set to wait.
+    pub(crate) async fn retrying<R, F>(&self, request: impl Fn() -> F) -> Result<R, L1Error>
+    where
+        F: Future<Output = Result<R, L1Error>>,
+    {
+        loop {
+            let response = request().await;
+            let delay = self.backoff().as_mut().and_then(|backoff| {
+                if response.as_ref().is_err_and(is_throttled) {
+                    return backoff.next_delay(Duration::ZERO);
+                }
+                *backoff = Backoff::default();
+                None
+            });
+            let Some(delay) = delay else { return response };
+            tokio::time::sleep(delay).await;
+        }
     }
 
     pub(crate) const fn chain_id(&self) -> u64 {
@@ -190,51 +228,6 @@ impl Endpoints {
         }
     }
 
-    /// Sends to every endpoint; the first that takes it decides.
-    pub(crate) async fn everywhere<P, R>(
-        &self,
-        method: &'static str,
-        params: &P,
-    ) -> Result<R, L1Error>
-    where
-        P: Params,
-        R: Answer,
-    {
-        let mut asked: FuturesUnordered<_> = (0..self.count())
-            .map(|index| async move { (index, self.ask::<P, R>(index, method, params).await) })
-            .collect();
-        let mut refusals = Vec::new();
-        let mut taken = None;
-        let mut until = None;
-        loop {
-            match next_before(&mut asked, until).await {
-                None => break,
-                Some((_, Ok(answer))) => {
-                    taken = Some(answer);
-                    // The others should have it too, but are not worth waiting for.
-                    until = until.or_else(|| Some(Instant::now() + PATIENCE));
-                }
-                Some((index, Err(error))) => refusals.push((index, error)),
-            }
-        }
-        if let Some(answer) = taken {
-            return Ok(answer);
-        }
-        // What an endpoint says that agrees with the majority counts more, and then what it says of a transaction in its pool.
-        refusals.sort_by_key(|(index, error)| {
-            let standing = self.list.get(*index).map(Endpoint::standing);
-            Reverse((!is_silent(error), Reverse(standing), pool_rank(error), Reverse(*index)))
-        });
-        let tried = refusals.len();
-        Err(match refusals.into_iter().next() {
-            Some((_, L1Error::Unreachable { url, reason, .. })) => {
-                L1Error::Unreachable { tried, url, reason }
-            }
-            Some((_, error)) => error,
-            None => L1Error::NoEndpoint,
-        })
-    }
-
     /// Chain id that the endpoints serve, unchecked.
     pub(crate) async fn served_chain_id(&self) -> Result<u64, L1Error> {
         let mut answers: Vec<u64> = Vec::new();
@@ -261,23 +254,13 @@ impl Endpoints {
     }
 }
 
-/// Highest where a refusal shows that the endpoint has this transaction, then where it would take it at a higher price.
-fn pool_rank(error: &L1Error) -> u8 {
-    let L1Error::Rpc { message, .. } = error else { return 0 };
-    match classify_refusal(message) {
-        Broadcast::Accepted => 2,
-        Broadcast::Underpriced => 1,
-        _ => 0,
-    }
-}
-
 /// Whether another endpoint may do better.
 const fn is_of_endpoint(error: &L1Error) -> bool {
     is_silent(error) || matches!(error, L1Error::Rpc { .. })
 }
 
 /// The next answer; none when there is no more, or none before `until`.
-async fn next_before<F: Future>(
+pub(crate) async fn next_before<F: Future>(
     asked: &mut FuturesUnordered<F>,
     until: Option<Instant>,
 ) -> Option<F::Output> {

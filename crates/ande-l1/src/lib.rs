@@ -6,7 +6,8 @@
 //! endpoint to the next. A client made with [`L1Client::by_majority`] accepts a block, call or log
 //! only if more than half of the *configured* endpoints return the same result. Endpoints that are
 //! down count against the majority, so a minority can never decide. [`LogSpan`] adapts log requests
-//! to each provider's range limit.
+//! to each provider's range limit, and [`L1Client::probe_size_limits`] finds endpoints that would
+//! reject a large transaction.
 //!
 //! # Reading the contracts
 //!
@@ -44,9 +45,11 @@
 //! fetches blobs from beacon nodes and verifies them against their versioned hashes.
 
 mod backlog;
+mod backoff;
 mod beginning;
 mod blobs;
 mod block;
+mod broadcast;
 mod cached_view;
 mod client;
 mod config;
@@ -66,6 +69,7 @@ mod poller;
 mod quorum;
 mod reader;
 mod sets;
+mod size_limit;
 #[cfg(feature = "test-support")]
 pub mod test_support;
 mod timing;
@@ -84,6 +88,7 @@ pub use blobs::{
     staged_until, versioned_hash,
 };
 pub use block::L1Block;
+pub use broadcast::Outgoing;
 pub use cached_view::stored_owner;
 pub use client::L1Client;
 pub use config::{Finality, L1Config};
@@ -97,12 +102,13 @@ pub use log_span::LogSpan;
 pub use pace::Pace;
 pub use reader::{L1Reader, ReaderError};
 pub use sets::read_set;
+pub use size_limit::{SIZE_LIMIT_REMEDY, SizeLimit};
 pub use timing::{Timing, TimingError, check_timing};
 pub use tip::{BatchTip, read_tip};
 pub use trace::inner_calls;
 pub use tx::{
-    Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, SPARE_GAS, TxConfig, TxError,
-    TxManager, TxOutcome, TxRequest, TxStatus, TxTurn, classify_refusal,
+    Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, TxConfig, TxError, TxManager,
+    TxOutcome, TxRequest, TxStatus, TxTurn, classify_refusal, spare_gas,
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};
 pub use view::{ForcedView, L1View};

@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs)]
 
+mod beacon;
 mod liar;
 
 use std::{
@@ -21,7 +22,10 @@ use ande_contracts::{AndeConsensus, AndeSequencerCoordinator as Coordinator, And
 use ande_primitives::{Domain, NodeKey, ValidatorKey};
 use url::Url;
 
-pub use self::liar::{Liar, Lie};
+pub use self::{
+    beacon::TestBeacon,
+    liar::{Liar, Lie},
+};
 use crate::{Finality, L1Client, L1Config};
 
 /// Chain id of the test chain.

@@ -16,6 +16,13 @@ use url::Url;
 const MAX_ANSWER_BYTES: usize = 128 << 20;
 /// The error reason for a larger response, which [`LogSpan`](crate::LogSpan) matches.
 pub(crate) const TOO_LARGE: &str = "the response is too large";
+/// The lowest bandwidth that timeouts allow for: 2 Mbit/s.
+const MIN_BYTES_PER_MS: usize = 250;
+
+/// Time to add to a timeout for the transfer of this many bytes.
+pub(crate) const fn transfer_time(bytes: usize) -> Duration {
+    Duration::from_millis((bytes / MIN_BYTES_PER_MS) as u64)
+}
 
 #[derive(Clone, Debug)]
 pub(crate) struct Transport {

@@ -46,6 +46,7 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_l1_up", "", "1"),
     ("ande_l1_endpoints", "", "3"),
     ("ande_l1_endpoints_agreeing", "", "3"),
+    ("ande_l1_endpoints_size_limited", "", "0"),
     ("ande_l1_view_age_seconds", "", "1"),
     ("ande_l1_final_block", "", "100+1"),
     ("ande_l1_frozen_epoch", "", "5"),

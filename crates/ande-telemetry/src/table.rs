@@ -294,6 +294,8 @@ metrics! {
         "Configured L1 endpoints, of which more than half must agree";
     l1_endpoints_agreeing: Gauge = "ande_l1_endpoints_agreeing", "endpoints",
         "L1 endpoints that agreed with the majority in the last poll";
+    l1_endpoints_size_limited: Gauge = "ande_l1_endpoints_size_limited", "endpoints",
+        "L1 endpoints whose request size limit is too low for this node's largest transaction";
     l1_latest_block: Gauge = "ande_l1_latest_block", "blocks",
         "Number of the latest L1 block seen";
     l1_final_block: Gauge = "ande_l1_final_block", "blocks",

@@ -26,8 +26,8 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(30);
     deposits on the rollup with those on L1.\n\n\
     From the node's configuration it uses the chain settings, genesis, contracts and L1 \
     endpoints, but neither keys nor data. It trusts a majority of the L1 endpoints, or only \
-    --l1-rpc if given. Blobs are read from l1.beacon_urls; blobs that the beacon nodes have \
-    pruned cannot be verified. Batches on Celestia are read from the node in [celestia].\n\n\
+    --l1-rpc if given. Blobs are read from l1.beacon_urls; add a blob archive for blobs that \
+    beacon nodes have pruned. Batches on Celestia are read from the node in [celestia].\n\n\
     Exits with code 3 if the node at --rpc has a different block or state, or if a deposit is \
     forged.\n\n\
     Examples:\n  \

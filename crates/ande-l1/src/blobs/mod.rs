@@ -1,5 +1,6 @@
 //! EIP-4844 blobs: commitments and proofs, sending them ahead of their batch, and reading them back.
 
+mod beacon;
 mod bundle;
 mod source;
 mod staging;

@@ -74,6 +74,8 @@ pub enum Lie {
     Osaka,
     /// It takes no transactions for now.
     Syncing,
+    /// It rejects request bodies above this many bytes, as nginx does.
+    BodyLimit(usize),
 }
 
 /// Blocks that a fork is ahead.
@@ -163,8 +165,14 @@ impl Drop for Liar {
     }
 }
 
-async fn answer(State(shared): State<Arc<Shared>>, Json(mut request): Json<Value>) -> Response {
+async fn answer(State(shared): State<Arc<Shared>>, body: axum::body::Bytes) -> Response {
     let lie = *shared.lie.lock().unwrap();
+    if matches!(lie, Lie::BodyLimit(limit) if body.len() > limit) {
+        return (StatusCode::PAYLOAD_TOO_LARGE, "<html>").into_response();
+    }
+    let Ok(mut request) = serde_json::from_slice::<Value>(&body) else {
+        return StatusCode::BAD_REQUEST.into_response();
+    };
     let asked = shared.asked.fetch_add(1, Ordering::Relaxed);
     shared.methods.lock().unwrap().extend(request["method"].as_str().map(str::to_owned));
     if lie == Lie::Errors && asked.is_multiple_of(10) {

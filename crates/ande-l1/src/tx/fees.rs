@@ -68,7 +68,7 @@ impl Prices {
     }
 }
 
-fn base_fee(block: &L1Block) -> u128 {
+pub(super) fn base_fee(block: &L1Block) -> u128 {
     block.base_fee.unwrap_or_default().into()
 }
 
@@ -126,6 +126,14 @@ impl Fees {
             (now, _) => now,
         };
         Self { tip, cap: self.cap.max(more(old.cap)).max(tip), blob_cap }
+    }
+
+    /// Raises the tip until the effective gas price at base fee `base` is a tenth above that of
+    /// `old`. Besu requires this of a replacement.
+    pub(super) fn outbidding(self, old: Self, base: u128) -> Self {
+        let step = base.saturating_add(old.tip).div_ceil(10).saturating_add(1);
+        let tip = self.tip.max(old.tip.saturating_add(step));
+        Self { tip, cap: self.cap.max(tip), ..self }
     }
 
     /// Whether none is below that of `other`.

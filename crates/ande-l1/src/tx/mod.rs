@@ -15,6 +15,6 @@ pub(crate) use draft::decode;
 pub use error::TxError;
 pub use fees::{FeePolicy, Fees, MIN_BLOB_FEE, Prices};
 pub use manager::{TxConfig, TxManager};
-pub use request::{SPARE_GAS, TxOutcome, TxRequest, TxStatus};
+pub use request::{TxOutcome, TxRequest, TxStatus, spare_gas};
 pub use send::{Broadcast, classify as classify_refusal};
 pub use turn::{Queued, TxTurn};

@@ -7,18 +7,28 @@ use ande_store::{L1TxRow, L1TxState, StoreError};
 use tracing::{info, warn};
 
 use super::{
-    Fees, SPARE_GAS, TxError, TxManager, TxRequest,
+    Fees, TxError, TxManager, TxRequest,
     draft::{Draft, same_call},
-    fees::calldata_floor,
+    fees::{base_fee, calldata_floor},
     manager::Slot,
-    send::{Broadcast, broadcast, classify},
+    send::{Broadcast, classify},
+    spare_gas,
 };
-use crate::L1Error;
+use crate::{L1Error, Outgoing, SIZE_LIMIT_REMEDY, size_limit::is_too_large};
 
 /// Journal purpose of the empty transactions that cancel a nonce.
 const CANCEL: &str = "cancel";
 /// Seconds without a new block after which the endpoints count as cut off from L1.
 const STALE_HEAD_SECS: u64 = 60;
+
+/// Why a transaction is replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// The transaction was not mined in time.
+    Late,
+    /// The endpoints rejected the transaction as underpriced.
+    Underpriced,
+}
 
 impl TxManager {
     /// Journals and sends the first transaction of a fresh nonce.
@@ -109,7 +119,10 @@ impl TxManager {
             None => {
                 let call = self.call(request);
                 match self.inner.client.estimate_gas(&call).await {
-                    Ok(gas) => gas.saturating_add(SPARE_GAS.max(gas / 5)),
+                    Ok(gas) => {
+                        let latest = self.inner.client.latest_block().await?;
+                        gas.saturating_add(spare_gas(latest.is_amsterdam).max(gas / 5))
+                    }
                     Err(L1Error::Reverted(reverted)) => {
                         return Err(TxError::WouldRevert(reverted));
                     }
@@ -120,6 +133,9 @@ impl TxManager {
                             address: self.address(),
                             message,
                         });
+                    }
+                    Err(error) if is_too_large(&error) => {
+                        return Err(TxError::Refused(format!("{error}; {SIZE_LIMIT_REMEDY}")));
                     }
                     Err(other) => return Err(other.into()),
                 }
@@ -142,6 +158,10 @@ impl TxManager {
     /// Writes the journal row durably, and only then broadcasts the transaction.
     async fn journal_and_offer(&self, purpose: &str, draft: &Draft) -> Result<L1TxRow, TxError> {
         let (hash, raw) = draft.sign(self.inner.client.chain_id(), &self.inner.signer)?;
+        // Otherwise each attempt would leave another large rejected transaction in the journal.
+        if let Some(limit) = self.inner.client.shared().limit_for(&raw).await {
+            return Err(TxError::Refused(limit.with_remedy()));
+        }
         let mut row = L1TxRow {
             id: 0,
             purpose: purpose.to_owned(),
@@ -168,14 +188,16 @@ impl TxManager {
             gas = draft.gas,
             "L1 transaction journaled"
         );
-        let answer = broadcast(&self.inner.client, &row.raw).await;
+        let outgoing = Outgoing { hash, raw: &row.raw, is_repeated: false };
+        let answer = self.inner.client.broadcast(outgoing).await;
         self.note(&mut row, &answer).await?;
         Ok(row)
     }
 
     /// Sends a journaled transaction once more.
     pub(super) async fn offer(&self, row: &L1TxRow) -> Result<Broadcast, TxError> {
-        let answer = broadcast(&self.inner.client, &row.raw).await;
+        let outgoing = Outgoing { hash: row.hash, raw: &row.raw, is_repeated: true };
+        let answer = self.inner.client.broadcast(outgoing).await;
         self.note(&mut row.clone(), &answer).await?;
         Ok(answer)
     }
@@ -209,10 +231,10 @@ impl TxManager {
 
     /// Replaces the transactions of a pending nonce with higher fees. If the fee limit forbids
     /// that, rebroadcasts the last one, which may have been dropped.
-    pub(super) async fn bump(&self, slot: &mut Slot) -> Result<(), TxError> {
+    pub(super) async fn bump(&self, slot: &mut Slot, cause: Cause) -> Result<(), TxError> {
         let Some(last) = slot.last() else { return Ok(()) };
         let (draft, purpose) = (Draft::of(last)?, last.purpose.clone());
-        self.replace(slot, &purpose, draft).await
+        self.replace(slot, &purpose, draft, cause).await
     }
 
     /// Replaces the transactions of a pending nonce with an empty transaction.
@@ -220,7 +242,7 @@ impl TxManager {
         let Some(last) = slot.last() else { return Ok(()) };
         let draft = Draft::of(last)?.emptied(self.address());
         info!(nonce = draft.nonce, cancelled = %last.purpose, "cancelling an L1 transaction");
-        self.replace(slot, CANCEL, draft).await
+        self.replace(slot, CANCEL, draft, Cause::Late).await
     }
 
     async fn replace(
@@ -228,6 +250,7 @@ impl TxManager {
         slot: &mut Slot,
         purpose: &str,
         mut draft: Draft,
+        cause: Cause,
     ) -> Result<(), TxError> {
         let Some(last) = slot.last().cloned() else { return Ok(()) };
         let old = self.highest_fees(slot)?;
@@ -239,7 +262,12 @@ impl TxManager {
         {
             return Ok(());
         }
-        match suggested.replacing(old).check(&self.inner.config.fees) {
+        let mut fees = suggested.replacing(old);
+        if cause == Cause::Underpriced && slot.len() > 1 {
+            // The usual increase was not enough for a replacement.
+            fees = fees.outbidding(old, base_fee(&self.inner.client.latest_block().await?));
+        }
+        match fees.check(&self.inner.config.fees) {
             Ok(fees) => {
                 draft.fees = fees;
                 let row = self.journal_and_offer(purpose, &draft).await?;

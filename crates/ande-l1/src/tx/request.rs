@@ -7,9 +7,14 @@ use ande_contracts::Reverted;
 
 use crate::BlobBundle;
 
-/// Gas beyond an estimate, for what a transaction has to do because another one came first. By `contracts/GAS.md` it is
-/// enough to launch the chain, to open an epoch with a changed set, and to take one of fifty seats.
-pub const SPARE_GAS: u64 = 300_000;
+/// Gas to add to an estimate, for work that a transaction has to do because another one came first:
+/// launching the chain, opening an epoch with a changed validator set, or taking one of fifty seats
+/// (`contracts/GAS.md`). Amsterdam charges 1,530 gas per byte of new state, and its margin covers a
+/// set of 16 validators. Unused gas costs nothing.
+#[must_use]
+pub const fn spare_gas(is_amsterdam: bool) -> u64 {
+    if is_amsterdam { 1_500_000 } else { 300_000 }
+}
 
 /// A call to a contract.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,8 +1,4 @@
-//! Broadcasts a transaction and classifies the endpoint's response.
-
-use alloy::primitives::Bytes;
-
-use crate::{L1Client, L1Error};
+//! Classifies an endpoint's response to a transaction.
 
 /// The outcome of a broadcast. The tests list the error texts of each L1 client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,16 +15,6 @@ pub enum Broadcast {
     Refused(String),
     /// The transaction may or may not have arrived.
     Unclear(String),
-}
-
-pub(super) async fn broadcast(client: &L1Client, raw: &Bytes) -> Broadcast {
-    match client.send_raw(raw).await {
-        Ok(_) => Broadcast::Accepted,
-        Err(L1Error::Rpc { message, .. }) => classify(&message),
-        // Some endpoints run the transaction first. It was checked before; waiting decides.
-        Err(L1Error::Reverted(reverted)) => Broadcast::Refused(reverted.to_string()),
-        Err(other) => Broadcast::Unclear(other.to_string()),
-    }
 }
 
 /// Classifies an error message. An unknown message proves nothing: the transaction may have
@@ -61,10 +47,14 @@ pub fn classify(message: &str) -> Broadcast {
         "exceeds account balance",
     ]) {
         Broadcast::InsufficientFunds(message.to_owned())
-    } else if text.contains("exceeds the configured cap") {
-        let remedy = "raise the fee cap of the L1 node (geth, reth: --rpc.txfeecap)";
+    } else if has(&["exceeds the configured cap", "fee cap exceeded"]) {
+        let remedy =
+            "raise the fee cap of the L1 node (geth, reth: --rpc.txfeecap; Besu: --rpc-tx-feecap)";
         Broadcast::Refused(format!("{message}; {remedy}"))
-    } else if has(&["sidecar", "network wrapper"]) && has(&["version", "osaka"]) {
+    } else if has(&["sidecar", "network wrapper"])
+        && has(&["version", "osaka", "disallowed", "format"])
+        || has(&["kzg validation", "kzg verification"])
+    {
         Broadcast::Refused(format!("{message}; set batcher.blob_form to its other value"))
     } else if has(&[
         "block gas limit",
@@ -83,6 +73,10 @@ pub fn classify(message: &str) -> Broadcast {
         "invalidtxsignature",
         "type not supported",
         "invalid chain id",
+        "wrong chainid",
+        "invalid transaction type",
+        "total blob gas too high",
+        "not authorized to send",
         "too many blobs",
         "rlp:",
         "failed to decode signed transaction",
@@ -137,11 +131,14 @@ mod tests {
         ("transaction type not supported", Class::Refused),
         ("unexpected sidecar version, want: 1, got: 0", Class::Refused),
         ("transaction blob limit exceeded", Class::Refused),
+        ("Wrong sidecar format: invalid number of 1 blob proofs expected 128", Class::Refused),
+        ("KZG verification error: invalid proof", Class::Refused),
         ("txpool is full", Class::Unclear),
         ("address already reserved", Class::Unclear),
         // reth: crates/transaction-pool/src/error.rs
         ("unexpected eip-4844 sidecar after osaka", Class::Refused),
         ("transaction priority fee below minimum required priority fee 7", Class::Underpriced),
+        ("eip-7594 sidecar disallowed", Class::Refused),
         ("exceeds max transaction gas limit", Class::Refused),
         ("failed to decode signed transaction", Class::Refused),
         // Erigon: txnprovider/txpool/txpoolcfg
@@ -167,6 +164,12 @@ mod tests {
             "Transaction pool not enabled. (Either txpool explicitly disabled, or node not yet in sync).",
             Class::Unclear,
         ),
+        ("Transaction fee cap exceeded", Class::Refused),
+        ("blobs failed kzg validation", Class::Refused),
+        ("Wrong chainId", Class::Refused),
+        ("Invalid transaction type", Class::Refused),
+        ("Total blob gas too high", Class::Refused),
+        ("Sender account not authorized to send transactions", Class::Refused),
         ("Initial sync is still in progress", Class::Unclear),
         // anvil
         ("transaction already imported", Class::Accepted),
@@ -184,9 +187,16 @@ mod tests {
     }
 
     #[test]
-    fn a_fee_above_the_cap_of_the_settlement_node_names_the_remedy() {
-        let answer = classify("tx fee (1.20 ether) exceeds the configured cap (1.00 ether)");
-        let named = |reason: &str| reason.contains("--rpc.txfeecap");
-        assert!(matches!(&answer, Broadcast::Refused(reason) if named(reason)), "{answer:?}");
+    fn rejections_that_a_setting_causes_name_the_setting() {
+        for (text, setting) in [
+            ("tx fee (1.20 ether) exceeds the configured cap (1.00 ether)", "--rpc.txfeecap"),
+            ("Transaction fee cap exceeded", "--rpc-tx-feecap"),
+            ("blobs failed kzg validation", "batcher.blob_form"),
+            ("eip-7594 sidecar disallowed", "batcher.blob_form"),
+        ] {
+            let answer = classify(text);
+            let named = matches!(&answer, Broadcast::Refused(reason) if reason.contains(setting));
+            assert!(named, "{answer:?}");
+        }
     }
 }

@@ -10,7 +10,7 @@ use tracing::debug;
 
 use super::{
     TxError, TxManager, TxOutcome, TxRequest, TxStatus, draft::same_call, manager::Slot,
-    send::Broadcast,
+    offer::Cause, send::Broadcast,
 };
 use crate::L1Error;
 
@@ -137,20 +137,20 @@ impl TxManager {
             watch.replaced = Instant::now();
             watch.offered = Instant::now();
             match watch.remedy {
-                Remedy::Bump => self.bump(slot).await?,
+                Remedy::Bump => self.bump(slot, Cause::Late).await?,
                 Remedy::Cancel => self.cancel(slot).await?,
             }
         } else if watch.offered.elapsed() >= config.rebroadcast_after {
             watch.offered = Instant::now();
             if self.offer(last).await? == Broadcast::Underpriced {
-                self.bump(slot).await?;
+                self.bump(slot, Cause::Underpriced).await?;
             }
         } else if watch.started.elapsed() < config.poll_interval
             && last.state == L1TxState::Prepared
             && self.offer(last).await? == Broadcast::Underpriced
         {
             // Rejected at once: another transaction holds the nonce in the mempool.
-            self.bump(slot).await?;
+            self.bump(slot, Cause::Underpriced).await?;
         }
         Ok(Progress::Open)
     }

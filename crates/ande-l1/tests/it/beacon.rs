@@ -145,6 +145,35 @@ async fn blobs_come_from_the_beacon_node_that_has_them_and_are_checked() {
         let text = answer.unwrap_err().to_string();
         assert!(!text.contains("key"), "the path of a beacon URL is a secret: {text}");
     }
+
+    // An archive has no genesis route, and uses the slots of any other source.
+    let archived = list(&blobs);
+    let archive =
+        Beacon::start(move |path| match path.starts_with("/key/eth/v1/beacon/blobs/7?") {
+            true => (200, archived.clone()),
+            false => (404, String::new()),
+        });
+    assert_eq!(read(&[&gone, &archive]).await.unwrap(), blobs);
+    assert_eq!(read(&[&archive, &broken, &gone]).await.unwrap(), blobs);
+    assert!(read(&[&archive]).await.unwrap_err().to_string().contains("add a beacon node"));
+
+    // Each route responds with 429 once. A 429 for the spec must not lead to the default slot time.
+    let (served, seen) = (list(&blobs), Mutex::new(std::collections::BTreeSet::new()));
+    let limited = Beacon::start(move |path| match seen.lock().unwrap().insert(path.to_owned()) {
+        true => (429, String::new()),
+        false => about(path).unwrap_or_else(|| (200, served.clone())),
+    });
+    let source = BlobSource::new(client.clone(), vec![limited.url.clone()], Duration::from_secs(5));
+    let source = source.unwrap();
+    assert!(source.read(B256::ZERO, number, &hashes).await.is_err(), "a node does not wait");
+    client.wait_out_rate_limits();
+    for _ in 0..2 {
+        assert_eq!(source.read(B256::ZERO, number, &hashes).await.unwrap(), blobs);
+    }
+    let paths = limited.asked.lock().unwrap().clone();
+    let count = |part: &str| paths.iter().filter(|path| path.contains(part)).count();
+    assert_eq!((count("genesis"), count("spec"), count("blobs/7?"), paths.len()), (3, 2, 3, 8));
+
     let asked = current.asked.lock().unwrap();
     assert!(asked.iter().any(|path| path.contains(&format!("versioned_hashes={}", hashes[1]))));
 }

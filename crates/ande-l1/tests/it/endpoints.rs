@@ -212,6 +212,6 @@ async fn an_endpoint_that_takes_no_transactions_does_not_hide_that_another_has_o
     let sent =
         bank.send_transaction(TransactionRequest::default().to(Address::ZERO)).await.unwrap();
     let raw = bank.get_raw_transaction_by_hash(*sent.tx_hash()).await.unwrap().unwrap();
-    let refusal = setup.client().send_raw(&raw).await.unwrap_err().to_string();
-    assert_eq!(ande_l1::classify_refusal(&refusal), ande_l1::Broadcast::Accepted, "{refusal}");
+    let outgoing = ande_l1::Outgoing { hash: *sent.tx_hash(), raw: &raw, is_repeated: true };
+    assert_eq!(setup.client().broadcast(outgoing).await, ande_l1::Broadcast::Accepted);
 }

@@ -6,6 +6,7 @@ mod beacon;
 mod common;
 mod deployment;
 mod endpoints;
+mod gateways;
 mod providers;
 mod reader;
 mod transactions;

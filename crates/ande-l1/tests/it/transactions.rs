@@ -19,15 +19,15 @@ use ande_store::{L1TxRow, L1TxState, Store};
 
 const PLAN: Plan = Plan { rotation: 10, windows: 3, min_validators: 1 };
 
-struct Setup {
-    l1: TestL1,
-    store: Store,
-    sender: TestValidator,
+pub struct Setup {
+    pub l1: TestL1,
+    pub store: Store,
+    pub sender: TestValidator,
     _dir: tempfile::TempDir,
 }
 
 impl Setup {
-    async fn new() -> Self {
+    pub async fn new() -> Self {
         let l1 = TestL1::start(PLAN).await;
         let dir = tempfile::tempdir().unwrap();
         let store = crate::common::store(&l1, dir.path()).await;
@@ -78,7 +78,7 @@ impl Setup {
 }
 
 /// Everything quick, so that a test takes seconds.
-fn quick() -> TxConfig {
+pub fn quick() -> TxConfig {
     TxConfig {
         confirmations: 1,
         poll_interval: Duration::from_millis(30),
@@ -527,7 +527,7 @@ async fn cancelled_for(old: TxRequest, new: TxRequest) {
 }
 
 /// A call to the account's own address: it does nothing.
-fn nothing(blobs: Option<Arc<BlobBundle>>) -> TxRequest {
+pub fn nothing(blobs: Option<Arc<BlobBundle>>) -> TxRequest {
     let to = crate::common::validators(1).remove(0).key.address();
     TxRequest { to, input: Bytes::from_static(&[7; 40]), gas_limit: Some(200_000), blobs }
 }

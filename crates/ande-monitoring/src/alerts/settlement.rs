@@ -93,6 +93,36 @@ pub(super) const ALERTS: &[Alert] = &[
         },
     },
     Alert {
+        name: "AndeSettlementSizeLimit",
+        severity: Ticket,
+        expr: "ande_l1_endpoints_size_limited > 0",
+        hold: "1m",
+        summary: "an L1 endpoint of {{ $labels.instance }} rejects large batches: raise its \
+                  request size limit to 2 MB",
+        meaning: "An L1 endpoint, or a proxy in front of it, limits the size of request bodies \
+                  (HTTP 413). nginx allows 1 MB by default, and six blobs need 1.7 MB. If all \
+                  endpoints of the node have such a limit, the node cannot post a large batch. \
+                  Raise the limit to 2 MB, or use another endpoint.",
+        look: &["curl -s $OPS/readyz | jq .warnings"],
+        act: &[
+            "Find the endpoint in the node's warnings.",
+            "Raise its limit (nginx: `client_max_body_size 2m`). The alert ends within a minute.",
+            "Otherwise replace the endpoint in `l1.rpc_urls` and restart the node. Lowering \
+             `batcher.max_blobs` does not shrink a certified batch.",
+        ],
+        hides: &[],
+        case: Case {
+            set: &[(
+                "ande_l1_endpoints_size_limited{job=\"sequencer\",instance=\"node-4\"}",
+                "0x20 1x180",
+            )],
+            down: &[],
+            at: "10m",
+            fires: &[NODE_4],
+            also: &[],
+        },
+    },
+    Alert {
         name: "AndeSettlementNotFinal",
         severity: Page,
         expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_final_block offset 15m \

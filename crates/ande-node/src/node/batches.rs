@@ -65,8 +65,14 @@ pub(super) async fn start(
         let departure = watch_departure(signer, l1, unseated, store.clone(), node.stop.clone());
         services.spawn("departure", async { NodeError::on_new_era(departure.await?) });
     }
+    let posts = config.batcher.enabled && voter.is_some();
+    if posts {
+        let bytes = config.batcher.max_request_bytes();
+        let probes = client.clone().watch_size_limits(bytes, node.stop.clone());
+        services.spawn_steady("L1 size limits", probes);
+    }
     let batcher = Batcher::new(
-        BatcherConfig { enabled: config.batcher.enabled && voter.is_some(), ..config.batcher },
+        BatcherConfig { enabled: posts, ..config.batcher },
         BatcherParts {
             ledger,
             service: checkpoints.clone(),

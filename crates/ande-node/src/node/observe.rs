@@ -159,6 +159,8 @@ impl Observed {
         let agrees = |endpoint: &&EndpointStatus| endpoint.standing == Standing::Agrees;
         metrics.l1_endpoints.set(l1.endpoints.len() as u64);
         metrics.l1_endpoints_agreeing.set(l1.endpoints.iter().filter(agrees).count() as u64);
+        let limited = l1.endpoints.iter().filter(|endpoint| endpoint.size_limit.is_some());
+        metrics.l1_endpoints_size_limited.set(limited.count() as u64);
         metrics.l1_latest_block.set(l1.latest);
         metrics.l1_final_block.set(l1.final_block);
         if let Some(last) = l1.last_ok {

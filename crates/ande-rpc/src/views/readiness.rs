@@ -146,6 +146,8 @@ fn reads_settlement(context: &Context, warnings: &mut Vec<String>) -> bool {
              its next transaction: {reason}; use endpoints that keep the contracts' logs"
         ));
     }
+    warnings
+        .extend(view.endpoints.iter().filter_map(|it| Some(it.size_limit.as_ref()?.with_remedy())));
     fresh
 }
 

@@ -27,6 +27,7 @@ mod payloads;
 mod posting;
 mod propagation;
 mod proposer;
+mod providers;
 mod rebuild;
 mod released;
 mod restarts;

@@ -5,6 +5,7 @@ mod clock;
 mod files;
 mod finding;
 mod forks;
+mod l1_endpoints;
 mod machine;
 mod members;
 mod network;
@@ -107,6 +108,7 @@ impl DoctorArgs {
         {
             chain::validator(&direct, config, &keys, running, findings).await;
             chain::poster(config, &keys, balance, findings).await;
+            l1_endpoints::check(config, keys.poster, findings).await;
         }
     }
 }

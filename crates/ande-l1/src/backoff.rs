@@ -1,0 +1,41 @@
+//! Exponential backoff for commands that must outlast a provider's rate limit.
+
+use std::time::Duration;
+
+const INITIAL_DELAY: Duration = Duration::from_millis(500);
+const MAX_DELAY: Duration = Duration::from_secs(8);
+/// Total delay after which the request fails.
+const MAX_WAIT: Duration = Duration::from_mins(3);
+
+/// The delays between consecutive requests that were rate limited.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Backoff {
+    waited: Duration,
+}
+
+impl Backoff {
+    /// Returns the delay before the next request, or `None` to give up. `retry_after` is the delay
+    /// that the server asks for.
+    pub(crate) fn next_delay(&mut self, retry_after: Duration) -> Option<Duration> {
+        let left = MAX_WAIT.checked_sub(self.waited).filter(|left| !left.is_zero())?;
+        let delay = self.waited.clamp(INITIAL_DELAY, MAX_DELAY).max(retry_after).min(left);
+        self.waited += delay;
+        Some(delay)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn delays_grow_honor_the_server_and_end() {
+        let mut backoff = Backoff::default();
+        let delays: Vec<_> = std::iter::from_fn(|| backoff.next_delay(Duration::ZERO)).collect();
+        assert_eq!((delays[0], delays[9]), (INITIAL_DELAY, MAX_DELAY));
+        assert_eq!(delays.iter().sum::<Duration>(), MAX_WAIT);
+        let first = |retry_after| Backoff::default().next_delay(retry_after);
+        assert_eq!(first(Duration::from_secs(30)), Some(Duration::from_secs(30)));
+        assert_eq!(first(Duration::MAX), Some(MAX_WAIT));
+    }
+}
