@@ -343,6 +343,15 @@ groups:
           summary: "an L1 endpoint of {{ $labels.instance }} is failing or disagrees with the others"
           description: "One of the node's L1 endpoints is down, is far behind, or serves a different chain than the majority. The node works without it as long as more than half of the endpoints agree."
           runbook: docs/runbooks/AndeSettlementEndpoints.md
+      - alert: AndeSettlementSizeLimit
+        expr: "ande_l1_endpoints_size_limited > 0"
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "an L1 endpoint of {{ $labels.instance }} rejects large batches: raise its request size limit to 2 MB"
+          description: "An L1 endpoint, or a proxy in front of it, limits the size of request bodies (HTTP 413). nginx allows 1 MB by default, and six blobs need 1.7 MB. If all endpoints of the node have such a limit, the node cannot post a large batch. Raise the limit to 2 MB, or use another endpoint."
+          runbook: docs/runbooks/AndeSettlementSizeLimit.md
       - alert: AndeSettlementNotFinal
         expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_final_block offset 15m and max_over_time(ande_l1_up[1m]) == 1"
         for: 5m

@@ -135,6 +135,10 @@ tests:
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-2"}', values: '3x261'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-3"}', values: '3x261'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-4"}', values: '3x261'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x261'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x261'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x261'}
@@ -316,6 +320,7 @@ tests:
       - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementEndpoints, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSettlementSizeLimit, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWaitingForSet, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
@@ -380,6 +385,7 @@ tests:
       - {eval_time: 30m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementEndpoints, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeSettlementSizeLimit, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeWaitingForSet, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEpochNotFrozen, exp_alerts: []}
@@ -444,6 +450,7 @@ tests:
       - {eval_time: 65m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSettlementEndpoints, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeSettlementSizeLimit, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeWaitingForSet, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeEpochNotFrozen, exp_alerts: []}

@@ -245,12 +245,15 @@ impl BatchTracker {
                     reason: "its acceptance event was not found yet; a majority of l1.rpc_urls must have the logs since its acceptance".to_owned(),
                 })?;
                 if let Some(own) = other {
-                    warn!(
-                        batch = index,
-                        own = %own.header.content_hash(),
-                        accepted = %hash,
-                        "L1 accepted a different batch than this node cut; batcher settings differ between validators"
-                    );
+                    // A follower signs no batch, so its batcher settings need not match.
+                    if self.ledger.is_of_validator() {
+                        warn!(
+                            batch = index,
+                            own = %own.header.content_hash(),
+                            accepted = %hash,
+                            "L1 accepted a different batch than this node cut; batcher settings differ between validators"
+                        );
+                    }
                     let content = own.header.content_hash();
                     self.ledger
                         .update(index, content, |row| {

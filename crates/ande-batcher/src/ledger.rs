@@ -76,6 +76,11 @@ impl Ledger {
         &self.inner.store
     }
 
+    /// Whether this node has a validator key. A follower passes the zero address as its signer.
+    pub(crate) fn is_of_validator(&self) -> bool {
+        !self.inner.signer.is_zero()
+    }
+
     /// The batch before batch 1.
     #[must_use]
     pub fn genesis(&self) -> BatchTip {

@@ -15,7 +15,7 @@ use tracing::{info, warn};
 
 use crate::sources::{Newer, Sources};
 
-/// Interval between height requests to the sources while the node waits for a validator set.
+/// Interval between height requests to the sources while the node cannot import blocks.
 const HEIGHT_POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Timeout at a validator's startup for the next block from its sources, or for that block's
 /// validator set.
@@ -75,13 +75,17 @@ impl FollowEngine {
         }
     }
 
-    /// Publishes the height that the sources last reported, and `phase` unless the sources are
-    /// silent.
+    /// Publishes the height that the sources last reported, and `phase` unless the sources supply
+    /// no blocks.
     fn show(&self, phase: EnginePhase) {
-        let phase = if self.sources.are_silent() { EnginePhase::CutOff } else { phase };
+        let outage = self.sources.outage();
+        let phase = if outage.is_some() { EnginePhase::CutOff } else { phase };
         let heard = self.sources.heard();
         self.view.send_if_modified(|view| {
             let differs = (&view.phase, view.heard) != (&phase, heard);
+            if outage.is_some() || view.phase == EnginePhase::CutOff {
+                view.refusal = outage;
+            }
             (view.phase, view.heard) = (phase, heard);
             differs
         });
@@ -108,7 +112,7 @@ impl FollowEngine {
 
     /// Executes a certified block and checks its results.
     async fn adopted(
-        &self,
+        &mut self,
         app: &dyn Application,
         start: &StartHeight,
         commit: Commit,
@@ -126,21 +130,40 @@ impl FollowEngine {
                 "block {height} is certified, but this node cannot execute it: {reason}"
             ))
         };
-        loop {
-            match app.adopt(start, &candidate).await {
-                Verdict::Valid => return Ok(commit),
-                Verdict::Unknown(reason) => {
-                    warn!(height = start.height.0, reason, "cannot validate a certified block yet");
-                    tokio::time::sleep(RETRY_DELAY).await;
+        let view = self.view.clone();
+        let adopt = async {
+            loop {
+                match app.adopt(start, &candidate).await {
+                    Verdict::Valid => return Ok(commit),
+                    Verdict::Unknown(reason) => {
+                        let height = start.height.0;
+                        warn!(height, reason, "cannot validate a certified block yet");
+                        view.send_modify(|view| view.refusal = Some(reason));
+                        tokio::time::sleep(RETRY_DELAY).await;
+                    }
+                    Verdict::Invalid(reason) => {
+                        return Err(failed(&format!(
+                            "{reason}; check whether the validators run a hard fork that this binary or its genesis file lacks"
+                        )));
+                    }
+                    Verdict::Damaged(reason) => return Err(failed(&reason)),
                 }
-                Verdict::Invalid(reason) => {
-                    return Err(failed(&format!(
-                        "{reason}; check whether the validators run a hard fork that this binary or its genesis file lacks"
-                    )));
-                }
-                Verdict::Damaged(reason) => return Err(failed(&reason)),
             }
-        }
+        };
+        // The chain may advance while this node is blocked, and readiness must show the lag.
+        let mut changes = view.subscribe();
+        let measure_lag = async {
+            let _ = changes.wait_for(|view| view.refusal.is_some()).await;
+            self.sources.blocked_at(start.height);
+            self.show(EnginePhase::Following);
+            self.listen(EnginePhase::Following).await
+        };
+        let adopted = tokio::select! {
+            adopted = adopt => adopted,
+            never = measure_lag => match never {},
+        };
+        view.send_if_modified(|view| view.refusal.take().is_some());
+        adopted
     }
 
     async fn start(&mut self, app: &dyn Application) -> Result<StartHeight, EngineError> {
@@ -150,7 +173,7 @@ impl FollowEngine {
                 Ok(start) => start,
                 Err(_) => tokio::select! {
                     start = start => start,
-                    never = self.listen() => match never {},
+                    never = self.listen(EnginePhase::WaitingForSet) => match never {},
                 },
             };
             match asked {
@@ -163,12 +186,12 @@ impl FollowEngine {
         }
     }
 
-    /// Polls the sources' height, because the chain may advance while only this node lacks the
-    /// validator set.
-    async fn listen(&mut self) -> Infallible {
+    /// Polls the sources' height, because the chain may advance while only this node cannot
+    /// import blocks.
+    async fn listen(&mut self, phase: EnginePhase) -> Infallible {
         loop {
             self.sources.listen().await;
-            self.show(EnginePhase::WaitingForSet);
+            self.show(phase.clone());
             tokio::time::sleep(HEIGHT_POLL_INTERVAL).await;
         }
     }

@@ -2,7 +2,7 @@
 //! block.
 
 use std::{
-    collections::{HashMap, VecDeque},
+    collections::{HashMap, HashSet, VecDeque},
     time::Duration,
 };
 
@@ -66,6 +66,12 @@ pub struct Sources {
     answered: Instant,
     /// Number of consecutive failures of each source, and the end of its backoff.
     resting: HashMap<Url, (u32, Instant)>,
+    /// The sources whose last response was that they have pruned the next block.
+    pruned: HashSet<Url>,
+    /// The last failure of any source.
+    failure: Option<String>,
+    /// The highest block that this node has verified but could not execute.
+    blocked: Height,
     /// Blocks that are fetched but not verified yet.
     ahead: VecDeque<Commit>,
     lineage: Lineage,
@@ -99,6 +105,9 @@ impl Sources {
             followed: None,
             answered: Instant::now(),
             resting: HashMap::new(),
+            pruned: HashSet::new(),
+            failure: None,
+            blocked: Height(0),
             ahead: VecDeque::new(),
             lineage: Lineage::default(),
             run_since: None,
@@ -120,13 +129,33 @@ impl Sources {
 
     /// The height that the last working source claims, if the operator configured it. The claim of
     /// a single validator does not count: it could take every follower out of its load balancer.
-    pub(crate) const fn heard(&self) -> Height {
-        if self.configured.is_empty() { Height(0) } else { self.heard }
+    /// A certified block always counts.
+    pub(crate) fn heard(&self) -> Height {
+        if self.configured.is_empty() { self.blocked } else { self.heard.max(self.blocked) }
     }
 
-    /// Whether all sources have been silent for so long that there may be newer blocks.
-    pub(crate) fn are_silent(&self) -> bool {
-        self.answered.elapsed() > SILENCE_TIMEOUT
+    /// Records the height of a certified block that the node cannot execute yet.
+    pub(crate) const fn blocked_at(&mut self, height: Height) {
+        self.blocked = height;
+    }
+
+    /// Returns why no source supplies blocks: all sources have pruned the next block, or have
+    /// failed for so long that there may be newer blocks.
+    pub(crate) fn outage(&self) -> Option<String> {
+        let is_silent = self.answered.elapsed() > SILENCE_TIMEOUT;
+        if !self.pruned.is_empty()
+            && (is_silent || self.urls().iter().all(|url| self.pruned.contains(url)))
+        {
+            return Some(
+                "the block sources have pruned this node's next block: move the data directory \
+                 away and run `ande snapshot fetch`"
+                    .to_owned(),
+            );
+        }
+        is_silent.then(|| {
+            let last = self.failure.as_ref().map(|failure| format!(" (last failure: {failure})"));
+            format!("no block source responds: this node may be behind{}", last.unwrap_or_default())
+        })
     }
 
     /// Returns the certified block of a height, if the next available source has it or gets it
@@ -188,6 +217,8 @@ impl Sources {
         };
         let commit = commit.inspect_err(|error| self.leave(source, error))?;
         (self.answered, self.heard) = (Instant::now(), self.latest);
+        self.pruned.remove(source);
+        self.failure = None;
         if commit.is_none() {
             // Either there is no new block, or this source is cut off from the chain.
             self.turn();
@@ -237,6 +268,12 @@ impl Sources {
         let rest = BACKOFF_RANGE[0].saturating_mul(1 << (*failures).min(6)).min(BACKOFF_RANGE[1]);
         *failures = failures.saturating_add(1);
         *until = Instant::now() + rest;
+        if matches!(error, SourceError::Pruned) {
+            self.pruned.insert(source.clone());
+        } else {
+            self.pruned.remove(source);
+        }
+        self.failure = Some(error.to_string());
         warn!(source = shown(source), %error, "no block from this source, trying the next one");
         self.turn();
     }

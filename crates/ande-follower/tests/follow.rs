@@ -10,7 +10,8 @@ use std::{
 
 use alloy_primitives::{Address, B256};
 use ande_consensus_api::{
-    Application as _, EnginePhase, Heads, OrderingEngine as _, Turn, conformance::MemoryChain,
+    Application as _, EnginePhase, Heads, OrderingEngine as _, Turn,
+    conformance::{Judge, MemoryChain},
 };
 use ande_follower::{FollowEngine, Sources, router};
 use ande_primitives::{
@@ -280,6 +281,36 @@ async fn a_follower_without_the_set_hears_how_far_it_is_behind() {
     tokio::spawn(Box::new(engine).run(without_set, CancellationToken::new()));
     let waits = view.wait_for(|view| view.phase == EnginePhase::WaitingForSet);
     assert_eq!(tokio::time::timeout(LIMIT, waits).await.unwrap().unwrap().heard, Height(40));
+}
+
+#[tokio::test]
+async fn a_follower_that_cannot_execute_a_block_shows_why_and_how_far_it_is_behind() {
+    let chain = Arc::new(chain_of(1));
+    grow(&chain, 1, 40).await;
+    let known = watch::Sender::new(Heads { latest: Height(1), ..Heads::default() });
+    let engine = follower(vec![serve(router(chain.clone(), known.subscribe(), None)).await]);
+    let (mut view, copy) = (engine.view(), Arc::new(chain_of(1)));
+    copy.set_judge(Judge::NotYet);
+    tokio::spawn(Box::new(engine).run(copy.clone(), CancellationToken::new()));
+    for height in [Height(1), Height(40)] {
+        known.send_modify(|heads| heads.latest = height);
+        let shown = view.wait_for(|view| view.heard == height && view.refusal.is_some());
+        tokio::time::timeout(LIMIT, shown).await.unwrap().unwrap();
+    }
+    copy.set_judge(Judge::Honestly);
+    reached(&copy, 40).await;
+    assert_eq!(view.borrow().refusal, None);
+}
+
+#[tokio::test]
+async fn a_follower_whose_sources_have_pruned_its_next_block_names_state_sync() {
+    let pruned = Router::new().route("/blocks/{height}", get(async || StatusCode::GONE));
+    let engine = follower(vec![serve(pruned).await]);
+    let mut view = engine.view();
+    tokio::spawn(Box::new(engine).run(Arc::new(chain_of(1)), CancellationToken::new()));
+    let cut_off = view.wait_for(|view| view.phase == EnginePhase::CutOff);
+    let refusal = tokio::time::timeout(LIMIT, cut_off).await.unwrap().unwrap().refusal.clone();
+    assert!(refusal.unwrap().contains("ande snapshot fetch"));
 }
 
 #[tokio::test]

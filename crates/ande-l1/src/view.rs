@@ -124,16 +124,38 @@ impl L1View {
         self.validators.iter().find(|validator| validator.signer == signer)
     }
 
-    /// Where the member of a committee can be asked.
+    /// Returns the registration of a member of a validator set. The key decides, because a cluster
+    /// numbers its members anew at each change. The id finds a validator that has rotated its key.
     #[must_use]
     pub fn endpoint_of(&self, member: &Member) -> Option<&ValidatorInfo> {
-        self.validators.iter().find(|validator| validator.id == member.id)
+        let by_id = || self.validators.iter().find(|validator| validator.id == member.id);
+        self.validator_of(member.signer).or_else(by_id)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_member_is_found_by_its_key_before_its_id() {
+        let validator = |id: u8| ValidatorInfo {
+            id: id.into(),
+            owner: Address::ZERO,
+            signer: Address::repeat_byte(id),
+            node_id: ande_primitives::NodeId([id; 32].into()),
+            rpc_endpoint: String::new(),
+            stake: <_>::default(),
+            weight: <_>::default(),
+            status: crate::ValidatorStatus::Active,
+        };
+        let view = L1View { validators: [1, 2].map(validator).into(), ..L1View::default() };
+        let found = |key| {
+            let member = Member { signer: Address::repeat_byte(key), weight: 1, id: 1 };
+            view.endpoint_of(&member).map(|it| it.id)
+        };
+        assert_eq!((found(2), found(9)), (Some(2), Some(1)));
+    }
 
     #[test]
     fn young_entries_are_not_settled() {

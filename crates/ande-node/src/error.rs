@@ -1,6 +1,7 @@
 //! The failures that stop a node, and their exit codes.
 
 use std::{
+    error::Error,
     io::{self, ErrorKind},
     net::SocketAddr,
 };
@@ -23,7 +24,7 @@ use ande_telemetry::TelemetryError;
 const EXIT_FAILURE: u8 = 1;
 /// Exit code of an unusable key or slashing protection file (`EX_NOPERM`).
 const EXIT_KEY: u8 = 77;
-/// Exit code of a wrong configuration or deployment (`EX_CONFIG`).
+/// Exit code of a wrong configuration, deployment or data directory (`EX_CONFIG`).
 const EXIT_CONFIG: u8 = 78;
 
 /// The exit codes of a node, each with its meaning.
@@ -31,7 +32,7 @@ pub const EXIT_CODES: [(u8, &str); 4] = [
     (0, "stopped on request"),
     (EXIT_FAILURE, "failed while running, or the disk is full"),
     (EXIT_KEY, "key or slashing protection file rejected"),
-    (EXIT_CONFIG, "configuration or deployment is wrong"),
+    (EXIT_CONFIG, "configuration, deployment or data directory is wrong"),
 ];
 
 /// The reason why a node does not start, or stops.
@@ -145,6 +146,7 @@ impl NodeError {
             Self::Membership(error) => membership_exit_code(error),
             Self::Sync(error) => sync_exit_code(error),
             Self::Guard(error) => guard_exit_code(error),
+            Self::Store(error) if error.is_permanent() => EXIT_CONFIG,
             Self::Sign(SignError::Guard(source)) if is_disk_full(source) => EXIT_FAILURE,
             Self::Key(_) | Self::Sign(_) => EXIT_KEY,
             Self::Config(_)
@@ -173,6 +175,24 @@ impl NodeError {
         }
     }
 
+    /// Whether the data directory belongs to another process, chain, version or application. The
+    /// node must leave such a directory unchanged.
+    pub(crate) fn is_about_foreign_data(&self) -> bool {
+        use StoreError as E;
+        let first: &(dyn Error + 'static) = self;
+        let mut causes = std::iter::successors(Some(first), |&error| error.source());
+        matches!(
+            causes.find_map(|error| error.downcast_ref::<E>()),
+            Some(
+                E::InUse { .. }
+                    | E::WrongChain { .. }
+                    | E::NewerVersion { .. }
+                    | E::NewerSchema { .. }
+                    | E::Foreign { .. }
+            )
+        )
+    }
+
     /// Converts the result of an `ande-membership` watcher into the result of a service.
     pub(crate) fn on_new_era(era: Option<Era>) -> Result<(), Self> {
         era.map_or(Ok(()), |era| Err(Self::NewEra(era)))
@@ -183,6 +203,7 @@ fn membership_exit_code(error: &MembershipError) -> u8 {
     use MembershipError as E;
     match error {
         E::Guard(error) => guard_exit_code(error),
+        E::Store(error) if error.is_permanent() => EXIT_CONFIG,
         E::MoveGuard { .. } => EXIT_KEY,
         E::Config(_)
         | E::Genesis(_)
@@ -204,23 +225,28 @@ fn sync_exit_code(error: &SyncError) -> u8 {
     match error {
         E::Membership(error) => membership_exit_code(error),
         E::Key(_) => EXIT_KEY,
-        E::Genesis(_) | E::L1(_) | E::Deployment(_) | E::Celestia(_) | E::ForkChanged { .. } => {
-            EXIT_CONFIG
-        }
+        E::Store(error) if error.is_permanent() => EXIT_CONFIG,
+        E::Genesis(_)
+        | E::L1(_)
+        | E::Deployment(_)
+        | E::Celestia(_)
+        | E::ForkChanged { .. }
+        | E::StoredForks(_)
+        | E::State(_)
+        | E::StateMismatch { .. }
+        | E::CannotRewind { .. } => EXIT_CONFIG,
         E::Store(_)
         | E::Reader(_)
         | E::Sequencer(_)
         | E::Batcher(_)
         | E::Sets(_)
         | E::UnreadForks(_)
-        | E::StoredForks(_)
         | E::Execution(_)
         | E::DataDir(_)
         | E::NotSettled(_)
         | E::RebuildState { .. }
         | E::NotRewound { .. }
         | E::Rewind { .. }
-        | E::CannotRewind { .. }
         | E::Task(_) => EXIT_FAILURE,
     }
 }
@@ -264,7 +290,9 @@ mod tests {
     #[test]
     fn exit_code_and_message_do_not_depend_on_the_crate_that_failed() {
         let l1 = on_every_path(|| L1Error::NoCode(Address::ZERO));
-        for errors in [l1, on_every_path(|| DeploymentError::NoBlobs)] {
+        let newer = on_every_path(|| StoreError::NewerSchema { found: 9, known: 3 });
+        assert!(newer.iter().all(NodeError::is_about_foreign_data));
+        for errors in [l1, newer, on_every_path(|| DeploymentError::NoBlobs)] {
             for error in &errors {
                 assert_eq!(error.exit_code(), 78, "{error:?}");
                 assert_eq!(with_causes(error), with_causes(&errors[0]));
@@ -292,6 +320,8 @@ mod tests {
             (M::FallbackRefused { signed: 1, total: 4 }.into(), 78),
             (SyncError::from(M::NeedsBlocks { first }).into(), 78),
             (fork.into(), 78),
+            (SyncError::StateMismatch { state: first, latest: first, remedy: "" }.into(), 78),
+            (StoreError::Closed.into(), 1),
             (SyncError::UnreadForks(L1Error::NoCode(Address::ZERO)).into(), 1),
             (SyncError::NotRewound { to: first, reason: "" }.into(), 1),
             (NodeError::NeedsState { first }, 78),

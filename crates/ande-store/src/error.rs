@@ -66,6 +66,18 @@ pub enum StoreError {
         /// Version in the database.
         found: u32,
     },
+    /// A newer version of this software has migrated the schema.
+    #[error(
+        "a newer version has written the database (schema version {found}, this version reads up \
+         to {known}): run that version or a newer one. To downgrade, move the data directory away, \
+         keep the slashing protection file, and run `ande snapshot fetch`"
+    )]
+    NewerSchema {
+        /// The last migration in the database.
+        found: i64,
+        /// The last migration of this software.
+        known: i64,
+    },
     /// A file that is no database of this software.
     #[error(
         "{path} is a database of another application: move it away, or use another data directory"
@@ -243,6 +255,20 @@ pub enum StoreError {
 }
 
 impl StoreError {
+    /// Whether the content of the data directory is at fault, so that a restart cannot help.
+    #[must_use]
+    pub const fn is_permanent(&self) -> bool {
+        matches!(
+            self,
+            Self::WrongChain { .. }
+                | Self::NewerVersion { .. }
+                | Self::NewerSchema { .. }
+                | Self::Foreign { .. }
+                | Self::Damaged { .. }
+                | Self::Corrupt { .. }
+        )
+    }
+
     /// Names what was tried when the database failed.
     pub(crate) fn sql(doing: &'static str) -> impl FnOnce(sqlx::Error) -> Self {
         move |source| {

@@ -62,6 +62,7 @@ mod peers;
 mod prune;
 mod reader;
 mod recent;
+mod schema;
 mod sets;
 mod slashing_protection;
 mod sql;
@@ -79,6 +80,7 @@ pub use identity::ChainIdentity;
 pub use journal::{MAX_JOURNAL_BYTES, MAX_JOURNAL_GROUP_BYTES};
 pub use kv::{KvBatch, KvError, KvStore, KvWrite, MemoryStore, Space};
 pub use l1_transactions::{L1TxRow, L1TxState};
+pub use lock::lock_holder;
 pub use meta::{L1Cursor, STORAGE_VERSION};
 pub use reader::ChainReader;
 #[cfg(feature = "fuzzing")]

@@ -34,14 +34,7 @@ impl DirLock {
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
-                let mut holder = String::new();
-                // The name of the holder is a courtesy; the refusal stands without it.
-                let _ = (&file).take(64).read_to_string(&mut holder);
-                let holder = match holder.trim() {
-                    "" => "another process".to_owned(),
-                    pid => format!("process {pid}"),
-                };
-                return Err(StoreError::InUse { path: dir.to_owned(), holder });
+                return Err(StoreError::InUse { path: dir.to_owned(), holder: holder(&file) });
             }
             Err(TryLockError::Error(source)) => {
                 return Err(StoreError::Io { doing: "lock", path, source });
@@ -51,5 +44,22 @@ impl DirLock {
         file.rewind().map_err(io("write the lock file"))?;
         writeln!(file, "{}", std::process::id()).map_err(io("write the lock file"))?;
         Ok(Self { _file: file })
+    }
+}
+
+/// Describes the process that has the data directory open, or returns `None` if no process does.
+#[must_use]
+pub fn lock_holder(dir: &Path) -> Option<String> {
+    let file = File::open(dir.join(FILE)).ok()?;
+    matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)).then(|| holder(&file))
+}
+
+fn holder(file: &File) -> String {
+    let mut pid = String::new();
+    // The process id is only a hint, so a failed read is no error.
+    let _ = file.take(64).read_to_string(&mut pid);
+    match pid.trim() {
+        "" => "another process".to_owned(),
+        pid => format!("process {pid}"),
     }
 }

@@ -6,10 +6,11 @@ use ande_primitives::{Commit, Epoch, EpochSet, Era, Height};
 use sqlx::SqlitePool;
 
 use crate::{
-    ChainIdentity, ContractStart, EraStart, STORAGE_VERSION, StoreError,
+    ChainIdentity, ContractStart, EraStart, StoreError,
     blocks::read_range,
     chain::Tip,
     meta,
+    schema::check_version,
     sets::{read_last_set, read_set},
     sql,
     store::DATABASE,
@@ -49,12 +50,8 @@ impl ChainReader {
             return Ok(None);
         }
         let readers = sql::open_readers(&database).await?;
-        match meta::storage_version(&readers, &database).await? {
-            None => return Ok(None),
-            Some(found) if found > STORAGE_VERSION => {
-                return Err(StoreError::NewerVersion { found });
-            }
-            Some(_) => {}
+        if !check_version(&readers, &database).await? {
+            return Ok(None);
         }
         let identity = meta::load_identity(&readers).await?;
         Ok(identity.map(|identity| Self { readers, identity }))

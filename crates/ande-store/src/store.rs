@@ -9,10 +9,7 @@ use std::{
 use ande_consensus_api::Heads;
 use ande_primitives::{Block, Epoch, EpochSet, Height};
 use parking_lot::{Mutex, RwLock};
-use sqlx::{
-    SqlSafeStr as _, SqlitePool,
-    migrate::{Migration, MigrationType, Migrator},
-};
+use sqlx::SqlitePool;
 use tokio::sync::{Semaphore, watch};
 
 use crate::{
@@ -23,8 +20,9 @@ use crate::{
     journal::Journal,
     lock::DirLock,
     log_copier::LogCopier,
-    meta::{self, STORAGE_VERSION, Settled},
+    meta::{self, Settled},
     recent::Recent,
+    schema::{check_version, schema},
     sql,
 };
 
@@ -264,20 +262,6 @@ pub(crate) fn create_dir(dir: &Path) -> Result<(), StoreError> {
     })
 }
 
-/// The migrations, oldest first. The macro that finds them by itself would build all of SQLite once
-/// more, for the compiler.
-fn schema() -> Migrator {
-    let files = [
-        ("initial", include_str!("../migrations/0001_initial.sql")),
-        ("forced", include_str!("../migrations/0002_forced.sql")),
-        ("checkpoints", include_str!("../migrations/0003_checkpoints.sql")),
-    ];
-    let migration = |(version, (name, sql)): (i64, (&'static str, &'static str))| {
-        Migration::new(version, name.into(), MigrationType::Simple, sql.into_sql_str(), false)
-    };
-    Migrator::with_migrations((1..).zip(files).map(migration).collect())
-}
-
 /// Checks version and chain, migrates, and binds a new database to its chain.
 pub(crate) async fn prepare(
     writer: &SqlitePool,
@@ -285,10 +269,7 @@ pub(crate) async fn prepare(
     database: &Path,
     identity: &ChainIdentity,
 ) -> Result<(), StoreError> {
-    let found = meta::storage_version(writer, database).await?;
-    if let Some(found) = found.filter(|found| *found > STORAGE_VERSION) {
-        return Err(StoreError::NewerVersion { found });
-    }
+    check_version(writer, database).await?;
     schema().run(writer).await.map_err(StoreError::Migrate)?;
     // Earlier releases write this table, and none reads it. Its rows would keep their blocks from being removed.
     let emptied = sqlx::query("DELETE FROM outbox").execute(writer).await;

@@ -1,6 +1,9 @@
 //! The subdirectories of the data directory, and crash-safe ways to move and remove them.
 
-use std::{io, path::Path};
+use std::{
+    io,
+    path::{Path, PathBuf},
+};
 
 use ande_store::sync_parent;
 
@@ -8,6 +11,29 @@ use ande_store::sync_parent;
 pub const ENGINE_DIR: &str = "engine";
 /// The subdirectory of the EVM state.
 pub(crate) const STATE_DIR: &str = "state";
+
+/// Maximum length of a chain of symbolic links, as in Linux.
+const MAX_LINKS: usize = 40;
+
+/// Returns the path under which `dir` can be renamed: without a trailing slash, and after following
+/// symbolic links. The last target need not exist.
+pub(crate) fn resolve(dir: &Path) -> PathBuf {
+    let mut path: PathBuf = dir.components().collect();
+    for _ in 0..MAX_LINKS {
+        let (Ok(target), Some(parent)) = (std::fs::read_link(&path), path.parent()) else { break };
+        path = parent.join(target).components().collect();
+    }
+    match path.file_name() {
+        Some(_) => path,
+        // The path ends with `..`, or is `.`.
+        None => path.canonicalize().unwrap_or(path),
+    }
+}
+
+/// Returns the directory of the EVM state, which an operator may have linked to another disk.
+pub(crate) fn state_dir(data_dir: &Path) -> PathBuf {
+    resolve(&data_dir.join(STATE_DIR))
+}
 
 /// Durably removes the consensus WAL from a data directory.
 ///
@@ -32,7 +58,7 @@ pub(crate) fn set_aside(dir: &Path, aside: &Path) -> io::Result<()> {
 /// Removes a directory atomically: it is renamed first, so a crash leaves no partial directory
 /// under its name.
 pub(crate) fn remove_whole(dir: &Path) -> io::Result<()> {
-    let removed = dir.with_extension("removed");
+    let removed = dir.with_added_extension("removed");
     remove_dir(&removed)?;
     set_aside(dir, &removed)?;
     remove_dir(&removed)
@@ -62,5 +88,16 @@ mod tests {
             set_aside(&state, &replaced).unwrap();
             assert!(replaced.join("whole").exists() && !state.exists());
         }
+    }
+
+    #[test]
+    fn a_linked_state_is_replaced_on_its_own_disk() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = dir.path().join("disk");
+        std::fs::create_dir_all(disk.join("old")).unwrap();
+        std::os::unix::fs::symlink("disk", dir.path().join(STATE_DIR)).unwrap();
+        remove_whole(&state_dir(dir.path())).unwrap();
+        assert!(!disk.exists());
+        assert_eq!(state_dir(dir.path()), disk);
     }
 }

@@ -8,6 +8,8 @@ use std::{
 use ande_keys::FileError;
 use ande_store::sync_parent;
 
+use crate::data_dir::resolve;
+
 /// A new data directory cannot be created.
 #[derive(Debug, thiserror::Error)]
 pub enum DataDirError {
@@ -30,21 +32,33 @@ pub enum DataDirError {
 
 /// Rejects a directory that is not empty or cannot be replaced by a rename.
 pub(crate) fn check_vacant(dir: &Path) -> Result<(), DataDirError> {
-    match std::fs::read_dir(dir).map(|mut entries| entries.next().is_none()) {
-        Ok(true) => check_movable(dir),
-        Ok(false) => Err(DataDirError::Occupied(dir.into())),
+    let names = std::fs::read_dir(dir).and_then(|entries| {
+        entries.take(2).map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>()
+    });
+    match names.as_deref() {
+        Ok([]) => {
+            let aside = draft_of(dir, "empty");
+            move_aside(dir, &aside)?;
+            publish(&aside, dir)
+        }
+        // The root of a new ext4 file system.
+        Ok([name]) if name == "lost+found" => Err(DataDirError::Immovable(dir.into())),
+        Ok(_) => Err(DataDirError::Occupied(dir.into())),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        Err(error) => Err(FileError::when("read", dir)(error).into()),
+        Err(_) => Ok(names.map(drop).map_err(FileError::when("read", dir))?),
     }
 }
 
-fn check_movable(dir: &Path) -> Result<(), DataDirError> {
-    use io::ErrorKind::{PermissionDenied, ReadOnlyFilesystem, ResourceBusy};
+/// Durably renames a data directory to a [draft](draft_of).
+pub(crate) fn move_aside(dir: &Path, draft: &Path) -> Result<(), DataDirError> {
+    use io::ErrorKind::{CrossesDevices, PermissionDenied, ReadOnlyFilesystem, ResourceBusy};
 
-    let (place, aside) = (place(dir), draft_of(dir, "empty"));
-    match std::fs::rename(&place, &aside).and_then(|()| std::fs::rename(&aside, &place)) {
+    match std::fs::rename(resolve(dir), draft).and_then(|()| sync_parent(draft)) {
         Err(error)
-            if matches!(error.kind(), ResourceBusy | PermissionDenied | ReadOnlyFilesystem) =>
+            if matches!(
+                error.kind(),
+                ResourceBusy | PermissionDenied | ReadOnlyFilesystem | CrossesDevices
+            ) =>
         {
             Err(DataDirError::Immovable(dir.into()))
         }
@@ -54,21 +68,12 @@ fn check_movable(dir: &Path) -> Result<(), DataDirError> {
 
 /// Returns the path of the draft, which is on the same file system as the final directory.
 pub(crate) fn draft_of(dir: &Path, ending: &str) -> PathBuf {
-    place(dir).with_added_extension(ending)
-}
-
-/// Returns the target of `dir` if it is a symbolic link, and `dir` otherwise. The target need not
-/// exist.
-fn place(dir: &Path) -> PathBuf {
-    match (std::fs::read_link(dir), dir.parent()) {
-        (Ok(target), Some(parent)) => parent.join(target).components().collect(),
-        _ => dir.to_owned(),
-    }
+    resolve(dir).with_added_extension(ending)
 }
 
 /// Durably renames the finished draft to its final name.
 pub(crate) fn publish(draft: &Path, dir: &Path) -> Result<(), DataDirError> {
-    let (draft, dir) = (&place(draft), &place(dir));
+    let dir = &resolve(dir);
     std::fs::rename(draft, dir).map_err(FileError::when("put the new data directory at", dir))?;
     Ok(sync_parent(dir).map_err(FileError::when("sync the parent directory of", dir))?)
 }
@@ -99,5 +104,31 @@ mod tests {
         std::fs::write(dir.path().join("lock"), "").unwrap();
         let refused = check_vacant(dir.path());
         assert!(matches!(refused, Err(DataDirError::Occupied(_))), "{refused:?}");
+    }
+
+    #[test]
+    fn every_spelling_of_a_directory_leads_to_the_same_draft() {
+        for spelling in ["disk/", "disk/.", "link/", "link/.", "link//", "far", "far/", "slash/"] {
+            let dir = tempfile::tempdir().unwrap();
+            let at = |name: &str| dir.path().join(name);
+            std::fs::create_dir(at("disk")).unwrap();
+            for (link, target) in [("link", "disk"), ("far", "link"), ("slash", "link/")] {
+                std::os::unix::fs::symlink(target, at(link)).unwrap();
+            }
+            let data = at(spelling);
+            check_vacant(&data).unwrap();
+            let draft = draft_of(&data, "new");
+            assert_eq!(draft, at("disk.new"), "{spelling}");
+            std::fs::create_dir_all(draft.join("state")).unwrap();
+            publish(&draft, &data).unwrap();
+            assert!(at("far").is_symlink() && at("far/state").exists(), "{spelling}");
+        }
+    }
+
+    #[test]
+    fn the_root_of_a_new_file_system_is_reported_as_a_mount_point() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::create_dir(dir.path().join("lost+found")).unwrap();
+        assert!(matches!(check_vacant(dir.path()), Err(DataDirError::Immovable(_))));
     }
 }

@@ -3,11 +3,13 @@
 
 use std::{fmt, sync::Arc};
 
+use alloy_primitives::B256;
 use ande_config::{Genesis, NodeConfig};
 use ande_execution::{
     ClientStatus, ClientTimeouts, EmbeddedExecutor, EvmConfig, EvmReader, ExecutionClient,
     ExecutionClientConfig, ExecutionClientError, ExecutionClientExecutor, Executor, JwtSecret,
     NoneExecutor,
+    state::{StateError, StateStore},
 };
 use ande_primitives::Height;
 use ande_sequencer::{EvmAccounts, SenderCache, StoreIndex};
@@ -16,7 +18,7 @@ use ande_txpool::{AccountSource, UnknownAccounts};
 use tokio::sync::watch;
 use tracing::warn;
 
-use crate::{data_dir::STATE_DIR, error::SyncError, forks::Forks};
+use crate::{data_dir::state_dir, error::SyncError, forks::Forks};
 
 /// An open executor, with the handles through which other services read its state.
 pub struct Execution {
@@ -57,6 +59,17 @@ impl Execution {
         self.client.clone()
     }
 
+    /// Checks that the state is at one of the stored blocks, so that replaying the later blocks
+    /// brings it to the tip. A crash preserves this, but a copy of a running node's directory may
+    /// not.
+    ///
+    /// # Errors
+    /// [`SyncError::StateMismatch`], or the database cannot be read.
+    pub async fn check_state(&self, store: &Store) -> Result<(), SyncError> {
+        let Some(head) = self.reader().map(|reader| reader.head()) else { return Ok(()) };
+        check_head(Height(head.number), head.hash, store).await
+    }
+
     /// Flushes the state to disk.
     pub async fn close(&self) {
         if let Some(evm) = &self.evm
@@ -65,6 +78,24 @@ impl Execution {
             warn!(%error, "cannot flush the state; the next start replays the missing blocks");
         }
     }
+}
+
+async fn check_head(state: Height, hash: B256, store: &Store) -> Result<(), SyncError> {
+    let has_all_blocks = store.oldest().await? <= Height(1);
+    let fits = match store.commit_at(state).await? {
+        Some(commit) => commit.block.header.execution_hash == hash,
+        None => state == Height(0) && has_all_blocks,
+    };
+    if fits {
+        return Ok(());
+    }
+    let remedy = if has_all_blocks {
+        "Run `ande-node resync` to rebuild the state from the blocks"
+    } else {
+        "This node lacks the blocks for `ande-node resync`: move the data directory away, keep the \
+         slashing protection file, and run `ande snapshot fetch`"
+    };
+    Err(SyncError::StateMismatch { state, latest: store.latest(), remedy })
 }
 
 /// An external execution client with its timeouts.
@@ -89,6 +120,22 @@ pub fn client(
         ..ExecutionClientConfig::new(client.url.clone(), secret)
     })?;
     Ok(Some(Client { client: execution, timeouts: client.timeouts }))
+}
+
+fn open_evm(settings: EvmConfig, senders: Arc<SenderCache>) -> Result<EmbeddedExecutor, SyncError> {
+    let (dir, options) = (settings.dir.clone(), settings.state.clone());
+    // The executor reports only a message. The state database itself tells whether its content is
+    // at fault, which decides the exit code.
+    EmbeddedExecutor::open(settings, senders).map_err(|error| {
+        match StateStore::open(&dir, options) {
+            Err(
+                cause @ (StateError::Format { .. }
+                | StateError::Damaged(_)
+                | StateError::Occupied { .. }),
+            ) => SyncError::State(cause),
+            _ => error.into(),
+        }
+    })
 }
 
 /// Opens the executor for a genesis.
@@ -117,9 +164,9 @@ pub async fn open(
         Genesis::Evm(genesis, kept) => (*genesis, kept),
     };
     let forks = Forks::open(&genesis, &state, config, store).await?;
-    let settings = EvmConfig { genesis, dir: config.data_dir.join(STATE_DIR), state };
+    let settings = EvmConfig { genesis, dir: state_dir(&config.data_dir), state };
     // Opening migrates the database of an older version, which may take a while.
-    let evm = tokio::task::spawn_blocking(move || EmbeddedExecutor::open(settings, senders))
+    let evm = tokio::task::spawn_blocking(move || open_evm(settings, senders))
         .await
         .map_err(|_| SyncError::Task("opening the state"))??;
     let reader = evm.reader();
@@ -149,4 +196,37 @@ pub async fn open(
         evm: Some(evm),
         client,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use ande_membership::test_support::{chain, identity};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_state_that_is_at_no_stored_block_is_rejected_with_the_remedy() {
+        let commits = chain(5);
+        let hash = |height: usize| commits[height - 1].block.header.execution_hash;
+        for (first, remedy) in [(1, "Run `ande-node resync`"), (3, "`ande snapshot fetch`")] {
+            let dir = tempfile::tempdir().unwrap();
+            let store = Store::open(dir.path(), identity()).await.unwrap();
+            check_head(Height(0), B256::ZERO, &store).await.unwrap();
+            store.commit_first(&commits[first - 1]).await.unwrap();
+            for commit in &commits[first..4] {
+                store.commit(commit).await.unwrap();
+            }
+            let check = async |at: usize, hash| check_head(Height(at as u64), hash, &store).await;
+            check(3, hash(3)).await.unwrap();
+            check(4, hash(4)).await.unwrap();
+            for older in [check(0, B256::ZERO).await, check(2, hash(2)).await] {
+                assert_eq!(older.is_ok(), first == 1, "{older:?}");
+            }
+            for wrong in [check(5, hash(5)).await, check(4, hash(3)).await] {
+                let error = wrong.unwrap_err().to_string();
+                assert!(error.contains(remedy), "{error}");
+            }
+            store.close().await;
+        }
+    }
 }

@@ -5,8 +5,8 @@ use ande_config::NodeConfig;
 use ande_execution::{EvmGenesis, Payload, state::StateOptions};
 use ande_forks::{Fork, ForkSchedule, date};
 use ande_l1::{ContractForks, ForkContract, L1Error, L1Reader};
-use ande_primitives::{Height, with_causes};
-use ande_store::Store;
+use ande_primitives::{Block, Height, with_causes};
+use ande_store::{ChainReader, Store};
 use serde::{Deserialize, Serialize};
 use tracing::warn;
 
@@ -22,6 +22,12 @@ struct Stored {
     schedule: ForkSchedule,
     /// The last response of the fork contract.
     read: ContractForks,
+}
+
+impl Stored {
+    fn decode(bytes: Option<Vec<u8>>) -> Result<Option<Self>, SyncError> {
+        bytes.map(|it| serde_json::from_slice(&it)).transpose().map_err(SyncError::StoredForks)
+    }
 }
 
 /// The sources of a node's hard fork schedule.
@@ -48,8 +54,7 @@ impl Forks {
         config: &NodeConfig,
         store: &Store,
     ) -> Result<Self, SyncError> {
-        let stored = store.meta(KEY).await?.map(|bytes| serde_json::from_slice::<Stored>(&bytes));
-        let stored = stored.transpose().map_err(SyncError::StoredForks)?;
+        let stored = Stored::decode(store.meta(KEY).await?)?;
         let (before, read) = stored.map(|it| (it.schedule, it.read)).unzip();
         let address = genesis.fork_contract().filter(|_| config.settles());
         let mut forks = Self {
@@ -74,6 +79,23 @@ impl Forks {
         fit_state(before, &forks.schedule(), kept, config, store).await?;
         forks.store(store).await?;
         Ok(forks)
+    }
+
+    /// Checks the fork times in the genesis file against the latest stored block, without changing
+    /// the data directory. The node may be running.
+    ///
+    /// # Errors
+    /// [`SyncError::ForkChanged`] if the node would not start, or the database cannot be read.
+    pub async fn check(genesis: &EvmGenesis, chain: &ChainReader) -> Result<(), SyncError> {
+        let Some(tip) = chain.tip().await? else { return Ok(()) };
+        // After a state sync only the fork contract may know of past forks.
+        let (before, read) = match Stored::decode(chain.meta(KEY).await?)? {
+            Some(Stored { schedule, read }) => (Some(schedule), read),
+            None if genesis.fork_contract().is_some() => return Ok(()),
+            None => (None, ContractForks::default()),
+        };
+        let forks = Self { of_genesis: genesis.forks().clone(), contract: None, read };
+        check_tip(before.as_ref(), &forks.schedule(), &tip.block)
     }
 
     /// Returns the merged schedule. If the genesis file and the contract give a fork different
@@ -145,6 +167,28 @@ fn warn_unread(error: &L1Error) {
     );
 }
 
+fn changed(fork: &str, before: Option<&ForkSchedule>, now: &ForkSchedule, head: u64) -> SyncError {
+    let time = |forks: &ForkSchedule| forks.time_of(fork).map_or("not set".into(), date);
+    let was = before.map(|before| format!(", and was {}", time(before)));
+    let change = format!("config.{fork}Time is {}{}", time(now), was.unwrap_or_default());
+    SyncError::ForkChanged { change, head: date(head) }
+}
+
+/// Rejects a schedule under which the header of the latest block is invalid.
+fn check_tip(
+    before: Option<&ForkSchedule>,
+    now: &ForkSchedule,
+    tip: &Block,
+) -> Result<(), SyncError> {
+    let head = tip.header.timestamp_ms / 1_000;
+    // A header has a requests hash exactly from Prague on.
+    let header = Payload::of_block(tip).decode_header();
+    if header.is_ok_and(|it| it.requests_hash.is_some() != (now.at(head) >= Fork::Prague)) {
+        return Err(changed(Fork::Prague.name(), before, now, head));
+    }
+    Ok(())
+}
+
 /// Rolls the state back to before the first block whose rules differ between the two schedules.
 /// `before` is `None` after a state sync, and for data of a version that stored no schedule.
 async fn fit_state(
@@ -156,17 +200,8 @@ async fn fit_state(
 ) -> Result<(), SyncError> {
     let Some(tip) = store.tip().await? else { return Ok(()) };
     let head = tip.block.header.timestamp_ms / 1_000;
-    let changed = |fork: &str| {
-        let time = |forks: &ForkSchedule| forks.time_of(fork).map_or("not set".into(), date);
-        let was = before.as_ref().map(|before| format!(", and was {}", time(before)));
-        let change = format!("config.{fork}Time is {}{}", time(now), was.unwrap_or_default());
-        SyncError::ForkChanged { change, head: date(head) }
-    };
-    // A header has a requests hash exactly from Prague on.
-    let header = Payload::of_block(&tip.block).decode_header();
-    if header.is_ok_and(|it| it.requests_hash.is_some() != (now.at(head) >= Fork::Prague)) {
-        return Err(changed(Fork::Prague.name()));
-    }
+    check_tip(before.as_ref(), now, &tip.block)?;
+    let changed = |fork: &str| changed(fork, before.as_ref(), now, head);
     let dir = config.data_dir.join(STATE_DIR);
     let difference = before.as_ref().and_then(|before| before.first_difference(now));
     let Some((fork, time)) = difference.filter(|(_, time)| *time <= head && dir.exists()) else {
@@ -207,7 +242,7 @@ mod tests {
     use std::path::Path;
 
     use ande_config::usable;
-    use ande_membership::test_support::identity;
+    use ande_membership::test_support::{chain, identity};
 
     use super::*;
 
@@ -259,5 +294,18 @@ mod tests {
         Forks { read, ..Forks::default() }.store(&store).await.unwrap();
         let forks = Forks::open(&genesis, &kept, &config, &store).await.unwrap();
         assert_eq!(forks.schedule().at(500), Fork::Prague);
+    }
+
+    #[tokio::test]
+    async fn a_fork_time_before_the_stored_blocks_is_found_without_opening_the_state() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path(), identity()).await.unwrap();
+        store.commit(&chain(1)[0]).await.unwrap();
+        Forks::default().store(&store).await.unwrap();
+        let chain = ChainReader::find(dir.path()).await.unwrap().unwrap();
+        Forks::check(&EvmGenesis::from_json(GENESIS).unwrap(), &chain).await.unwrap();
+        let prague = GENESIS.replace("\"cancunTime\"", "\"pragueTime\": 0, \"cancunTime\"");
+        let checked = Forks::check(&EvmGenesis::from_json(&prague).unwrap(), &chain).await;
+        assert!(matches!(checked, Err(SyncError::ForkChanged { .. })), "{checked:?}");
     }
 }

@@ -9,9 +9,10 @@ use ande_sequencer::SenderCache;
 use ande_store::Store;
 
 use crate::{
-    data_dir::{STATE_DIR, remove_whole, set_aside},
+    data_dir::{remove_whole, set_aside, state_dir},
     error::SyncError,
     execution,
+    last_failure::LastFailure,
 };
 
 /// Suffix of the old state directory while the new state is built.
@@ -37,10 +38,10 @@ pub async fn rebuild_state(config: &NodeConfig) -> Result<Height, SyncError> {
              keep the slashing protection file, and run `ande snapshot fetch`";
         return Err(SyncError::RebuildState { reason, source: None });
     }
-    let state = config.data_dir.join(STATE_DIR);
+    let state = state_dir(&config.data_dir);
     let replaced = state.with_added_extension(REPLACED);
     set_aside(&state, &replaced).map_err(|source| SyncError::RebuildState {
-        reason: "the old state cannot be moved away",
+        reason: "the old state cannot be moved away; it must be no mount point, and its parent must be writable",
         source: Some(source),
     })?;
     let execution =
@@ -52,5 +53,6 @@ pub async fn rebuild_state(config: &NodeConfig) -> Result<Height, SyncError> {
         reason: "the new state is complete, but the old one cannot be removed",
         source: Some(source),
     })?;
+    LastFailure::clear(&config.data_dir);
     Ok(height)
 }

@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use crate::{
     deposit_audit::{DepositCheck, check_deposits},
-    draft_dir::{check_vacant, draft_of, publish},
+    draft_dir::{check_vacant, draft_of, move_aside, publish},
     error::SyncError,
     execution,
     validator_sets::store_sets,
@@ -104,7 +104,7 @@ pub async fn restore(
             // Opening the database fails if a node is using it.
             let genesis_hash = genesis_hash(&begun)?;
             Store::open(data_dir, chain_identity(&begun, genesis_hash)).await?.close().await;
-            publish(data_dir, &draft)?;
+            move_aside(data_dir, &draft)?;
             begun
         }
     };
@@ -177,6 +177,7 @@ async fn fill(
     let genesis = Genesis::read(config)?;
     let genesis_hash = genesis.payload().hash();
     let reader = L1Reader::connect(config.l1.clone())?;
+    reader.client().wait_out_rate_limits();
     reader.check_deployment(config.chain.l2_chain_id, genesis_hash).await?;
     let until = reader.final_block().await?;
     let source = derivation_source(config, &reader, genesis_hash)?;

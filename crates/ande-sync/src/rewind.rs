@@ -14,9 +14,10 @@ use ande_store::Store;
 use tracing::warn;
 
 use crate::{
-    data_dir::{STATE_DIR, remove_wal, remove_whole},
+    data_dir::{remove_wal, remove_whole, state_dir},
     error::SyncError,
     fraud_log::FraudLog,
+    last_failure::LastFailure,
 };
 
 /// Drops the blocks after `to` from a stopped node, and pins the node to that block. A node can
@@ -47,6 +48,7 @@ pub async fn rewind(config: &NodeConfig, to: Height, force: bool) -> Result<(), 
         }
         dropped => dropped?,
     }
+    LastFailure::clear(&config.data_dir);
     findings.hold().map_err(|source| SyncError::Rewind { source })
 }
 
@@ -65,7 +67,7 @@ pub(crate) async fn drop_above(
 /// Rolls the state back to a block. If the history is too short, removes the state, which the node
 /// then rebuilds from the blocks.
 async fn rewind_state(config: &NodeConfig, store: &Store, to: Height) -> Result<(), SyncError> {
-    let dir = config.data_dir.join(STATE_DIR);
+    let dir = state_dir(&config.data_dir);
     let ExecutorConfig::Evm { kept, .. } = &config.chain.executor else { return Ok(()) };
     if !dir.exists() {
         return Ok(());

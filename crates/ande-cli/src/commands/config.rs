@@ -33,12 +33,14 @@ impl ConfigCommand {
             }
             Self::Check(file) => {
                 let config = ande_config::load(&file.path, &Overrides::default())?;
-                ande_config::genesis_hash(&config)?;
+                let genesis = ande_config::genesis_hash(&config)?;
                 ande_membership::check_fallback(&config).await?;
                 let remarks = ande_node::remarks(&config);
                 remarks.iter().for_each(|remark| note(remark));
-                let answer = json!({ "usable": true, "remarks": remarks });
-                output.show(&answer, |_| "the configuration is valid\n".to_owned())
+                let answer = json!({ "usable": true, "genesis_hash": genesis, "remarks": remarks });
+                output.show(&answer, |_| {
+                    format!("the configuration is valid\ngenesis hash {genesis}\n")
+                })
             }
         }
     }

@@ -64,8 +64,9 @@ impl FollowerOptions {
         let genesis =
             answer.wrap_err_with(|| format!("no genesis at {}", plain(genesis.as_str())))?;
         let genesis = genesis.bytes().await?;
-        std::fs::create_dir_all(&self.dir)?;
-        std::fs::write(self.dir.join("genesis.json"), &genesis)?;
+        let unwritable = || format!("cannot write to {}", self.dir.display());
+        std::fs::create_dir_all(&self.dir).wrap_err_with(unwritable)?;
+        std::fs::write(self.dir.join("genesis.json"), &genesis).wrap_err_with(unwritable)?;
         let finality = self
             .finality_depth
             .map_or_else(String::new, |depth| format!("finality = {{ depth = {depth} }}\n"));
@@ -90,7 +91,7 @@ coordinator = "{coordinator}"
 {finality}"#,
             chain.l2_chain_id, chain.block_time_ms, chain.heartbeat_ms, self.l1_rpc,
         );
-        std::fs::write(&file, text)?;
+        std::fs::write(&file, text).wrap_err_with(unwritable)?;
         if ande_keys::without_secrets(self.l1_rpc.as_str()) != self.l1_rpc.as_str() {
             note(&format!(
                 "{} contains the L1 endpoint's API key: restrict who can read it",
@@ -114,7 +115,7 @@ impl Follower {
     pub(crate) fn lines(&self) -> String {
         format!(
             "chain        {}\n\
-             L1 chain      {}\n\
+             L1 chain     {}\n\
              consensus    {}\n\
              coordinator  {}\n\n\
              Start it:\n  \

@@ -140,7 +140,7 @@ impl SnapshotCommand {
                          file         {} ({} bytes)\n",
                         it.height,
                         it.transactions,
-                        it.block_hash,
+                        it.execution_hash,
                         file.display(),
                         it.bytes
                     )

@@ -123,7 +123,7 @@ impl NodeArgs {
             return self.nodes.iter().cloned().map(OpsEndpoint::named).collect();
         }
         let config = chain.node()?.wrap_err("no nodes given: pass --node or --config")?;
-        Ok(vec![OpsEndpoint::configured(local_url(config.ops_listen).parse()?)?])
+        Ok(vec![OpsEndpoint::of(&config)?])
     }
 }
 

@@ -213,6 +213,13 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
             let all = fs::Permissions::from_mode(0o644);
             fs::set_permissions(node.file("password.txt"), all).unwrap();
         }),
+        fault("admin-token", "admin.token", |node| {
+            node.set("ops", "admin_token_file", "\"admin.token\"");
+            node.write("admin.token", "too short");
+        }),
+        fault("config-doubtful", "rejects all admin_* calls", |node| {
+            node.set("ops", "admin_token_file", "\"admin.token\"");
+        }),
         fault("client-secret", "jwt", |node| {
             node.set("execution_client", "url", "\"http://127.0.0.1:1\"");
             node.set("execution_client", "jwt_secret", "\"jwt.hex\"");
@@ -246,6 +253,21 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
             node.write("genesis.json", &genesis.to_string());
         }),
         fault("data-dir", "which is a file", |node| node.write("data", "")),
+        fault("data-dir", "target is missing", |node| {
+            std::os::unix::fs::symlink("unmounted", node.file("data")).unwrap();
+            node.set("", "data_dir", "\"data/\"");
+        }),
+        fault("database", "is damaged", |node| {
+            fs::create_dir(node.file("data")).unwrap();
+            node.write("data/ande.sqlite", &"no database".repeat(100));
+        }),
+        fault("data-in-use", "if the node is starting", |node| {
+            fs::create_dir(node.file("data")).unwrap();
+            let file = fs::File::create(node.file("data/lock")).unwrap();
+            file.lock().unwrap();
+            // Held until the process ends.
+            std::mem::forget(file);
+        }),
         fault("disk-space", "MiB are free", |node| node.free_mib = "999999999999"),
         fault("port-taken", "rpc.listen", move |node| {
             node.set("rpc", "listen", &format!("\"127.0.0.1:{taken}\""));

@@ -74,7 +74,7 @@ fn a_node_that_does_not_answer_is_not_healthy() {
 }
 
 #[test]
-fn no_change_is_signed_after_which_the_chain_would_stand() {
+fn no_change_is_signed_without_the_local_node() {
     let root = tempfile::tempdir().unwrap();
     let [a, b] =
         [(); 2].map(|()| format!("http://127.0.0.1:{}", ande_test_ports::reserve().unwrap()));
@@ -82,10 +82,10 @@ fn no_change_is_signed_after_which_the_chain_would_stand() {
     assert!(ande(&["init", "cluster", "--dir", dir, "--mode", "raft", &a, &b]).0);
     let file = root.path().join("node-1/node.toml");
     let remove = ["cluster", "remove", "--config", file.to_str().unwrap(), &a];
-    let (ok, _, err) = ande(&remove);
-    assert!(!ok && err.contains(&format!("would stall without {b}")), "{err}");
-    let (_, _, err) = ande(&[&remove[..], &["--force"]].concat());
-    assert!(err.contains("the local node does not respond"), "{err}");
+    for force in [&[][..], &["--force"]] {
+        let (ok, _, err) = ande(&[&remove[..], force].concat());
+        assert!(!ok && err.contains("the local node does not respond"), "{err}");
+    }
 }
 
 #[test]

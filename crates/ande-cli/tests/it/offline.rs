@@ -102,7 +102,7 @@ fn the_configuration_is_shown_with_its_origins_and_without_secrets() {
         file.to_str().unwrap().to_owned()
     };
     let file = write(
-        "[l1]\nchain_id = 7\nrpc_urls = [\"https://user:hunter2@rpc.example/v3/token\"]\n\
+        "[l1]\nchain_id = 7\nrpc_urls = [\"https://user:hunter2@rpc.example/v3/apikey\"]\n\
          [keys]\nvalidator = \"validator.key\"\n",
     );
     // Where the tool finds keys and passwords is no key of the configuration.
@@ -126,7 +126,7 @@ fn the_configuration_is_shown_with_its_origins_and_without_secrets() {
     assert_eq!(of("l1.rpc_urls").1, json!(["https://rpc.example/(hidden)"]));
     assert_eq!(of("rpc.listen").0, "default");
     assert_eq!(of("engine").0, "default", "scripts look for the older name");
-    assert!(!out.contains("token") && !out.contains("hunter2") && !out.contains("secret"));
+    assert!(!out.contains("apikey") && !out.contains("hunter2") && !out.contains("secret"));
     let (code, out, _) = ande(&["config", "show", "--config", &file], &[]);
     assert!(code == 0 && out.starts_with("KEY "), "{out}");
     assert!(out.lines().any(|line| line.starts_with("l1.chain_id ") && line.ends_with(" 7")));

@@ -68,6 +68,18 @@ pub enum GenesisError {
         /// The right one.
         right: String,
     },
+    /// A key that looks like a fork which this version does not know.
+    #[error(
+        "{0} looks like a fork, but this version does not read the key, so it has no effect; \
+         check its name and the version, or remove it"
+    )]
+    UnreadFork(String),
+    /// A key of `config` of which only the last value counts.
+    #[error("config has {0} twice, and only the last value counts; remove one")]
+    KeyTwice(String),
+    /// More than one [doubt](EvmGenesis::doubt).
+    #[error("{}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join(". "))]
+    Several(Vec<Self>),
     /// An account of which only one entry would count.
     #[error("alloc has {0} twice; merge the two entries")]
     NamedTwice(Address),
@@ -138,13 +150,14 @@ impl EvmGenesis {
     /// Reads a genesis file for a chain that has not begun.
     ///
     /// # Errors
-    /// As [`from_json`](Self::from_json), and a [doubt](Self::doubt).
+    /// As [`from_json`](Self::from_json), and a mistyped name or an account twice.
     pub fn of_new_chain(json: &str) -> Result<Self, GenesisError> {
         let genesis = Self::from_json(json)?;
-        Self::doubt(json).map_or(Ok(genesis), Err)
+        genesis_file::mistake(json, &chain_config::names()).map_or(Ok(genesis), Err)
     }
 
-    /// What a file says in vain: a mistyped name, or an account twice. A chain that runs with it goes on with it.
+    /// Returns what has no effect in a file: a mistyped name, an unknown fork, or an account or key
+    /// that appears twice. A chain that runs with such a file keeps running.
     #[must_use]
     pub fn doubt(json: &str) -> Option<GenesisError> {
         genesis_file::doubt(json, &chain_config::names())

@@ -31,6 +31,25 @@ const MEMBERS: [&str; 16] = [
     "blobGasUsed",
     "slotNumber",
 ];
+/// How the keys of forks end in geth, Besu, Nethermind and consensus clients.
+const FORK_ENDINGS: [&str; 9] =
+    ["time", "timestamp", "block", "height", "transition", "epoch", "offset", "fork", "forks"];
+/// Names of Ethereum's recent and planned upgrades.
+const FORK_NAMES: [&str; 13] = [
+    "shanghai",
+    "shapella",
+    "cancun",
+    "dencun",
+    "prague",
+    "pectra",
+    "osaka",
+    "fusaka",
+    "bpo",
+    "amsterdam",
+    "bogota",
+    "hegota",
+    "verkle",
+];
 /// What Besu writes beside the members of an account, for its readers.
 const NOTES: [&str; 2] = ["privateKey", "comment"];
 /// Whole numbers with fewer digits fit into 64 bits.
@@ -120,11 +139,40 @@ struct Inner {
     alloc: Names,
 }
 
-/// The first name that a file has in vain. `config` are the names that are read there.
-pub(super) fn doubt(json: &str, config: &[&str]) -> Option<GenesisError> {
-    let (top, inner): (Names, Inner) =
-        serde_json::from_str(json).ok().zip(serde_json::from_str(json).ok())?;
+fn names(json: &str) -> Option<(Names, Inner)> {
+    serde_json::from_str(json).ok().zip(serde_json::from_str(json).ok())
+}
+
+/// Returns the first mistake with which a new chain must not start. `config` lists the keys that
+/// are read there.
+pub(super) fn mistake(json: &str, config: &[&str]) -> Option<GenesisError> {
+    let (top, inner) = names(json)?;
     misspelt(&top, &inner, config).or_else(|| named_twice(&inner.alloc))
+}
+
+/// Returns the first [`mistake`], and every other key that looks like a fork but has no effect.
+/// Those keys are no mistakes, because files of other clients have them.
+pub(super) fn doubt(json: &str, config: &[&str]) -> Option<GenesisError> {
+    let (top, inner) = names(json)?;
+    let first = misspelt(&top, &inner, config).or_else(|| named_twice(&inner.alloc));
+    let is_reported =
+        |key: &str| matches!(&first, Some(GenesisError::Misspelt { name, .. }) if name == key);
+    let mut all = Vec::new();
+    for (Names(keys), read) in [(&top, &MEMBERS[..]), (&inner.config, config)] {
+        let unread = keys.iter().filter(|key| !read.contains(&key.as_str()) && !is_reported(key));
+        all.extend(unread.filter(|key| is_like_fork(key)).cloned().map(GenesisError::UnreadFork));
+    }
+    let mut seen = BTreeSet::new();
+    let twice = inner.config.0.iter().filter(|key| !seen.insert(*key));
+    all.extend(twice.cloned().map(GenesisError::KeyTwice));
+    all.splice(..0, first);
+    if all.len() > 1 { Some(GenesisError::Several(all)) } else { all.pop() }
+}
+
+fn is_like_fork(key: &str) -> bool {
+    let key = key.to_lowercase();
+    FORK_ENDINGS.iter().any(|ending| key.ends_with(ending))
+        || FORK_NAMES.iter().any(|name| key.contains(name))
 }
 
 /// A member that says nothing here and looks like one that does. Other unknown members are those of other clients.

@@ -85,7 +85,7 @@ pub struct SimulationRequest {
 
 /// One block of a simulation.
 #[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
+#[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 pub struct BlockRequest {
     /// Fields of the block to replace.
     pub block_overrides: Option<BlockOverrides>,

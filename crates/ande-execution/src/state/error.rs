@@ -41,7 +41,10 @@ pub enum StateError {
     )]
     Damaged(Damage),
     /// Written by a newer version of this software.
-    #[error("the state database has format {found}, this version reads format {known}")]
+    #[error(
+        "a newer version has written the state database (format {found}, this version reads \
+         format {known}): run that version, or rebuild the state with `ande-node resync`"
+    )]
     Format {
         /// Format in the database.
         found: u32,

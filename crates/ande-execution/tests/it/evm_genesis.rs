@@ -261,6 +261,26 @@ fn a_new_chain_does_not_begin_with_mistyped_names() {
     assert_eq!(EvmGenesis::doubt(&same), Some(error));
 }
 
+#[test]
+fn every_key_that_looks_like_a_fork_gets_a_remark() {
+    let with = |keys: &[&str]| {
+        let keys: String = keys.iter().map(|key| format!(", \"{key}\": 0")).collect();
+        genesis_json().replacen("\"cancunTime\": 0", &format!("\"cancunTime\": 0{keys}"), 1)
+    };
+    assert_eq!(EvmGenesis::doubt(&with(&["eip150Hash", "comment"])), None);
+    let forks =
+        ["fusakaTime", "pragueBlock", "isthmusTime", "bpo6Time", "osaka", "eip7702Transition"];
+    for key in forks {
+        assert_eq!(EvmGenesis::doubt(&with(&[key])), Some(GenesisError::UnreadFork(key.into())));
+        // Files of other clients stay usable.
+        EvmGenesis::of_new_chain(&with(&[key])).unwrap();
+    }
+    // One remark does not hide another.
+    let keys = ["osakatime", "praguetime", "verkleTime", "cancunTime"];
+    let remark = EvmGenesis::doubt(&with(&keys)).unwrap().to_string();
+    assert!(keys.iter().all(|key| remark.contains(key)), "{remark}");
+}
+
 proptest::proptest! {
     #[test]
     fn damaged_files_are_refused_or_read_but_never_panic(

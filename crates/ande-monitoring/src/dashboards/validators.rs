@@ -112,8 +112,8 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                         q("ande_l1_endpoints_agreeing{instance=~\"$instance\"}", "{{instance}}"),
                         q("max(ande_l1_endpoints)", "configured"),
                         q(
-                            "ande_l1_endpoints_size_limited{instance=~\"$instance\"} > 0",
-                            "{{instance}} size limit too low",
+                            "ande_l1_endpoints_size_limited{instance=~\"$instance\"}",
+                            "{{instance}} with too low a size limit",
                         ),
                     ],
                 ),

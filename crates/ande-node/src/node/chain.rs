@@ -50,6 +50,7 @@ pub(super) async fn open(
     let client = execution::client(config, keys.client.clone()).map_err(NodeError::Client)?;
     let for_blocks = store.clone().for_consensus();
     let execution = execution::open(genesis, client, config, &for_blocks, senders.clone()).await?;
+    execution.check_state(store).await?;
     let limits = PoolLimits { block_gas_limit: execution.gas_limit, ..config.pool.clone() };
     let pool = Arc::new(
         TransactionPool::open(

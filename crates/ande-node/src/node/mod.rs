@@ -28,16 +28,17 @@ use std::{sync::Arc, time::Duration};
 use ande_config::{ExecutorConfig, Genesis, NodeConfig};
 use ande_consensus_api::{ConsensusSigner, EnginePhase, NoSigner, Transfer, View};
 use ande_execution::Payload;
+use ande_keys::without_secrets;
 use ande_l1::L1View;
 use ande_membership::{
     Members, begin_contract_phase, begin_fallback, has_departed, switch_guard, watch_height,
     watch_others,
 };
 use ande_peer::{PeerClient, PeerTimeouts};
-use ande_primitives::{Era, NodeId};
+use ande_primitives::{Era, NodeId, with_causes};
 use ande_sequencer::PeerDirectory;
 use ande_store::{GuardedSigner, Store};
-use ande_sync::{data_dir::remove_wal, is_held, pruner};
+use ande_sync::{LastFailure, data_dir::remove_wal, is_held, pruner};
 use ande_telemetry::{Metrics, init_tracing};
 use bytes::Bytes;
 use tokio::sync::{mpsc, watch};
@@ -93,6 +94,7 @@ pub(crate) async fn run(
     crypto::self_test();
     let listeners = Listeners::bind(&config, sockets)?;
     let Shutdown { asked, stop, .. } = shutdown.clone();
+    let data_dir = config.data_dir.clone();
     let outcome = tokio::select! {
         outcome = assemble(config, trusts_fallback, keys, listeners, shutdown) => outcome,
         // The node was stopped before its services were up, so nothing is half-done. After a
@@ -109,7 +111,12 @@ pub(crate) async fn run(
     match &outcome {
         Ok(()) => info!("stopped"),
         Err(NodeError::NewEra(era)) => info!(era = era.0, "restarting in a new era"),
-        Err(error) => error!(%error, "stopped by a failure"),
+        Err(error) => {
+            error!(%error, "stopped by a failure");
+            if !error.is_about_foreign_data() {
+                LastFailure::record(&data_dir, &without_secrets(&with_causes(error)));
+            }
+        }
     }
     outcome
 }
@@ -168,6 +175,7 @@ async fn assemble(
         }
     }
     consensus::start(&node, &chain, engine, is_successor, has_forgotten, &mut services)?;
+    LastFailure::clear(&node.config.data_dir);
 
     let outcome = services.supervise().await;
     // Flush the state before the process ends. Otherwise the next start replays blocks.

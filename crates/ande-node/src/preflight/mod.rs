@@ -5,6 +5,8 @@ pub(crate) mod deployment;
 pub(crate) mod libraries;
 pub(crate) mod risks;
 
+use std::path::Path;
+
 use alloy_primitives::B256;
 use ande_config::{ExecutorConfig, Genesis, NodeConfig, data_layer};
 use ande_execution::{EvmGenesis, ExecutionClient, ExecutionClientConfig};
@@ -27,6 +29,13 @@ pub fn remarks(config: &NodeConfig) -> Vec<String> {
         remarks.push(format!(
             "{}: {doubt}. A chain that has already started must keep its block 0",
             genesis.display()
+        ));
+    }
+    if let Some(file) = missing_admin_token(config) {
+        remarks.push(format!(
+            "{} does not exist, so the node rejects all admin_* calls: copy the token file from \
+             another node, or remove ops.admin_token_file",
+            file.display()
         ));
     }
     remarks.iter().map(|remark| without_secrets(remark)).collect()
@@ -84,11 +93,19 @@ pub fn check_client_secret(config: &NodeConfig) -> Result<(), NodeError> {
     Ok(())
 }
 
+/// Returns the configured token file if it does not exist, as when `node.toml` was copied alone.
+fn missing_admin_token(config: &NodeConfig) -> Option<&Path> {
+    config.admin_token_file.as_deref().filter(|file| matches!(file.try_exists(), Ok(false)))
+}
+
 /// Reads the admin token, if one is configured, and returns who may use the operators' endpoints.
 ///
 /// # Errors
 /// The file does not hold a valid token.
 pub fn ops_access(config: &NodeConfig) -> Result<OpsAccess, NodeError> {
+    if missing_admin_token(config).is_some() {
+        return Ok(OpsAccess::locked(config.rpc.serve_status));
+    }
     let token = config.admin_token_file.as_deref().map(read_admin_token).transpose()?;
     Ok(OpsAccess::new(token.as_deref().map(String::as_str), config.rpc.serve_status))
 }

@@ -193,7 +193,7 @@ pub(crate) fn storage_key(value: &Value, index: usize) -> Result<JsonStorageKey,
     })
 }
 
-fn number(value: &Value) -> Option<u64> {
+pub(crate) fn number(value: &Value) -> Option<u64> {
     let Some(text) = value.as_str() else { return value.as_u64() };
     match text.strip_prefix("0x") {
         Some(hex) if !hex.starts_with('+') => u64::from_str_radix(hex, 16).ok(),

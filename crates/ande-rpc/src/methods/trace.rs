@@ -148,10 +148,10 @@ pub(crate) async fn filter(context: Arc<Context>, args: Args) -> Result<Vec<Trac
     let mut fields: Map<String, Value> = args.object(0)?.ok_or_else(|| missing(0))?;
     let mut bound = |name, default| {
         let tag = match fields.remove(name).filter(|value| !value.is_null()) {
-            Some(Value::Number(number)) => {
-                number.as_u64().ok_or_else(|| invalid(0, "not a block number"))?.into()
-            }
-            Some(value) => args::tag(&value, 0)?,
+            Some(value) => match args::number(&value) {
+                Some(number) => number.into(),
+                None => args::tag(&value, 0)?,
+            },
             None => default,
         };
         Ok::<_, RpcError>(logs::number_of(&context, Some(tag)))

@@ -19,6 +19,12 @@ impl OpsAccess {
         Self { token_hash: admin_token.map(keccak256), public_status }
     }
 
+    /// No client may call the `admin_*` methods, because no token has the hash zero.
+    #[must_use]
+    pub const fn locked(public_status: bool) -> Self {
+        Self { token_hash: Some(B256::ZERO), public_status }
+    }
+
     /// Returns whether an HTTP request or WebSocket handshake may call the `admin_*` methods.
     pub(super) fn is_admin(&self, headers: &HeaderMap) -> bool {
         self.token_hash.is_none_or(|hash| bearer_token(headers).map(keccak256) == Some(hash))
@@ -28,4 +34,19 @@ impl OpsAccess {
 fn bearer_token(headers: &HeaderMap) -> Option<&str> {
     let (scheme, token) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn locked_access_admits_nobody() {
+        let locked = OpsAccess::locked(false);
+        assert!(!locked.is_admin(&HeaderMap::new()));
+        for value in ["Bearer ", "Bearer token"] {
+            let headers = HeaderMap::from_iter([(header::AUTHORIZATION, value.parse().unwrap())]);
+            assert!(!locked.is_admin(&headers));
+        }
+    }
 }

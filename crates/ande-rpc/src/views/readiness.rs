@@ -13,12 +13,15 @@ use crate::context::Context;
 /// Timeout for the database probe.
 const DB_TIMEOUT: Duration = Duration::from_secs(1);
 
+const CLOCK_DIFFERS: &str =
+    "most validators reject this node's requests: its clock is far from theirs";
+
 /// The individual checks behind [`Readiness`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Checks {
     /// The database responds.
     pub(crate) db: bool,
-    /// The node's lag is within the limit.
+    /// The node's lag is within the limit, and the chain has not left the node behind at a fork.
     pub(crate) synced: bool,
     /// The consensus engine is running.
     pub(crate) engine: bool,
@@ -38,11 +41,22 @@ pub(crate) struct Checks {
     pub(crate) paused: bool,
 }
 
+/// A failed check that makes the node not ready.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Reason {
+    /// The name of the check in [`Checks`].
+    check: &'static str,
+    what: String,
+    remedy: &'static str,
+}
+
 /// Whether the node should get clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Readiness {
-    /// Whether all required checks pass.
+    /// Whether all required checks pass, which means that `reasons` is empty.
     pub(crate) ready: bool,
+    /// Why the node is not ready. `ande doctor` prints these.
+    pub(crate) reasons: Vec<Reason>,
     /// The individual results.
     pub(crate) checks: Checks,
     /// Distance from the latest local block to the highest known height.
@@ -62,34 +76,22 @@ impl Readiness {
         let lag_blocks =
             context.known_height(set.as_deref()).0.saturating_sub(context.heads().latest.0);
         let mut warnings = Vec::new();
-        let engine = match &services.view.borrow().phase {
-            // A process that replaced its predecessor has the same data, and keeps serving.
-            EnginePhase::Starting => services.info.is_successor,
-            EnginePhase::Halted(reason) => {
-                warnings.push(format!("the consensus engine stopped: {reason}"));
-                false
-            }
-            EnginePhase::CutOff => {
-                warnings.push("no block source responds: this node may be behind".into());
-                false
-            }
-            EnginePhase::WaitingForSet => {
-                warnings.push("the next validator set is not final on L1".into());
-                true
-            }
-            EnginePhase::Idle | EnginePhase::Deciding | EnginePhase::Following => true,
+        let (phase, refusal) = {
+            let view = services.view.borrow();
+            (view.phase.clone(), view.refusal.clone())
         };
+        let engine_fault = engine_fault(context, &phase, refusal.as_deref(), &mut warnings);
+        let engine = engine_fault.is_none();
         let clock = set.as_ref().is_none_or(|set| has_their_time(context, set));
         if !clock {
-            warnings.push(
-                "most validators reject this node's requests: its clock is far from theirs".into(),
-            );
+            warnings.push(CLOCK_DIFFERS.into());
         }
         let l1 = !services.info.settles || reads_settlement(context, &mut warnings);
-        if let Some(set) = set.filter(|_| services.info.signer.is_some()) {
+        let pruned = set.filter(|_| services.info.signer.is_some()).and_then(|set| {
             let latest = context.heads().latest;
-            warnings.extend(context.with_claims(&set, |claims| claims.history_warning(latest)));
-        }
+            context.with_claims(&set, |claims| claims.history_warning(latest))
+        });
+        warnings.extend(pruned.clone());
         let execution_client =
             match services.client.as_ref().map(|client| client.borrow().health.clone()) {
                 None | Some(ClientHealth::Up) => true,
@@ -113,16 +115,92 @@ impl Readiness {
         if paused {
             warnings.push("paused: this node produces no blocks until `ande resume`".into());
         }
-        warnings.extend(services.forks.borrow().warning(now_ms() / 1_000));
-        let synced = lag_blocks <= limits.ready_lag;
+        let (forks, now) = (services.forks.borrow().clone(), now_ms() / 1_000);
+        warnings.extend(forks.warning(now));
+        // A node that has stopped at a fork never catches up, so any lag counts. Without lag the
+        // whole chain may have stopped, and its nodes must keep serving reads.
+        let fork_stop = forks.stop.filter(|stop| stop.time <= now).map(|stop| stop.to_string());
+        let synced = lag_blocks <= if fork_stop.is_some() { 0 } else { limits.ready_lag };
         let draining = services.draining.is_on();
+        let reasons = [
+            (!db).then(|| Reason {
+                check: "db",
+                what: "the database does not respond".into(),
+                remedy: "check the disk for load, errors and free space",
+            }),
+            (!synced).then(|| behind(lag_blocks, fork_stop.or(pruned).or(refusal))),
+            engine_fault,
+            (!clock).then(|| Reason {
+                check: "clock",
+                what: CLOCK_DIFFERS.into(),
+                remedy: "synchronise the clock with NTP",
+            }),
+            draining.then(|| drained(services.draining.is_stopping())),
+        ];
+        let reasons: Vec<Reason> = reasons.into_iter().flatten().collect();
         Self {
-            ready: db && synced && engine && clock && !draining,
+            ready: reasons.is_empty(),
+            reasons,
             checks: Checks { db, synced, engine, clock, l1, execution_client, draining, paused },
             lag_blocks,
             warnings,
         }
     }
+}
+
+/// Returns why the engine makes the node not ready, if it does, and adds the engine's warnings.
+fn engine_fault(
+    context: &Context,
+    phase: &EnginePhase,
+    refusal: Option<&str>,
+    warnings: &mut Vec<String>,
+) -> Option<Reason> {
+    let (what, remedy) = match phase {
+        // A process that replaced its predecessor has the same data, and keeps serving.
+        EnginePhase::Starting if context.services.info.is_successor => return None,
+        EnginePhase::Starting => (
+            "the consensus engine has not started yet".to_owned(),
+            "wait; the log says what the node is waiting for",
+        ),
+        EnginePhase::Halted(reason) => (
+            format!("the consensus engine stopped: {reason}"),
+            "remove the cause, and restart the node",
+        ),
+        EnginePhase::CutOff => (
+            refusal.unwrap_or("no block source responds: this node may be behind").to_owned(),
+            "check the network, or list a node that has the next block in follow.sources",
+        ),
+        EnginePhase::WaitingForSet => {
+            warnings.push("the next validator set is not final on L1".into());
+            return None;
+        }
+        EnginePhase::Idle | EnginePhase::Deciding | EnginePhase::Following => return None,
+    };
+    if *phase != EnginePhase::Starting {
+        warnings.push(what.clone());
+    }
+    Some(Reason { check: "engine", what, remedy })
+}
+
+fn behind(lag_blocks: u64, cause: Option<String>) -> Reason {
+    let what = format!("the node is {lag_blocks} blocks behind");
+    let (what, remedy) = match cause {
+        Some(cause) => (format!("{what}: {cause}"), "remove the cause; the node then catches up"),
+        None => (what, "wait while the lag shrinks; otherwise see docs/runbooks/AndeNodeStuck.md"),
+    };
+    Reason { check: "synced", what, remedy }
+}
+
+fn drained(is_stopping: bool) -> Reason {
+    let (what, remedy) = if is_stopping {
+        ("the node is shutting down, or has detected a bridge forgery", "read the node's log")
+    } else {
+        (
+            "an operator has drained the node",
+            "run `ande drain --undo` when the node should get clients",
+        )
+    };
+    Reason { check: "draining", what: what.into(), remedy }
 }
 
 /// Returns whether L1 was read recently, and adds a warning for each kind of L1 read that fails.

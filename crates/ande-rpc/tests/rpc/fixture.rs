@@ -342,6 +342,7 @@ pub(crate) struct Node {
     pub(crate) view: watch::Sender<View>,
     pub(crate) l1: watch::Sender<L1View>,
     pub(crate) peers: watch::Sender<BTreeMap<NodeId, Hello>>,
+    pub(crate) forks: watch::Sender<ande_forks::ForkOutlook>,
     pub(crate) metrics: Metrics,
     pub(crate) draining: Draining,
     pub(crate) transfer: Transfer,
@@ -431,9 +432,10 @@ impl Node {
         let metrics = Metrics::new();
         let (draining, stop) = (Draining::default(), CancellationToken::new());
         let transfer = Transfer::default();
+        let forks = watch::Sender::default();
         let services = RpcServices {
             access: ande_rpc::OpsAccess::default(),
-            forks: watch::channel(Default::default()).1,
+            forks: forks.subscribe(),
             info: NodeInfo {
                 former_contract: None,
                 name: "node-1".into(),
@@ -496,6 +498,7 @@ impl Node {
             view,
             l1,
             peers,
+            forks,
             metrics,
             draining,
             transfer,

@@ -12,7 +12,37 @@ use crate::fixture::{Node, hello, key, node_key, set};
 async fn ready(node: &Node) -> (u16, u16, Value) {
     let lbz = node.get("/lbz").await.status().as_u16();
     let response = node.get("/readyz").await;
-    (response.status().as_u16(), lbz, response.json().await.unwrap())
+    let (status, body): (_, Value) = (response.status().as_u16(), response.json().await.unwrap());
+    // In every test, each failed check must come with its reason and remedy.
+    let reasons = body["reasons"].as_array().unwrap();
+    let required = ["db", "synced", "engine", "clock", "draining"].into_iter();
+    let failed: Vec<_> = required.filter(|it| body["checks"][it] == (*it == "draining")).collect();
+    let named: Vec<_> = reasons.iter().map(|it| it["check"].as_str().unwrap()).collect();
+    assert_eq!((named, reasons.is_empty()), (failed, status == 200), "{body}");
+    assert!(reasons.iter().all(|it| it["what"] != "" && it["remedy"] != ""), "{body}");
+    (status, lbz, body)
+}
+
+#[tokio::test]
+async fn a_node_that_stopped_at_a_fork_is_not_ready_once_the_chain_has_another_block() {
+    let node = Node::start().await;
+    for (time, heard, code) in [(u64::MAX, 1, 200), (1, 0, 200), (1, 1, 503)] {
+        let stop = ande_forks::Stop { time, reason: "install a newer version".into() };
+        node.forks.send_modify(|forks| forks.stop = Some(stop));
+        node.view.send_modify(|view| view.heard = Height(heard));
+        let (readyz, lbz, body) = ready(&node).await;
+        assert_eq!((readyz, lbz), (code, code), "{body}");
+        assert_eq!(body["reasons"].to_string().contains("a newer version"), code == 503, "{body}");
+    }
+}
+
+#[tokio::test]
+async fn a_follower_that_is_cut_off_says_why() {
+    let node = Node::start().await;
+    node.view.send_modify(|view| {
+        (view.phase, view.refusal) = (EnginePhase::CutOff, Some("pruned".into()));
+    });
+    assert_eq!(ready(&node).await.2["reasons"][0]["what"], "pruned");
 }
 
 #[tokio::test]
@@ -123,8 +153,10 @@ async fn a_validator_is_told_when_no_other_keeps_its_next_block() {
         let greeting =
             ande_peer::Hello { votes_from: Height(first), ..hello(peer, "other", height) };
         node.peers.send_modify(|book| drop(book.insert(node_key(peer).id(), greeting)));
-        let warnings = ready(&node).await.2["warnings"].to_string();
-        assert_eq!(warnings.contains("no blocks before 40"), warns, "{warnings}");
+        let body = ready(&node).await.2;
+        for list in ["warnings", "reasons"] {
+            assert_eq!(body[list].to_string().contains("no blocks before 40"), warns, "{body}");
+        }
     }
 }
 

@@ -196,3 +196,18 @@ async fn blocks_in_the_outbox_of_an_earlier_release_can_be_dropped_and_leave_no_
     let heights = sqlx::query_scalar::<_, i64>("SELECT height FROM bodies");
     assert_eq!(heights.fetch_all(&mut connection).await.unwrap(), [1]);
 }
+
+#[tokio::test]
+async fn a_schema_of_a_newer_version_is_rejected_with_the_remedy() {
+    let dir = tempfile::tempdir().unwrap();
+    Store::open(dir.path(), identity()).await.unwrap().close().await;
+    let mut connection = raw(dir.path()).await;
+    let later = "INSERT INTO _sqlx_migrations (version, description, success, checksum, \
+                 execution_time) VALUES (99, 'later', 1, x'00', 1)";
+    sqlx::query(later).execute(&mut connection).await.unwrap();
+    connection.close().await.unwrap();
+    let read = ande_store::ChainReader::find(dir.path()).await.unwrap_err();
+    for error in [read, Store::open(dir.path(), identity()).await.unwrap_err()] {
+        assert!(error.is_permanent() && error.to_string().contains("run that version"), "{error}");
+    }
+}

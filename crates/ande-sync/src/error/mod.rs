@@ -48,7 +48,7 @@ pub enum SyncError {
     #[error(transparent)]
     Sequencer(#[from] SequencerError),
     /// Batches cannot be read, verified or stored.
-    #[error("the batches of this node are in doubt")]
+    #[error("cannot read or verify the batches on L1")]
     Batcher(#[from] BatcherError),
     /// The L1 reader made no progress.
     #[error("cannot read the validator sets from L1: {0}")]
@@ -73,11 +73,30 @@ pub enum SyncError {
         head: String,
     },
     /// The fork schedule in the database cannot be decoded.
-    #[error("the stored fork schedule cannot be used; was it written by a newer version?")]
+    #[error(
+        "the stored fork schedule cannot be used: run the version that wrote it, or a newer one"
+    )]
     StoredForks(#[source] serde_json::Error),
     /// The executor or its state database failed.
     #[error("the L2 state cannot be used")]
     Execution(#[from] ExecutionError),
+    /// The state database is damaged, or a newer version has written it.
+    #[error("the L2 state cannot be used")]
+    State(#[source] StateError),
+    /// The state is not that of any stored block.
+    #[error(
+        "the state is at block {state}, which does not match the stored blocks (the latest is \
+         {latest}). This happens when a data directory is copied in part, or while its node runs. \
+         {remedy}"
+    )]
+    StateMismatch {
+        /// The block of the state.
+        state: Height,
+        /// The latest stored block.
+        latest: Height,
+        /// What the operator should do.
+        remedy: &'static str,
+    },
     /// The data directory cannot be created.
     #[error(transparent)]
     DataDir(#[from] DataDirError),

@@ -3,7 +3,7 @@
 use std::{io, path::PathBuf};
 
 use alloy_primitives::B256;
-use ande_config::GenesisFileError;
+use ande_config::{GenesisFileError, NodeConfig};
 use ande_execution::{
     ExecutionError,
     state::{BadChunk, StateError},
@@ -153,6 +153,18 @@ pub enum SnapshotError {
         #[source]
         source: Refusal,
     },
+    /// The configured members did not certify a block.
+    #[error(
+        "the members in this configuration did not certify block {height}. If the members have \
+         changed, a [[cluster]] section is missing: copy the sections from a member's node.toml, or \
+         from its log if that file is read-only. If the chain has moved to L1, [l1] is missing. Otherwise the block is forged"
+    )]
+    OtherMembers {
+        /// The block.
+        height: Height,
+        /// The failed check of its certificate, unless no members are known for that height.
+        source: Option<CommitError>,
+    },
     /// The validator set of a block is unknown.
     #[error("the validator set of block {0} is not final on L1: try again when it is")]
     NoSet(Height),
@@ -225,4 +237,18 @@ pub enum SnapshotError {
     /// The executor failed.
     #[error(transparent)]
     Execution(#[from] ExecutionError),
+}
+
+impl SnapshotError {
+    /// Adds the likely cause to a rejected certificate on a chain whose configuration lists the
+    /// members.
+    pub(crate) fn with_cause(self, config: &NodeConfig) -> Self {
+        match self {
+            Self::Refused { height, source: Refusal::Commit(source) } if !config.settles() => {
+                Self::OtherMembers { height, source: Some(source) }
+            }
+            Self::NoSet(height) if !config.settles() => Self::OtherMembers { height, source: None },
+            other => other,
+        }
+    }
 }

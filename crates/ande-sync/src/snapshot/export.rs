@@ -31,6 +31,8 @@ pub struct Exported {
     pub transactions: u64,
     /// Hash of the last block's consensus header.
     pub block_hash: B256,
+    /// Hash of the last block's Ethereum header, which JSON-RPC clients see.
+    pub execution_hash: B256,
     /// Size of the file.
     pub bytes: u64,
 }
@@ -70,7 +72,7 @@ pub async fn export_snapshot(
         return Err(SnapshotError::OldBlocks);
     }
     let header = SnapshotHeader { identity, last: tip.height(), last_hash: tip.hash() };
-    let written = write(&chain, &header, new, on_progress).await;
+    let written = write(&chain, &header, tip.header.execution_hash, new, on_progress).await;
     chain.close().await;
     written
 }
@@ -78,6 +80,7 @@ pub async fn export_snapshot(
 async fn write(
     chain: &ChainReader,
     header: &SnapshotHeader,
+    execution_hash: B256,
     new: NewFile<'_>,
     mut on_progress: impl FnMut(Height, Height),
 ) -> Result<Exported, SnapshotError> {
@@ -101,5 +104,11 @@ async fn write(
     }
     let out = writer.finish().map_err(failed())?;
     let bytes = new.finish(out)?;
-    Ok(Exported { height: header.last.0, transactions, block_hash: header.last_hash, bytes })
+    Ok(Exported {
+        height: header.last.0,
+        transactions,
+        block_hash: header.last_hash,
+        execution_hash,
+        bytes,
+    })
 }

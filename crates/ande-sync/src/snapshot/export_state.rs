@@ -46,6 +46,7 @@ pub async fn export_state(
         height: last.block.height().0,
         transactions: target.transactions(),
         block_hash: last.certificate.block_hash,
+        execution_hash: last.block.header.execution_hash,
         bytes: new.finish(out)?,
     })
 }

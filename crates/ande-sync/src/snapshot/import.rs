@@ -73,7 +73,7 @@ pub async fn import_snapshot(
     {
         tracing::warn!(%error, dir = %draft.display(), "cannot remove the partly imported data directory");
     }
-    made
+    made.map_err(|error| error.with_cause(config))
 }
 
 /// Fills the data directory from a chain snapshot.

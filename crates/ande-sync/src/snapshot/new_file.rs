@@ -2,7 +2,7 @@
 
 use std::{
     fs::{self, File},
-    io::{BufWriter, Write as _},
+    io::{BufWriter, ErrorKind, Write as _},
     path::{Path, PathBuf},
 };
 
@@ -21,6 +21,10 @@ pub(super) struct NewFile<'a> {
 impl<'a> NewFile<'a> {
     /// Refuses to replace a file.
     pub(super) fn begin(file: &'a Path) -> Result<Self, SnapshotError> {
+        // The final rename would fail, after all the work.
+        if file.as_os_str().as_encoded_bytes().ends_with(b"/") {
+            return Err(FileError::when("write", file)(ErrorKind::IsADirectory.into()).into());
+        }
         match file.exists() {
             true => Err(SnapshotError::Exists(file.into())),
             false => Ok(Self { file, part: file.with_added_extension(PART) }),

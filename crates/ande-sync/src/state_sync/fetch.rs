@@ -73,7 +73,7 @@ pub async fn fetch_snapshot(
     {
         discard_draft(&draft, identity).await?;
     }
-    let imported = made?;
+    let imported = made.map_err(|error| error.with_cause(config))?;
     publish(&draft, &config.data_dir)?;
     let offer = config.data_dir.join(OFFER);
     std::fs::remove_file(&offer).map_err(FileError::when("remove", &offer))?;

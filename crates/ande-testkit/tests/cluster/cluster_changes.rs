@@ -104,6 +104,12 @@ async fn one_node_becomes_three_and_their_leader_leaves() -> Result<()> {
             cluster.kill(2).await?;
             std::fs::remove_dir_all(cluster.node(2)?.dir().join("data"))?;
             std::fs::write(cluster.node(2)?.config_file(), first_config)?;
+            // A state has none of them.
+            let mut fetch = tokio::process::Command::new(cli_binary()?);
+            fetch.args(["snapshot", "fetch", "--from", &urls[1], "--config"]);
+            let said = fetch.arg(cluster.node(2)?.config_file()).output().await?.stderr;
+            let said = String::from_utf8_lossy(&said);
+            ensure!(said.contains("a [[cluster]] section is missing"), "{said}");
             snapshot("import", cluster.node(2)?.dir(), &file).await?;
             cluster.restart(2)?;
             cluster.wait_included(&report.acknowledged).await?;

@@ -6,6 +6,8 @@ use ande_devnet::{node_binary, wait_until};
 use ande_testkit::{Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 
+use crate::watch::ande;
+
 const VICTIM: usize = 1;
 const LIMIT: Duration = Duration::from_secs(30);
 
@@ -53,9 +55,15 @@ async fn node_with_a_wrong_state_stops_voting_and_is_repaired() -> Result<()> {
             others_go_on(cluster).await?;
             let config = cluster.cluster().nodes()[VICTIM].config_file();
             let config = config.to_str().wrap_err("the path is text")?;
+            let doctor = ["doctor", "--config", config];
+            let (code, said) = ande(cluster, &doctor, &[]).await?;
+            ensure!(code == 3 && said.contains("fault [last-run]"), "{said}");
+            ensure!(said.contains("ande-node resync"), "{said}");
             let log = run_program(&node_binary()?, &["--config", config, "resync"], &dir).await?;
             cluster.say(log.lines().last().unwrap_or_default());
             ensure!(log.contains("rebuilt the state"), "{log}");
+            let (_, said) = ande(cluster, &doctor, &[]).await?;
+            ensure!(!said.contains("last-run"), "{said}");
             cluster.restart(VICTIM)?;
 
             let report = load.finish().await?.all_taken()?;

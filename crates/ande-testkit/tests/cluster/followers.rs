@@ -76,6 +76,14 @@ async fn followers_have_the_chain_and_acknowledge_what_validators_have() -> Resu
             cluster.wait_in_sync(BUSY).await?;
             cluster.check_invariants(&report.acknowledged).await?;
 
+            // `ande init follower` does not know the validators' batcher settings.
+            let process = cluster.processes().node_mut(first)?.process().wrap_err("not started")?;
+            let has_adopted = async || {
+                Ok(process.log_since_start().contains("batch adopted from L1").then_some(()))
+            };
+            wait_until("the follower adopts a batch", BUSY, has_adopted).await?;
+            ensure!(!process.log_since_start().contains("batcher settings differ"));
+
             // Nothing is acknowledged that nobody has.
             for validator in validators.clone() {
                 cluster.kill(validator).await?;

@@ -52,7 +52,7 @@ async fn goes_on_from(cluster: &mut TestCluster, file: &Path, exported: &Value) 
     let lost = cluster.cluster().nodes()[LOST].dir().to_path_buf();
     let imported = done("import", &lost, file).await?;
     cluster.say(&format!("imported: {imported}"));
-    for key in ["height", "transactions", "block_hash"] {
+    for key in ["height", "transactions", "block_hash", "execution_hash"] {
         ensure!(imported[key] == exported[key], "{key}: {imported}");
     }
     let top = exported["height"].as_u64().wrap_err("no height")?;
@@ -197,7 +197,7 @@ async fn a_node_that_lost_its_data_has_the_chain_again_from_a_snapshot() -> Resu
             let said = refused(&lost, &changed).await?;
             // Where it falls decides who notices: compression, format, signatures or execution.
             let is_named = [
-                "that this software reads: it cannot be read",
+                "that this version can read: it cannot be read",
                 "snapshot is damaged at block ",
                 "of the snapshot is rejected: ",
             ];

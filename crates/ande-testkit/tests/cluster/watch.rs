@@ -127,6 +127,12 @@ async fn shows_a_healthy_chain(cluster: &TestCluster) -> Result<()> {
     })
     .await?;
 
+    // A node that is not ready is a fault.
+    ande(cluster, &["drain", "--config", config], &[]).await?;
+    let (code, text) = ande(cluster, &[&words[..], &[config]].concat(), &[]).await?;
+    ande(cluster, &["drain", "--undo", "--config", config], &[]).await?;
+    ensure!(code == 3 && text.contains("an operator has drained the node"), "{text}");
+
     // A key that it cannot read does not make the running node a stranger.
     let key = cluster.cluster().nodes()[0].dir().join("validator.key");
     std::fs::set_permissions(&key, PermissionsExt::from_mode(0o640))?;

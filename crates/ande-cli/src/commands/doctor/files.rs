@@ -6,7 +6,7 @@ use alloy::primitives::{Address, B256};
 use ande_config::{KeyConfig, NodeConfig};
 use ande_keys::KeyFileError;
 use ande_primitives::NodeId;
-use ande_store::{ChainReader, GuardError, check_guard};
+use ande_store::{GuardError, check_guard};
 
 use super::finding::{Findings, whole};
 use crate::nodes::NodeStatus;
@@ -69,6 +69,10 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
              0600",
         );
     }
+    if let Err(error) = ande_node::ops_access(config) {
+        let remedy = "set ops.admin_token_file to a file with a random token and mode 0600";
+        findings.fault("admin-token", whole(&error), remedy);
+    }
     Identities { validator, node, poster }
 }
 
@@ -128,22 +132,6 @@ pub(super) fn genesis(config: &NodeConfig, findings: &mut Findings) -> Option<B2
             );
             None
         }
-    }
-}
-
-/// Reports a data directory that belongs to another chain.
-pub(super) async fn stored_chain(config: &NodeConfig, genesis: B256, findings: &mut Findings) {
-    let Ok(Some(chain)) = ChainReader::find(&config.data_dir).await else { return };
-    let stored = chain.identity().genesis_hash;
-    if stored != genesis {
-        findings.fault(
-            "data-of-other-chain",
-            format!(
-                "{} holds a chain with genesis hash {stored}, not {genesis}",
-                config.data_dir.display()
-            ),
-            "correct chain.genesis or data_dir",
-        );
     }
 }
 

@@ -56,6 +56,12 @@ impl Findings {
         self.0.push(Finding { check, severity, what, remedy });
     }
 
+    /// Returns whether a finding already contains this text.
+    pub(super) fn mention(&self, text: &str) -> bool {
+        let text = ande_keys::without_secrets(text);
+        self.0.iter().any(|finding| finding.what.contains(&text))
+    }
+
     pub(super) fn has_fault(&self) -> bool {
         self.0.iter().any(|finding| finding.severity == Severity::Fault)
     }

@@ -21,6 +21,11 @@ pub(super) fn disk(config: &NodeConfig, min_free_mib: u64, findings: &mut Findin
             "run `ande doctor` as root or as the node's user",
         );
     }
+    let is_dangling = |path: &&Path| path.components().as_path().is_symlink() && !path.exists();
+    if let Some(link) = dir.ancestors().find(is_dangling) {
+        let what = format!("data_dir needs {}, a link whose target is missing", link.display());
+        return findings.fault("data-dir", what, "mount the disk, or create the link's target");
+    }
     // The node creates the directory at its first start, so check the nearest existing ancestor.
     let Some(there) = dir.ancestors().find(|path| path.exists()) else { return };
     let there = if there.as_os_str().is_empty() { Path::new(".") } else { there };

@@ -1,7 +1,9 @@
-//! `ande doctor`: checks a node's configuration, keys, ports, contracts, clock and disk.
+//! `ande doctor`: checks a node's configuration, keys, ports, contracts, clock, disk and data, and
+//! reports why the node is not ready or failed.
 
 mod chain;
 mod clock;
+mod data;
 mod files;
 mod finding;
 mod forks;
@@ -9,6 +11,7 @@ mod l1_endpoints;
 mod machine;
 mod members;
 mod network;
+mod readiness;
 
 use std::{path::Path, time::Duration};
 
@@ -32,7 +35,8 @@ use crate::{
 #[derive(Debug, Args)]
 #[command(
     after_help = "All checks are read-only and safe to run beside a running node. Exits with code \
-    3 if it finds a fault, and with 0 otherwise, also after warnings.\n\n\
+    3 if it finds a fault, and with 0 otherwise, also after warnings. A running node that is not \
+    ready is a fault, and so is a failed last run.\n\n\
     Examples:\n  \
     ande doctor --config node.toml\n  \
     ande doctor --config node.toml --json"
@@ -80,7 +84,7 @@ impl DoctorArgs {
         let keys = files::keys(config, findings);
         let genesis = files::genesis(config, findings);
         if let Some(genesis) = genesis {
-            files::stored_chain(config, genesis, findings).await;
+            data::stored_chain(config, genesis, findings).await;
         }
         // Use a proxy only for the endpoints for which the node uses one.
         let client_for =
@@ -90,8 +94,18 @@ impl DoctorArgs {
         let running = status.is_some();
         if let Some(status) = &status {
             forks::forks(status, findings);
+            readiness::readiness(&direct, config, findings).await;
+        } else {
+            data::silent_node(config, findings);
         }
         files::guard(config, running, findings);
+        if let Err(error) = ande_node::check_libraries(config).await {
+            findings.fault(
+                "libraries",
+                whole(&error),
+                "install a binary with the bundled libraries",
+            );
+        }
         machine::disk(config, self.min_free, findings);
         machine::open_files(config, findings);
         network::listeners(config, running, findings).await;
