@@ -2,89 +2,132 @@
 pragma solidity ^0.8.28;
 
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";
+import {Memory} from "@openzeppelin/contracts/utils/Memory.sol";
 import {RLP} from "@openzeppelin/contracts/utils/RLP.sol";
 import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {BitMaps} from "@openzeppelin/contracts/utils/structs/BitMaps.sol";
 
-import {FeeTooLow, NotLaunched, ParamOutOfBounds, TooEarly} from "../consensus/AndeErrors.sol";
+import {FeeTooLow, NotLaunched, ParamOutOfBounds, TooEarly, Unauthorized} from "../consensus/AndeErrors.sol";
 import {BatchHeader} from "../consensus/AndeTypes.sol";
 import {IAndeSequencerCoordinator} from "../interfaces/IAndeSequencerCoordinator.sol";
+import {IBridgeSuccessor} from "../interfaces/IBridgeSuccessor.sol";
+import {IExitable, IExitableBridge} from "../interfaces/IExitable.sol";
+import {RootClaim} from "../interfaces/IRootVerifier.sol";
+import {AndeAttesters, Committee} from "./AndeAttesters.sol";
+import {AndeExit} from "./AndeExit.sol";
 import {AndeGate} from "./AndeGate.sol";
 import {BridgeGuard} from "./BridgeGuard.sol";
 import {DayLimit} from "./DayLimit.sol";
 import {Gateway} from "./Gateway.sol";
-import {AlreadyClaimed, BadMessage, BadProof, COURIER, CapReached, GATE, Message, UnknownRoot} from "./Message.sol";
+import {
+    AlreadyClaimed,
+    BadMessage,
+    BadProof,
+    COURIER,
+    CapReached,
+    GATE,
+    Message,
+    NotAttested,
+    UnknownRoot
+} from "./Message.sol";
+import {RootRecords} from "./RootRecords.sol";
 
 /// @title AndeBridge
-/// @notice The settlement chain's end of the bridge. Holds the ether that is on the rollup.
-/// @dev Believes what a quorum certified. Delay, day limit, cap and pause slow a theft down; no proof prevents it.
-contract AndeBridge is Gateway, DayLimit, BridgeGuard {
+/// @notice The L1 end of the bridge. It holds the ether that circulates on the rollup.
+/// @dev A root pays only if the coordinator accepted its batch, the verifier accepted the root, and the guardian did not
+///      strike it within the delay. If roots stop, anyone can `end` the bridge, and holders leave through `AndeExit`.
+contract AndeBridge is IExitableBridge, Gateway, DayLimit, RootRecords, BridgeGuard {
     using BitMaps for BitMaps.BitMap;
 
-    /// @notice Root of the messages that the rollup sent before the last block of a batch.
-    struct Record {
-        bytes32 root;
-        uint48 batchIndex;
-        /// Batch of the record before; 0 for the first.
-        uint48 previous;
-        /// Of that block.
-        uint64 height;
-        uint32 era;
-        /// From when on it pays.
-        uint64 readyAt;
-    }
-
-    /// @dev Place of `mixHash` in an execution header.
+    /// @dev Indices of fields in an execution header.
+    uint256 internal constant STATE_ROOT = 3;
+    uint256 internal constant TIMESTAMP = 11;
     uint256 internal constant MIX_HASH = 13;
-    uint256 internal constant MAX_DELAY = 30 days;
-    uint256 internal constant PAGE = 256;
+    /// @dev Age of the newest ready record's block at which anyone can end the bridge.
+    uint256 internal constant END_AFTER = 30 days;
+    /// @dev Leaves most of `END_AFTER` for halts and pauses.
+    uint256 internal constant MAX_DELAY = 7 days;
+    /// @dev The coordinator names the fee, and the owner can replace the coordinator, which could otherwise take a whole
+    ///      deposit as its fee. The standard queue charges this much when 6,336 entries wait.
+    uint256 internal constant MAX_FEE = 0.01 ether;
 
     uint64 internal immutable DELAY;
     uint64 internal immutable L2_CHAIN_ID;
+    AndeExit private immutable EXIT;
+    address private immutable TOKEN_FACTORY;
 
     /// @notice Number of the next message to the rollup.
     uint64 public sent;
-    uint48 private _lastRecorded;
-    /// @notice Most ether held for each staked token, wei; more is not taken in.
+    uint64 private _firstSentAt;
+    /// @notice The deposit cap, in wei per whole staked token.
     uint256 public weiPerToken;
-    mapping(uint64 batchIndex => Record) private _records;
-    BitMaps.BitMap private _claimed;
+    /// @notice Hash chain over the first `count` messages to the rollup. The gate's `arrivedHash` must equal it, so a
+    ///         coordinator cannot invent or drop a deposit without the attesters noticing.
+    mapping(uint64 count => bytes32) public sentHash;
+    /// @notice Whether the message of the rollup with this leaf has taken effect.
+    mapping(bytes32 leaf => bool) public claimedLeaf;
+    BitMaps.BitMap private _claimedNumbers;
 
+    /// @notice A message to the rollup was queued as forced queue entry `entry`.
     event Sent(uint64 indexed number, address indexed from, address indexed to, uint256 amount, uint64 entry);
+    /// @notice A root was recorded, and pays from `readyAt` on.
     event Recorded(uint64 indexed batchIndex, bytes32 root, uint64 readyAt);
+    /// @notice The guardian removed the record of this batch and all later ones.
+    event Struck(uint64 indexed batchIndex);
+    /// @notice A message of the rollup took effect. `Paid` shows how much the daily limit allowed.
     event Claimed(uint64 indexed number, address indexed to, uint256 amount);
+    /// @notice The owner changed the deposit cap.
     event WeiPerTokenSet(uint256 value);
+    /// @notice The bridge ended. Exits are proven against the state after block `height`.
+    event Ended(uint64 height, bytes32 stateRoot);
+    /// @notice The successor took over, or received ether that arrived later.
+    event Moved(address indexed successor, uint256 amount);
 
-    /// @param delay Seconds between `record` and `claim`: the time that the guardian has.
-    constructor(address consensus, uint64 delay, uint256 weiPerToken_) DayLimit(10 ether) BridgeGuard(consensus) {
+    /// @param consensus The consensus contract, which must have a coordinator.
+    /// @param delay Seconds between `record` and `claim`, in which the guardian can strike the record. At most 7 days.
+    /// @param weiPerToken_ The deposit cap, in wei per whole staked token.
+    /// @param attesters The first attester committee.
+    /// @param tokenFactory_ Address at which `AndeTokenFactory` will be deployed. The bridge only publishes it.
+    constructor(
+        address consensus,
+        uint64 delay,
+        uint256 weiPerToken_,
+        Committee memory attesters,
+        address tokenFactory_
+    ) DayLimit(10 ether) BridgeGuard(consensus, new AndeAttesters(attesters)) {
         require(delay != 0 && delay <= MAX_DELAY, ParamOutOfBounds("delay", 1, MAX_DELAY));
         (DELAY, L2_CHAIN_ID, weiPerToken) = (delay, _coordinator().l2ChainId(), weiPerToken_);
+        (EXIT, TOKEN_FACTORY) = (new AndeExit(consensus), tokenFactory_);
     }
 
     // To the rollup -------------------------------------------------------------------------------
 
-    /// @notice Sends the value, less `fee()`, to an account of the rollup.
+    /// @notice Sends the value, less `fee()`, to an account on the rollup.
+    /// @param to The recipient. If it rejects the ether, the deposit waits at the gate for `retry`.
+    /// @return number The message's number.
     function deposit(address to) external payable returns (uint64 number) {
         _requireOpen();
         require(to != address(0) && to != GATE && to != COURIER, BadMessage());
         (uint256 price, uint256 most) = (fee(), cap());
+        require(price <= MAX_FEE, ParamOutOfBounds("fee", 0, MAX_FEE));
         require(msg.value > price, FeeTooLow(price + 1));
         require(address(this).balance - price <= most, CapReached(most));
         return _send(price, to, msg.value - price, "");
     }
 
-    /// @notice What the forced queue takes for a message now. Of `sendMessage` it keeps the whole value.
+    /// @notice The forced queue's current fee for a message. The queue keeps the whole value of `sendMessage`.
     function fee() public view returns (uint256 price) {
         // slither-disable-next-line unused-return
         (,,, price) = _coordinator().forcedState();
     }
 
-    /// @notice Most ether that deposits may bring the bridge to. Reverts while the chain is halted.
+    /// @notice The balance above which deposits are rejected. Reverts before the launch and while the chain is halted.
     function cap() public view returns (uint256) {
         return Math.saturatingMul(weiPerToken, CONSENSUS.quorumContext(CONSENSUS.currentEpoch()).totalWeight);
     }
 
-    /// @notice The owner changes the cap. Only deposits heed it.
+    /// @notice Changes the deposit cap, which affects only deposits of ether. Only the owner may call.
+    /// @param value The cap, in wei per whole staked token.
     function setWeiPerToken(uint256 value) external {
         _requireOwner();
         weiPerToken = value;
@@ -93,65 +136,81 @@ contract AndeBridge is Gateway, DayLimit, BridgeGuard {
 
     // From the rollup -----------------------------------------------------------------------------
 
-    /// @notice Anyone brings a new root, out of the headers of the last block of an accepted batch. The delay begins.
+    /// @notice Records the roots of an accepted batch's last block, and starts the delay. Anyone may call.
+    /// @dev The verifier must already have its evidence. The message root may equal the previous one: an idle chain must
+    ///      record too, or anyone can `end` the bridge.
+    /// @param batch Header of a batch after that of the newest record.
+    /// @param consensusHeader The canonical consensus header of the batch's last block.
+    /// @param executionHeader The RLP-encoded execution header of that block.
     function record(BatchHeader calldata batch, bytes calldata consensusHeader, bytes memory executionHeader) external {
         _requireOpen();
-        (uint64 index, uint48 last) = (batch.batchIndex, _lastRecorded);
-        require(index > last && _coordinator().batchHash(index) == keccak256(abi.encode(batch)), UnknownRoot(index));
+        _requireValidators();
+        (uint64 index, bytes32 batchHash) = (batch.batchIndex, keccak256(abi.encode(batch)));
+        bool isNext = index > _newest().batchIndex && index <= type(uint48).max;
+        require(isNext && _coordinator().batchHash(index) == batchHash, UnknownRoot(index));
         require(keccak256(consensusHeader) == batch.lastBlockHash, BadProof());
-        // The last field of the consensus header.
+        // The execution hash is the last field of the consensus header.
         require(keccak256(executionHeader) == bytes32(consensusHeader[consensusHeader.length - 32:]), BadProof());
-        bytes32 root = RLP.readBytes32(RLP.decodeList(executionHeader)[MIX_HASH]);
-        require(root != 0 && root != _records[last].root, UnknownRoot(index));
-        uint64 readyAt = uint64(block.timestamp) + DELAY;
-        _records[index] = Record(root, uint48(index), last, batch.endHeight, batch.era, readyAt);
-        _lastRecorded = uint48(index);
-        emit Recorded(index, root, readyAt);
+
+        Entry memory entry = _entryOf(batch, RLP.decodeList(executionHeader));
+        RootClaim memory roots = RootClaim(batchHash, entry.stateRoot, entry.root);
+        require(verifier().accepts(_newest().stateRoot, roots), NotAttested(index));
+        _append(entry);
+        emit Recorded(index, entry.root, entry.readyAt);
     }
 
-    /// @notice Anyone lets a message of the rollup act, once. A call that fails reverts, and can be claimed again.
+    /// @notice Removes a record that is not ready yet, and all later ones. Only the guardian may call, at any time.
+    /// @dev Anyone can record the batch again, which restarts the delay. If the guardian strikes every record, the bridge
+    ///      can be ended at the last record that became ready.
+    /// @param batchIndex Batch of the oldest record to remove.
+    function strike(uint64 batchIndex) external {
+        _requireGuardian();
+        _removeFrom(batchIndex);
+        emit Struck(batchIndex);
+    }
+
+    /// @notice Lets a message of the rollup take effect, once. Anyone may call, also after the bridge has ended.
+    /// @dev If the recipient reverts, so does the claim, and it can be repeated. Ether above the daily limit is `owed`.
+    /// @param message The message, as the gate's `Sent` event shows it.
+    /// @param batchIndex Batch of a ready record whose root contains the message.
+    /// @param proof Result of the gate's `prove` for that record's height.
     function claim(Message calldata message, uint64 batchIndex, bytes32[] calldata proof) external {
-        _requireOpen();
-        Record storage recorded = _records[batchIndex];
+        _requireNotPaused();
+        _requireNotMoved();
+        Entry storage recorded = _recordOf(batchIndex);
         require(recorded.readyAt != 0, UnknownRoot(batchIndex));
         require(block.timestamp >= recorded.readyAt, TooEarly(recorded.readyAt));
-        require(!claimed(message.number), AlreadyClaimed(message.number));
         require(message.isIn(recorded.root, proof), BadProof());
-        _claimed.set(message.number);
-        emit Claimed(message.number, message.to, message.amount);
-        if (message.amount == 0) _handData(message);
-        else _pay(message.to, message.amount);
+        _execute(message);
     }
 
-    /// @notice Anyone pays an account what earlier days left over.
+    /// @notice Applies today's limit to the debts, and pays an account its `collectable` amount. Anyone may call.
+    /// @dev Debts stay payable after the bridge has ended or moved.
+    /// @param to The creditor.
     function collect(address to) external {
-        _requireOpen();
+        _requireNotPaused();
         _pay(to, 0);
     }
 
-    /// @notice Whether a message of the rollup has acted.
-    function claimed(uint64 number) public view returns (bool) {
-        return _claimed.get(number);
+    /// @notice Whether a message of the rollup with this number has taken effect.
+    /// @dev A forged message can have the number of an honest one, so payments depend on `claimedLeaf` instead.
+    /// @param number The message's number.
+    function claimed(uint64 number) external view returns (bool) {
+        return _claimedNumbers.get(number);
     }
 
-    /// @notice Whose bridge it is, its delay, the end of its last pause, and the batch of its newest record.
+    /// @notice The values that nodes read in every poll.
+    /// @return consensus The consensus contract.
+    /// @return delay Seconds between `record` and `claim`.
+    /// @return pauseEnd End of the last pause.
+    /// @return lastRecorded Batch of the newest record, or 0.
     function state() external view returns (address consensus, uint64 delay, uint64 pauseEnd, uint64 lastRecorded) {
-        return (address(CONSENSUS), DELAY, pausedUntil, _lastRecorded);
+        return (address(CONSENSUS), DELAY, pausedUntil, _newest().batchIndex);
     }
 
-    /// @notice Records from that of a batch backwards, up to the first that is ready: its root has all older messages.
-    ///         At most 256.
-    function records(uint64 batchIndex) external view returns (Record[] memory page) {
-        page = new Record[](PAGE);
-        uint256 count = 0;
-        while (count < PAGE && _records[batchIndex].readyAt != 0) {
-            Record memory next = _records[batchIndex];
-            page[count++] = next;
-            batchIndex = next.readyAt > block.timestamp ? next.previous : 0;
-        }
-        assembly ("memory-safe") {
-            mstore(page, count)
-        }
+    /// @notice The `AndeTokenFactory` of this bridge.
+    function tokenFactory() external view returns (address) {
+        return TOKEN_FACTORY;
     }
 
     /// @inheritdoc Gateway
@@ -159,22 +218,70 @@ contract AndeBridge is Gateway, DayLimit, BridgeGuard {
         return L2_CHAIN_ID;
     }
 
-    // The successor -------------------------------------------------------------------------------
+    // The end -------------------------------------------------------------------------------------
 
-    /// @notice Anyone hands all ether over after the notice, in a pause too.
-    function move() external {
-        require(hasMoved(), TooEarly(movesAt));
-        Address.sendValue(payable(successor), address(this).balance);
+    /// @notice Ends the bridge permanently, from `endsAt()` on. Anyone may call, also during a pause.
+    /// @dev No deposit, record, pause or successor follows, and the daily limit is lifted. Records that are not ready are
+    ///      removed. Everything that happened on the rollup after `exitState()` is disregarded.
+    function end() external {
+        uint256 due = endsAt();
+        require(due != 0 && block.timestamp >= due, TooEarly(due));
+        _markEnded();
+        _removeUnready();
+        emit Ended(_newest().height, _newest().stateRoot);
+        EXIT.open(_newest().stateRoot);
     }
 
-    /// @notice A message of the successor to the rollup. The value is the fee.
+    /// @notice The time from which anyone can `end` the bridge, or 0 if it has never sent a message.
+    /// @dev The 30 days count from the *block* of the newest ready record. Otherwise attesters or a coordinator could keep
+    ///      the bridge open by letting one old batch through each month, and never reach a new withdrawal.
+    function endsAt() public view returns (uint256) {
+        return sent == 0 ? 0 : Math.max(_firstSentAt, _lastReady().blockTime) + END_AFTER;
+    }
+
+    /// @notice The contract through which holders leave once the bridge has ended.
+    function exit() external view returns (AndeExit) {
+        return EXIT;
+    }
+
+    /// @inheritdoc IExitable
+    function release(address to, uint256 amount) external {
+        _requireExit();
+        Address.sendValue(payable(to), amount);
+    }
+
+    /// @inheritdoc IExitableBridge
+    function releaseMessage(Message calldata message) external {
+        _requireExit();
+        _execute(message);
+    }
+
+    // The successor -------------------------------------------------------------------------------
+
+    /// @notice Hands over to the successor once its notice has ended, with all ether that is not owed. Anyone may call.
+    /// @dev If the successor rejects the ether, nothing changes and the bridge stays open.
+    function move() external {
+        if (!hasMoved) _markMoved();
+        uint256 amount = Math.saturatingSub(address(this).balance, totalOwed());
+        emit Moved(successor, amount);
+        Address.sendValue(payable(successor), amount);
+    }
+
+    /// @notice Sends a message to the rollup without locking ether. Only the successor may call, after the takeover.
+    /// @dev The value is the forced queue's fee.
+    /// @param to The recipient.
+    /// @param amount Wei that the gate pays. It must be 0 if and only if there is a payload.
+    /// @param payload Data of at most 8,192 bytes.
+    /// @return number The message's number.
     function relay(address to, uint256 amount, bytes calldata payload) external payable returns (uint64 number) {
         _requireSuccessor();
         require((amount == 0) != (payload.length == 0) && payload.length <= MAX_PAYLOAD, BadMessage());
         return _send(msg.value, to, amount, payload);
     }
 
-    /// @notice Data of the rollup that the successor vouches for: so locked tokens get out too.
+    /// @notice Delivers data as a message of the rollup, without proof. Only the successor may call, after the takeover.
+    /// @dev This is how locked tokens leave after a takeover. The successor must prevent replays.
+    /// @param message The message.
     function handOn(Message calldata message) external {
         _requireSuccessor();
         _handData(message);
@@ -183,7 +290,7 @@ contract AndeBridge is Gateway, DayLimit, BridgeGuard {
     // ---------------------------------------------------------------------------------------------
 
     function _sendData(address to, bytes calldata payload) internal override returns (uint64) {
-        _requireOpen();
+        if (!hasMoved || !IBridgeSuccessor(successor).forwardsMessages()) _requireOpen();
         require(CONSENSUS.launched(), NotLaunched());
         return _send(msg.value, to, 0, payload);
     }
@@ -192,17 +299,57 @@ contract AndeBridge is Gateway, DayLimit, BridgeGuard {
         return address(this).balance;
     }
 
+    function _isUnlimited() internal view override returns (bool) {
+        return hasEnded;
+    }
+
     function _send(uint256 price, address to, uint256 amount, bytes memory payload) private returns (uint64 number) {
         number = sent++;
+        if (number == 0) _firstSentAt = uint64(block.timestamp);
         bytes memory input = abi.encodeCall(AndeGate.deliver, (Message(number, msg.sender, to, amount, payload)));
+        sentHash[number + 1] = keccak256(abi.encode(sentHash[number], keccak256(input)));
         // slither-disable-next-line arbitrary-send-eth
         uint64 entry = _coordinator().enqueueForced{value: price}(input);
         emit Sent(number, msg.sender, to, amount, entry);
     }
 
+    function _entryOf(BatchHeader calldata batch, Memory.Slice[] memory fields) private view returns (Entry memory) {
+        return Entry({
+            root: RLP.readBytes32(fields[MIX_HASH]),
+            stateRoot: RLP.readBytes32(fields[STATE_ROOT]),
+            batchIndex: uint48(batch.batchIndex),
+            height: batch.endHeight,
+            era: batch.era,
+            readyAt: uint48(block.timestamp + DELAY),
+            blockTime: uint48(Math.min(RLP.readUint256(fields[TIMESTAMP]), block.timestamp))
+        });
+    }
+
+    function _execute(Message calldata message) private {
+        bytes32 leaf = message.leaf();
+        require(!claimedLeaf[leaf], AlreadyClaimed(message.number));
+        claimedLeaf[leaf] = true;
+        _claimedNumbers.set(message.number);
+        emit Claimed(message.number, message.to, message.amount);
+        if (message.amount == 0) _handData(message);
+        else _pay(message.to, message.amount);
+    }
+
     function _pay(address to, uint256 amount) private {
         uint256 paid = _grant(to, amount);
         if (paid != 0) Address.sendValue(payable(to), paid);
+    }
+
+    /// @dev Before the launch the owner can swap coordinators without notice. A sent message implies an earlier launch,
+    ///      which keeps records possible during a halt.
+    function _requireValidators() private view {
+        require(sent != 0 || CONSENSUS.launched(), NotLaunched());
+        (uint256 count, uint256 least) = (CONSENSUS.getActiveValidatorsCount(), CONSENSUS.config().minValidators);
+        require(count >= least, ParamOutOfBounds("minValidators", least, count));
+    }
+
+    function _requireExit() private view {
+        require(msg.sender == address(EXIT), Unauthorized(msg.sender));
     }
 
     function _coordinator() private view returns (IAndeSequencerCoordinator) {

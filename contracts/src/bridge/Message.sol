@@ -41,3 +41,11 @@ error UnknownRoot(uint64 batchIndex);
 error CapReached(uint256 cap);
 error BridgePaused(uint64 until);
 error BridgeMoved(address successor);
+/// @notice The bridge has ended. Funds leave through `AndeExit`.
+error BridgeEnded();
+/// @notice The bridge has not ended.
+error BridgeNotEnded();
+/// @notice The verifier has no evidence for the roots of this batch.
+error NotAttested(uint64 batchIndex);
+/// @notice This balance or deposit has already been paid out.
+error AlreadyExited();

@@ -82,6 +82,10 @@ mod sol_errors {
             error CapReached(uint256 cap);
             error BridgePaused(uint64 until);
             error BridgeMoved(address successor);
+            error BridgeEnded();
+            error BridgeNotEnded();
+            error NotAttested(uint64 batchIndex);
+            error AlreadyExited();
 
             error OwnableInvalidOwner(address owner);
             error OwnableUnauthorizedAccount(address account);
@@ -200,6 +204,10 @@ impl core::fmt::Display for ContractError {
             Self::CapReached(e) => write!(f, "the bridge holds at most {} wei; deposit less", e.cap),
             Self::BridgePaused(e) => write!(f, "the guardian paused the bridge until {}", e.until),
             Self::BridgeMoved(e) => write!(f, "the bridge has handed over to {}", e.successor),
+            Self::BridgeEnded(_) => f.write_str("the bridge has ended; withdraw your funds with `ande bridge exit`"),
+            Self::BridgeNotEnded(_) => f.write_str("the bridge has not ended; use `ande bridge withdraw`"),
+            Self::NotAttested(e) => write!(f, "too few attesters have signed the root of batch {}", e.batchIndex),
+            Self::AlreadyExited(_) => f.write_str("this exit has already been paid"),
             other => write!(f, "{other:?}"),
         }
     }

@@ -15,9 +15,11 @@ mod convert;
 mod error;
 
 pub use bindings::{
+    attesters::AndeAttesters,
     bridge::AndeBridge,
     consensus::{self, AndeConsensus},
     coordinator::{self, AndeSequencerCoordinator},
+    exit::AndeExit,
     forks::{self, AndeForks},
     gate::AndeGate,
     last_state::AndeLastState,
@@ -26,6 +28,7 @@ pub use bindings::{
     running_chain::{self, RunningChainCoordinator},
     token::{self, AndeToken},
     token_bridge::AndeTokenBridge,
+    token_factory::AndeTokenFactory,
     token_gate::AndeTokenGate,
     verifier::{self, EcdsaQuorumVerifier},
 };

@@ -86,7 +86,12 @@ pub(crate) async fn deploy_bridge(dir: &Path, bank: &Account, consensus: Address
     }
     let (provider, done) = (bank.provider(), bank.nonce().await?);
     if done <= STEPS {
-        AndeBridge::deploy(provider, consensus, DELAY, wei(1))
+        let attesters = AndeBridge::Committee {
+            keys: vec![bank.address()],
+            endpoints: vec!["http://127.0.0.1".to_owned()],
+            threshold: alloy::primitives::U256::from(1),
+        };
+        AndeBridge::deploy(provider, consensus, DELAY, wei(1), attesters, Address::ZERO)
             .await
             .wrap_err("deploy AndeBridge")?;
     }

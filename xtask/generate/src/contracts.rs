@@ -35,7 +35,7 @@ const GAS_PAGE: &str = "contracts/GAS.md";
 const PROFILE_DIR: &str = "contracts/snapshots/abi";
 
 /// The contracts that the node deploys or calls, with their sources below `src`.
-const CONTRACTS: [(&str, &str); 13] = [
+const CONTRACTS: [(&str, &str); 16] = [
     ("AndeToken", "token/AndeToken.sol"),
     ("AndeConsensus", "consensus/AndeConsensus.sol"),
     ("AndeSequencerCoordinator", "consensus/AndeSequencerCoordinator.sol"),
@@ -43,6 +43,9 @@ const CONTRACTS: [(&str, &str); 13] = [
     ("EcdsaQuorumVerifier", "verifiers/EcdsaQuorumVerifier.sol"),
     ("AndeForks", "forks/AndeForks.sol"),
     ("AndeBridge", "bridge/AndeBridge.sol"),
+    ("AndeAttesters", "bridge/AndeAttesters.sol"),
+    ("AndeExit", "bridge/AndeExit.sol"),
+    ("AndeTokenFactory", "bridge/AndeTokenFactory.sol"),
     ("AndeGate", "bridge/AndeGate.sol"),
     ("AndeTokenBridge", "bridge/AndeTokenBridge.sol"),
     ("AndeTokenGate", "bridge/AndeTokenGate.sol"),
