@@ -39,7 +39,7 @@ abstract contract Parts {
         return address(new AndeSequencerCoordinator(consensus));
     }
 
-    function _put(bytes memory initcode) private {
+    function _put(bytes memory initcode) internal {
         address part = PartLib.place(initcode);
         // Without a factory the contracts create their parts.
         if (part.code.length != 0 || PartLib.FACTORY.code.length == 0) return;

@@ -14,6 +14,13 @@ interface ScriptVm {
         external
         view
         returns (address[] memory);
+    function envOr(string calldata name, string calldata delimiter, string[] calldata defaultValue)
+        external
+        view
+        returns (string[] memory);
+    function computeCreateAddress(address deployer, uint256 nonce) external pure returns (address);
+    function getNonce(address account) external view returns (uint64);
+    function readCallers() external returns (uint256 mode, address sender, address origin);
     function prank(address sender) external;
     function snapshotState() external returns (uint256);
     function revertToState(uint256 id) external returns (bool);

@@ -13,6 +13,7 @@ import {IAndeSequencerCoordinator} from "../interfaces/IAndeSequencerCoordinator
 import {IBridgeSuccessor} from "../interfaces/IBridgeSuccessor.sol";
 import {IExitable, IExitableBridge} from "../interfaces/IExitable.sol";
 import {RootClaim} from "../interfaces/IRootVerifier.sol";
+import {PartLib} from "../libraries/PartLib.sol";
 import {AndeAttesters, Committee} from "./AndeAttesters.sol";
 import {AndeExit} from "./AndeExit.sol";
 import {AndeGate} from "./AndeGate.sol";
@@ -97,7 +98,8 @@ contract AndeBridge is IExitableBridge, Gateway, DayLimit, RootRecords, BridgeGu
     ) DayLimit(10 ether) BridgeGuard(consensus, new AndeAttesters(attesters)) {
         require(delay != 0 && delay <= MAX_DELAY, ParamOutOfBounds("delay", 1, MAX_DELAY));
         (DELAY, L2_CHAIN_ID, weiPerToken) = (delay, _coordinator().l2ChainId(), weiPerToken_);
-        (EXIT, TOKEN_FACTORY) = (new AndeExit(consensus), tokenFactory_);
+        EXIT = AndeExit(PartLib.make(bytes.concat(type(AndeExit).creationCode, abi.encode(this, consensus))));
+        TOKEN_FACTORY = tokenFactory_;
     }
 
     // To the rollup -------------------------------------------------------------------------------

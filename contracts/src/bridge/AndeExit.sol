@@ -13,7 +13,7 @@ import {TokenTransfer} from "./TokenTransfer.sol";
 
 /// @title AndeExit
 /// @notice Pays holders by Merkle proof against the rollup's last ready state, once the bridge has ended.
-/// @dev The bridge creates this contract, and the funds stay in the bridge and the token bridges until they are paid.
+/// @dev The bridge's constructor finds or creates this contract. Funds stay in the bridge and the token bridges until paid.
 ///      Anyone may submit an exit, because each one pays the address that the proof names. Only the ether that deposits
 ///      back can leave: on a chain whose genesis allocates ether, the last exits revert.
 contract AndeExit is StateProofs {
@@ -45,9 +45,10 @@ contract AndeExit is StateProofs {
     /// @notice The owner paid out funds that nobody had proven within a year.
     event Refunded(address indexed source, address indexed to, uint256 amount);
 
+    /// @param bridge The bridge.
     /// @param consensus The consensus contract, whose owner may name refunds.
-    constructor(address consensus) {
-        (BRIDGE, CONSENSUS) = (IExitableBridge(msg.sender), Ownable(consensus));
+    constructor(IExitableBridge bridge, Ownable consensus) {
+        (BRIDGE, CONSENSUS) = (bridge, consensus);
     }
 
     modifier whenEnded() {

@@ -3,26 +3,26 @@ pragma solidity ^0.8.28;
 
 import {UnknownRoot} from "./Message.sol";
 
+/// @notice A recorded root, as `records` returns it.
+/// @param root Root of the messages that the rollup sent before the batch's last block.
+/// @param batchIndex Index of the batch.
+/// @param previous Batch index of the previous record, or 0 for the first.
+/// @param height Height of the batch's last block.
+/// @param era Era of the batch.
+/// @param readyAt Time from which the root pays.
+struct Record {
+    bytes32 root;
+    uint48 batchIndex;
+    uint48 previous;
+    uint64 height;
+    uint32 era;
+    uint64 readyAt;
+}
+
 /// @title RootRecords
 /// @notice The bridge's list of recorded roots, in ascending order of batch index and of the time at which they are ready.
 /// @dev Removing any number of the newest records costs constant gas, so a flood of records cannot prevent it.
 abstract contract RootRecords {
-    /// @notice A recorded root, as `records` returns it.
-    /// @param root Root of the messages that the rollup sent before the batch's last block.
-    /// @param batchIndex Index of the batch.
-    /// @param previous Batch index of the previous record, or 0 for the first.
-    /// @param height Height of the batch's last block.
-    /// @param era Era of the batch.
-    /// @param readyAt Time from which the root pays.
-    struct Record {
-        bytes32 root;
-        uint48 batchIndex;
-        uint48 previous;
-        uint64 height;
-        uint32 era;
-        uint64 readyAt;
-    }
-
     /// @dev A record as it is stored. `blockTime` is the last block's timestamp, but at most the time of recording.
     struct Entry {
         bytes32 root;

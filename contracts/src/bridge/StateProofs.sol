@@ -82,7 +82,7 @@ abstract contract StateProofs {
     /// @dev Returns nothing for an absent key. A root of zero stands for an empty trie. `TrieProof` decodes a node only
     ///      after it has checked the node's hash, so in a valid trie only an empty child causes an RLP error. Any other
     ///      failure, including a lack of gas, rejects the proof.
-    function _read(bytes32 root, bytes32 key, bytes[] calldata proof) private view returns (bytes memory value) {
+    function _read(bytes32 root, bytes32 key, bytes[] calldata proof) internal view returns (bytes memory value) {
         if (root == 0 || root == EMPTY_TRIE) return value;
         try this.traverse(root, key, proof) returns (bytes memory found) {
             return found;
