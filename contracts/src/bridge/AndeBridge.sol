@@ -111,16 +111,17 @@ contract AndeBridge is IExitableBridge, Gateway, DayLimit, RootRecords, BridgeGu
         _requireOpen();
         require(to != address(0) && to != GATE && to != COURIER, BadMessage());
         (uint256 price, uint256 most) = (fee(), cap());
-        require(price <= MAX_FEE, ParamOutOfBounds("fee", 0, MAX_FEE));
         require(msg.value > price, FeeTooLow(price + 1));
         require(address(this).balance - price <= most, CapReached(most));
         return _send(price, to, msg.value - price, "");
     }
 
     /// @notice The forced queue's current fee for a message. The queue keeps the whole value of `sendMessage`.
+    /// @return price The fee, but at most 0.01 ether. While the queue demands more, it rejects deposits.
     function fee() public view returns (uint256 price) {
         // slither-disable-next-line unused-return
         (,,, price) = _coordinator().forcedState();
+        price = Math.min(price, MAX_FEE);
     }
 
     /// @notice The balance above which deposits are rejected. Reverts before the launch and while the chain is halted.

@@ -3,14 +3,14 @@ pragma solidity ^0.8.28;
 
 import {COURIER, Message} from "../../src/bridge/Message.sol";
 import {AndeRewards} from "../../src/rewards/AndeRewards.sol";
-import {BridgeFixture} from "../utils/BridgeFixture.sol";
+import {ExitFixture} from "../utils/ExitFixture.sol";
 import {VM} from "../utils/Vm.sol";
 import {GasFixture} from "./GasFixture.sol";
 
 /// @title BridgeGasTest
 /// @notice Whole transactions of bridge and rewards, each when it is not the first of its kind.
 /// forge-config: default.isolate = true
-contract BridgeGasTest is BridgeFixture, GasFixture {
+contract BridgeGasTest is ExitFixture, GasFixture {
     function setUp() external {
         deployBridge();
         deployTokenPair();
@@ -28,27 +28,46 @@ contract BridgeGasTest is BridgeFixture, GasFixture {
     /// R95.
     function test_gas_bridge() external {
         Message memory m = deposit(INSIDE, 1 ether);
-        _report("bridge_deposit", 145_000);
+        _report("bridge_deposit", 165_000);
         VM.prank(COURIER);
         gate.deliver(m);
         _report("gate_deliver", 84_000);
         tokenBridge.deposit{value: 0.001 ether}(INSIDE, 1e18);
-        _report("bridge_depositToken", 200_000);
+        _report("bridge_depositToken", 220_000);
         withdraw(OUTSIDE, 1 ether);
         _report("gate_withdraw", 106_000);
         withdraw(OUTSIDE, 1 ether);
         _report("gate_withdraw_fourth", 150_000);
         VM.prank(INSIDE);
         tokenGate.withdraw(OUTSIDE, 1e18);
-        uint64 index = record(post(gate.root()));
-        _report("bridge_record", 160_000);
+        withdraw(OUTSIDE, 50 ether);
+        Headers memory h = attest(post(gate.root()));
+        _report("attesters_attest_2", 75_000);
+        bridge.record(h.batch, h.consensus, h.execution);
+        _report("bridge_record", 260_000);
+        uint64 index = h.batch.batchIndex;
         pass(DAY);
         claim(2, index);
-        _report("bridge_claim_firstOfDay_newAccount", 153_000);
+        _report("bridge_claim_firstOfDay_newAccount", 160_000);
         claim(3, index);
-        _report("bridge_claim", 93_000);
+        _report("bridge_claim", 125_000);
         claim(4, index);
-        _report("bridge_claimToken", 171_000);
+        _report("bridge_claimToken", 185_000);
+        claim(5, index);
+        _report("bridge_claim_firstDebt", 225_000);
+    }
+
+    /// R95.
+    function test_gas_endAndExit() external {
+        holders.push(INSIDE);
+        record(postState());
+        pass(30 days);
+        bridge.end();
+        _report("bridge_end", 130_000);
+        assertEq(exitError(etherExit(INSIDE)), 0, "ether");
+        _report("exit_ether_3accounts", 130_000);
+        assertEq(exitError(tokenExit(INSIDE)), 0, "tokens");
+        _report("exit_tokens_3accounts", 230_000);
     }
 
     /// R95.

@@ -14,6 +14,7 @@ import {
 import {FeeTooLow, NotLaunched, Unauthorized} from "../../src/consensus/AndeErrors.sol";
 import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {BridgeFixture} from "../utils/BridgeFixture.sol";
+import {HostileCoordinator} from "../utils/HostileCoordinator.sol";
 import {Recipient} from "../utils/Recipient.sol";
 import {VM} from "../utils/Vm.sol";
 
@@ -116,6 +117,27 @@ contract DepositsTest is BridgeFixture {
         assertEq(to.acted(), 32, "acted");
         bytes memory sender = InteroperableAddress.formatEvmV1(block.chainid, address(this));
         assertEq(to.heard(), keccak256(abi.encode(32, sender, new bytes(8192))), "id, sender and payload");
+    }
+
+    /// R158.
+    function test_sentHash_isWhatTheGateMustHaveReceived() external {
+        deposit(INSIDE, 1 ether);
+        _send(INSIDE, "data");
+        deliver();
+        assertEq(bridge.sentHash(2), gate.arrivedHash(), "the same messages");
+        deposit(INSIDE, 1 ether);
+        VM.prank(COURIER);
+        gate.deliver(Message(2, address(this), USER, 1 ether, ""));
+        assertTrue(bridge.sentHash(3) != gate.arrivedHash(), "an invented message");
+    }
+
+    /// R158.
+    function test_hostileCoordinator_cannotTakeADepositAsItsFee() external {
+        HostileCoordinator hostile = new HostileCoordinator();
+        installCoordinator(address(hostile));
+        hostile.setFee(1 ether - 1);
+        bridge.deposit{value: 1 ether}(INSIDE);
+        assertEq(address(hostile).balance, 0.01 ether, "the highest fee");
     }
 
     /// R98.

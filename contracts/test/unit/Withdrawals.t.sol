@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
-import {RLP} from "@openzeppelin/contracts/utils/RLP.sol";
 import {Hashes} from "@openzeppelin/contracts/utils/cryptography/Hashes.sol";
 import {InteroperableAddress} from "@openzeppelin/contracts/utils/draft-InteroperableAddress.sol";
-import {AndeLastState} from "../../src/bridge/AndeLastState.sol";
-import {AndeTokenBridge} from "../../src/bridge/AndeTokenBridge.sol";
+import {AndeAttesters, Committee} from "../../src/bridge/AndeAttesters.sol";
+import {AlreadyClaimed, BadProof, GATE, Message, NotAttested, UnknownRoot} from "../../src/bridge/Message.sol";
+import {Record} from "../../src/bridge/RootRecords.sol";
 import {
-    AlreadyClaimed,
-    BadProof,
-    BridgeMoved,
-    BridgePaused,
-    COURIER,
-    GATE,
-    Message,
-    UnknownRoot
-} from "../../src/bridge/Message.sol";
-import {TooEarly, TransferAmountMismatch, Unauthorized} from "../../src/consensus/AndeErrors.sol";
+    BadSigner,
+    InvalidEndpoint,
+    NotLaunched,
+    ParamOutOfBounds,
+    QuorumNotReached,
+    SignerInUse,
+    TooEarly,
+    Unauthorized
+} from "../../src/consensus/AndeErrors.sol";
 import {BatchHeader} from "../../src/consensus/AndeTypes.sol";
 import {BridgeFixture} from "../utils/BridgeFixture.sol";
-import {FeeToken} from "../utils/FeeToken.sol";
+import {HostileCoordinator} from "../utils/HostileCoordinator.sol";
 import {Recipient} from "../utils/Recipient.sol";
 import {VM, Vm} from "../utils/Vm.sol";
 
@@ -28,10 +27,6 @@ contract WithdrawalsTest is BridgeFixture {
         deployBridge();
         deposit(INSIDE, 1000 ether);
         deliver();
-    }
-
-    function _recording(Headers memory h) private view returns (bytes memory) {
-        return abi.encodeCall(bridge.record, (h.batch, h.consensus, h.execution));
     }
 
     /// @dev The root as its definition gives it.
@@ -76,23 +71,28 @@ contract WithdrawalsTest is BridgeFixture {
 
     /// R116.
     function test_record_refusesHeadersOfAnotherBatchAnEscapeBatchOrAnotherChain() external {
-        assertEq(refusal(_recording(post(0))), UnknownRoot.selector, "zero");
-        (Headers memory a, Headers memory b) = (post("a"), post("b"));
-        assertEq(refusal(_recording(Headers(a.batch, b.consensus, b.execution))), BadProof.selector, "another batch");
-        assertEq(refusal(_recording(Headers(a.batch, a.consensus, b.execution))), BadProof.selector, "another block");
+        (Headers memory a, Headers memory b) = (attest(post("a")), attest(post("b")));
+        assertEq(
+            refusal(recording(Headers(a.batch, b.consensus, b.execution, b.roots))), BadProof.selector, "another batch"
+        );
+        assertEq(
+            refusal(recording(Headers(a.batch, a.consensus, b.execution, b.roots))), BadProof.selector, "another block"
+        );
         uint256 state = VM.snapshotState();
-        Headers memory elsewhere = post("of another chain");
+        Headers memory elsewhere = attest(post("of another chain"));
         VM.revertToState(state);
-        assertEq(refusal(_recording(elsewhere)), UnknownRoot.selector, "not accepted here");
+        assertEq(refusal(recording(elsewhere)), UnknownRoot.selector, "not accepted here");
 
         enqueue("late");
         escapeAt(clock + 2 * DAY);
         Vm.Log[] memory logs = VM.getRecordedLogs();
         BatchHeader memory escape = abi.decode(logs[logs.length - 1].data, (BatchHeader));
-        assertEq(refusal(_recording(Headers(escape, b.consensus, b.execution))), BadProof.selector, "escape batch");
+        assertEq(
+            refusal(recording(Headers(escape, b.consensus, b.execution, b.roots))), BadProof.selector, "escape batch"
+        );
         record(b);
-        assertEq(refusal(_recording(b)), UnknownRoot.selector, "the delay cannot begin again");
-        assertEq(refusal(_recording(a)), UnknownRoot.selector, "older");
+        assertEq(refusal(recording(b)), UnknownRoot.selector, "the delay cannot begin again");
+        assertEq(refusal(recording(a)), UnknownRoot.selector, "older");
     }
 
     /// R117.
@@ -180,200 +180,177 @@ contract WithdrawalsTest is BridgeFixture {
         assertEq(OUTSIDE.balance, 1000 ether, "the floor lets all out");
     }
 
-    /// R119.
-    function test_pause_withinABlock_earnsARest() external {
-        pause();
-        VM.prank(GUARDIAN);
-        bridge.unpause();
-        VM.expectRevert(abi.encodeWithSelector(TooEarly.selector, clock + 10 minutes));
-        pause();
-    }
-
-    /// R119.
-    function test_pause_ends_andCannotBeChained() external {
-        withdraw(OUTSIDE, 1 ether);
+    /// R154.
+    function test_debts_arePaidInOrder_whoeverCallsFirst() external {
+        withdraw(OUTSIDE, 150 ether);
+        withdraw(USER, 10 ether);
+        withdraw(OUTSIDE, 840 ether);
         uint64 index = settle();
-        bytes memory pausing = abi.encodeCall(bridge.pause, ());
-        assertEq(refusal(pausing), Unauthorized.selector, "the owner alone");
-        pause();
-        assertEq(bridge.pausedUntil(), clock + 7 days, "the guardian's");
-        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, GUARDIAN));
-        pause();
-        VM.prank(USER);
-        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, USER));
-        bridge.unpause();
-        bridge.pause();
-        VM.prank(GUARDIAN);
-        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, GUARDIAN));
-        bridge.unpause();
-        pass(70 days - 1);
-        bridge.pause();
-        assertEq(refusal(claiming(0, index)), BridgePaused.selector, "claim");
-        assertEq(refusal(abi.encodeCall(bridge.collect, (OUTSIDE))), BridgePaused.selector, "collect");
-        assertEq(refusal(abi.encodeCall(bridge.deposit, (INSIDE))), BridgePaused.selector, "deposit");
-        pass(1);
-        claim(0, index);
-        VM.expectRevert(abi.encodeWithSelector(TooEarly.selector, clock + 210 days));
-        pause();
-        pass(210 days);
-        pause();
-        pass(1 hours);
-        bridge.unpause();
-        pass(3 hours);
-        pause();
-    }
-
-    /// R120.
-    function test_move_inAPause_notBeforeTheNotice() external {
-        address next = address(new Recipient());
-        VM.prank(GUARDIAN);
-        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, GUARDIAN));
-        bridge.setSuccessor(next);
-        pause();
-        bridge.pause();
-        assertEq(refusal(abi.encodeCall(bridge.move, ())), TooEarly.selector, "nobody named");
-        bridge.setSuccessor(next);
-        pass(60 days - 1);
-        assertEq(refusal(abi.encodeCall(bridge.move, ())), TooEarly.selector, "in the notice");
-        bytes memory relaying = abi.encodeCall(bridge.relay, (USER, 1, ""));
-        VM.prank(next);
-        assertEq(refusal(relaying), Unauthorized.selector, "relay in the notice");
-        pass(1);
-        bridge.move();
-        assertEq(next.balance, 1000 ether, "all of it");
-        assertEq(refusal(relaying), Unauthorized.selector, "relay by another");
-        assertEq(refusal(abi.encodeCall(bridge.setSuccessor, (next))), BridgeMoved.selector, "for good");
-        VM.prank(next);
-        bridge.relay{value: 0.01 ether}(USER, 1, "");
-        deliver();
-        assertEq(USER.balance, 1, "relayed");
-    }
-
-    /// @dev The only node of a state with one account.
-    function _stateOf(address who, bytes memory code) private view returns (bytes[] memory proof) {
-        bytes[] memory fields = new bytes[](4);
-        (fields[0], fields[1]) = (RLP.encode(uint256(1)), RLP.encode(who.balance));
-        (fields[2], fields[3]) = (RLP.encode(keccak256(hex"80")), RLP.encode(keccak256(code)));
-        bytes[] memory pair = new bytes[](2);
-        pair[1] = RLP.encode(RLP.encode(fields));
-        pair[0] = RLP.encode(bytes.concat(hex"20", keccak256(abi.encodePacked(who))));
-        proof = new bytes[](1);
-        proof[0] = RLP.encode(pair);
-    }
-
-    /// R120, R121.
-    function test_forgedRoot_paysNothing_andTheSuccessorPaysByTheLastHonestState() external {
-        deployTokenPair();
-        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 5e18);
-        withdraw(OUTSIDE, 1 ether);
-        withdraw(OUTSIDE, 2 ether);
-        claim(0, settle());
-        bytes32[] memory none;
-        Message memory theft = Message(2, USER, USER, 999 ether, "");
-        bytes memory stealing = abi.encodeCall(bridge.claim, (theft, record(post(theft.leaf())), none));
-        pass(DAY - 1);
-        assertEq(refusal(stealing), TooEarly.selector, "in the delay");
-        pause();
-        bridge.pause();
-        bytes memory payload = abi.encode("", abi.encodePacked(OUTSIDE), 5e18);
-        Message memory refund = Message(0, address(tokenGate), address(tokenBridge), 0, payload);
-        bytes[] memory account = _stateOf(INSIDE, "");
-        AndeLastState last = new AndeLastState(bridge, keccak256(account[0]), gate.root(), refund.leaf());
-        bridge.setSuccessor(address(last));
-        pass(70 days);
-        assertEq(refusal(stealing), BridgeMoved.selector, "after the pause");
-        assertEq(refusal(abi.encodeCall(bridge.handOn, (refund))), Unauthorized.selector, "only the successor");
-        _paysEachOnce(last, account);
-        VM.expectRevert(BadProof.selector);
-        last.claim(theft, none);
-        last.claim(refund, none);
-        assertEq(token.balanceOf(OUTSIDE), 5e18, "tokens");
-        assertEq(address(last).balance + address(bridge).balance + USER.balance, 0, "nothing left or stolen");
-    }
-
-    /// R121.
-    function test_lastState_paysAnAccountWithCode_onlyWhenItSendsTheTransaction() external {
-        bytes[] memory account = _stateOf(INSIDE, hex"ef0100");
-        AndeLastState last = new AndeLastState(bridge, keccak256(account[0]), 0, 0);
-        bridge.setSuccessor(address(last));
-        pass(60 days);
-        VM.prank(INSIDE, USER);
-        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, INSIDE));
-        last.claimBalance(account);
-        uint256 before = INSIDE.balance;
-        VM.prank(INSIDE, INSIDE);
-        last.claimBalance(account);
-        assertEq(INSIDE.balance, 2 * before, "paid");
-        assertTrue(before > 0, "it had ether");
-    }
-
-    function _paysEachOnce(AndeLastState last, bytes[] memory account) private {
-        last.claim(withdrawals[1], gate.prove(1, 2));
-        for (uint64 number = 0; number < 2; ++number) {
-            bytes32[] memory proof = gate.prove(number, 2);
-            VM.expectRevert(abi.encodeWithSelector(AlreadyClaimed.selector, number));
-            last.claim(withdrawals[number], proof);
+        for (uint64 i = 0; i < 3; ++i) {
+            claim(i, index);
         }
-        VM.prank(USER);
-        VM.expectRevert();
-        last.claimBalance(account);
-        VM.prank(COURIER);
-        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, COURIER));
-        last.claimBalance(account);
-        VM.prank(INSIDE);
-        last.claimBalance(account);
-        VM.prank(INSIDE);
-        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, INSIDE));
-        last.claimBalance(account);
-    }
-
-    /// R122.
-    function test_tokens_goBothWays_andNobodySpeaksForTheirGate() external {
-        deployTokenPair();
-        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 1000e18);
-        deliver();
-        VM.prank(INSIDE);
-        tokenGate.withdraw(OUTSIDE, 150e18);
-        assertEq(tokenGate.totalSupply(), 850e18, "minted and burnt");
-        readLogs();
-        bytes memory to = InteroperableAddress.formatEvmV1(block.chainid, address(tokenBridge));
-        gate.sendMessage(to, withdrawals[0].payload, new bytes[](0));
-        uint64 index = settle();
-        assertTrue(refusal(claiming(1, index)) != 0, "a stranger's message");
-        claim(0, index);
-        assertEq(token.balanceOf(OUTSIDE), 100e18, "a tenth");
-        pause();
+        assertEq(bridge.backlog(), 900 ether, "all but a tenth");
         pass(DAY);
-        VM.expectRevert(abi.encodeWithSelector(BridgePaused.selector, clock + 6 days));
-        tokenBridge.collect(OUTSIDE);
-        bridge.unpause();
-        tokenBridge.collect(OUTSIDE);
-        assertEq(token.balanceOf(OUTSIDE), 150e18, "the rest");
+        assertEq(bridge.collectable(USER), 10 ether, "within the second day's limit");
+        bridge.collect(OUTSIDE);
+        assertEq(OUTSIDE.balance, 180 ether, "not the share of the smaller holder");
+        pass(DAY);
+        assertEq(bridge.leftToday(), 81 ether, "reserved ether does not count");
+        bridge.collect(USER);
+        assertEq(USER.balance, 10 ether, "it was kept");
+        assertEq(bridge.totalOwed(), 810 ether, "the rest");
     }
 
-    /// R122.
-    function test_tokens_thatAreOwed_endWhenTheSuccessorTakesOver() external {
-        deployTokenPair();
-        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 1000e18);
-        deliver();
-        VM.prank(INSIDE);
-        tokenGate.withdraw(OUTSIDE, 1000e18);
-        readLogs();
-        claim(0, settle());
-        assertEq(tokenBridge.owed(OUTSIDE), 900e18, "as after a forgery");
-        bridge.setSuccessor(address(this));
-        pass(60 * DAY);
-        tokenBridge.collect(OUTSIDE);
-        assertEq(token.balanceOf(OUTSIDE), 100e18, "no more than the first tenth");
+    /// R148.
+    function test_G8_forgedMessage_doesNotDestroyAnHonestOneWithItsNumber() external {
+        withdraw(OUTSIDE, 90 ether);
+        uint64 honest = settle();
+        Message memory theft = Message(0, USER, USER, 1, "");
+        uint64 forged = record(post(theft.leaf()));
+        pass(DAY);
+        assertEq(refusal(stealing(theft, forged)), 0, "validators and attesters colluded");
+        assertTrue(bridge.claimed(0) && !bridge.claimedLeaf(withdrawals[0].leaf()), "only the number is used");
+        claim(0, honest);
+        assertEq(OUTSIDE.balance, 90 ether, "paid");
     }
 
-    /// R122.
-    function test_tokens_thatKeepAFee_areRefused() external {
-        FeeToken odd = new FeeToken();
-        tokenBridge = new AndeTokenBridge(bridge, odd, INSIDE, 1);
-        odd.mint(address(this), 100);
-        odd.approve(address(tokenBridge), 100);
-        VM.expectRevert(abi.encodeWithSelector(TransferAmountMismatch.selector, 99, 100));
-        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 100);
+    /// R140.
+    function test_record_needsTheAttesters_forExactlyItsRoots() external {
+        Headers memory h = post("forged");
+        assertEq(refusal(recording(h)), NotAttested.selector, "the quorum alone");
+        (h.roots.messageRoot, h.roots.stateRoot) = ("honest", "state");
+        assertEq(refusal(recording(attest(h))), NotAttested.selector, "another message root");
+        (h.roots.messageRoot, h.roots.stateRoot) = ("forged", "honest");
+        assertEq(refusal(recording(attest(h))), NotAttested.selector, "another state root");
+        Headers memory later = post("forged");
+        attest(later);
+        assertEq(refusal(recording(h)), NotAttested.selector, "another batch");
+        assertEq(refusal(recording(later)), 0, "attested");
+    }
+
+    /// R140.
+    function test_F9_strangersWhoRelaunchAnAbandonedChain_recordNothing() external {
+        pass(DAY);
+        consensus.declareHalt();
+        pass(60 days);
+        for (uint32 id = 5; id <= 8; ++id) {
+            register(id, STAKE);
+            VM.prank(account(id));
+            consensus.confirmPresence(id);
+        }
+        consensus.relaunch();
+        Message memory theft = Message(0, USER, USER, 1000 ether, "");
+        assertEq(refusal(recording(post(theft.leaf()))), NotAttested.selector, "certified, but not attested");
+    }
+
+    /// R116.
+    function test_records_pageBackToTheFirstReadyOne() external {
+        assertEq(bridge.records(2).length, 0, "none");
+        uint64 first = record(post(0));
+        uint64 second = record(post(0));
+        assertEq(bridge.records(second).length, 2, "an idle chain records its empty root again");
+        pass(DAY);
+        post(0);
+        uint64 last = record(post("root"));
+        Record[] memory page = bridge.records(last);
+        assertEq(page.length, 2, "up to the first that is ready");
+        assertEq(page[0].previous, second, "linked");
+        assertEq(page[1].previous, first, "also the ready one");
+        assertEq(bridge.records(first).length, 1, "an older one");
+        (,,, uint64 newest) = bridge.state();
+        assertEq(newest, last, "state");
+    }
+
+    /// R141.
+    function test_attest_needsDistinctMembers() external {
+        Headers memory h = post("root");
+        uint256[2][2] memory wrong = [[uint256(1), 1], [uint256(1), 3]];
+        for (uint256 i = 0; i < wrong.length; ++i) {
+            bytes[] memory list = attestations(h.roots, wrong[i]);
+            VM.expectRevert(abi.encodeWithSelector(BadSigner.selector, 1));
+            attesters.attest(h.roots, list);
+        }
+        VM.expectRevert(abi.encodeWithSelector(BadSigner.selector, 0));
+        attesters.attest(h.roots, new bytes[](2));
+        bytes[] memory both = attestations(h.roots, [uint256(0), 1]);
+        AndeAttesters other = new AndeAttesters(committee());
+        VM.expectRevert(abi.encodeWithSelector(BadSigner.selector, 0));
+        other.attest(h.roots, both);
+        bytes[] memory one = new bytes[](1);
+        one[0] = both[0];
+        VM.expectRevert(abi.encodeWithSelector(QuorumNotReached.selector, 1, 2));
+        attesters.attest(h.roots, one);
+    }
+
+    /// R141.
+    function test_committee_needsAMajorityOfDistinctKeysWithEndpoints() external {
+        for (uint256 fault = 0; fault < 7; ++fault) {
+            Committee memory members = committee();
+            if (fault == 0) members.threshold = 1;
+            if (fault == 1) members.threshold = 4;
+            if (fault == 2) members.keys = new address[](0);
+            if (fault == 3) members.endpoints = new string[](2);
+            if (fault == 4) members.keys[2] = members.keys[0];
+            if (fault == 5) members.keys[2] = address(0);
+            if (fault == 6) members.endpoints[1] = string(new bytes(257));
+            try new AndeAttesters(members) {
+                revert AssertionFailed("accepted", fault, 0);
+            } catch (bytes memory reason) {
+                bytes4 expected =
+                    fault < 4 ? ParamOutOfBounds.selector : fault < 6 ? SignerInUse.selector : InvalidEndpoint.selector;
+                assertEq(bytes4(reason), expected, "reason");
+            }
+        }
+        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, address(this)));
+        attesters.setEndpoint("http://owner");
+        VM.prank(committee().keys[1]);
+        attesters.setEndpoint("http://moved");
+        assertEq(keccak256(bytes(attesters.committee().endpoints[1])), keccak256("http://moved"), "its own endpoint");
+    }
+
+    /// R142.
+    function test_G3_record_notBeforeTheLaunch() external {
+        configureWith(4);
+        addBridge();
+        Headers memory h = _vouchedFor(1);
+        assertEq(refusal(recording(h)), NotLaunched.selector, "a stand-in coordinator");
+    }
+
+    /// R142.
+    function test_G3_record_notOutOfTheNodesSight() external {
+        assertEq(refusal(recording(_vouchedFor(2 ** 48 + 2))), UnknownRoot.selector, "an index that would be cut");
+    }
+
+    /// @dev An attested batch with this index, which a hostile coordinator has accepted.
+    function _vouchedFor(uint64 index) private returns (Headers memory h) {
+        (h,) = headersOf("forged", "state");
+        h.batch.batchIndex = index;
+        h.roots.batchHash = keccak256(abi.encode(h.batch));
+        HostileCoordinator hostile = new HostileCoordinator();
+        hostile.vouch(index, h.roots.batchHash);
+        installCoordinator(address(hostile));
+        attest(h);
+    }
+
+    /// R143.
+    function test_G5_record_notFromASetBelowItsMinimum() external {
+        for (uint256 i = 2; i <= 4; ++i) {
+            requestExit(i);
+        }
+        post(0);
+        finishEpochs(3);
+        Headers memory h = attest(post("of one validator"));
+        assertEq(refusal(recording(h)), ParamOutOfBounds.selector, "one of four");
+        pass(DAY);
+        consensus.declareHalt();
+        assertEq(refusal(recording(h)), ParamOutOfBounds.selector, "in a halt");
+    }
+
+    /// R116.
+    function test_record_inAHalt() external {
+        Headers memory h = post("root");
+        pass(DAY);
+        consensus.declareHalt();
+        assertEq(refusal(recording(attest(h))), 0, "recorded");
     }
 }

@@ -3,6 +3,7 @@ pragma solidity ^0.8.28;
 
 import {RLP} from "@openzeppelin/contracts/utils/RLP.sol";
 
+import {AndeAttesters, Committee} from "../../src/bridge/AndeAttesters.sol";
 import {AndeBridge} from "../../src/bridge/AndeBridge.sol";
 import {AndeGate} from "../../src/bridge/AndeGate.sol";
 import {AndeTokenBridge} from "../../src/bridge/AndeTokenBridge.sol";
@@ -11,6 +12,7 @@ import {COURIER, GATE, Message} from "../../src/bridge/Message.sol";
 import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {BatchHeader} from "../../src/consensus/AndeTypes.sol";
 import {IAndeForcedInclusion} from "../../src/interfaces/IAndeForcedInclusion.sol";
+import {RootClaim} from "../../src/interfaces/IRootVerifier.sol";
 import {DutiesFixture} from "./DutiesFixture.sol";
 import {VM, Vm} from "./Vm.sol";
 
@@ -25,14 +27,19 @@ abstract contract BridgeFixture is DutiesFixture {
     /// @dev What the courier's transaction has left after paying for the longest input.
     uint256 internal constant COURIER_GAS = 840_000;
 
-    /// @notice The arguments of `record`.
+    /// @dev Test key of the first of three attesters, of which two must sign.
+    uint256 internal constant FIRST_ATTESTER = 1001;
+
+    /// @notice The arguments of `record`, and the roots in them.
     struct Headers {
         BatchHeader batch;
         bytes consensus;
         bytes execution;
+        RootClaim roots;
     }
 
     AndeBridge internal bridge;
+    AndeAttesters internal attesters;
     AndeGate internal gate = AndeGate(GATE);
     AndeTokenBridge internal tokenBridge;
     AndeTokenGate internal tokenGate;
@@ -44,8 +51,20 @@ abstract contract BridgeFixture is DutiesFixture {
         setTime(clock);
         launchWith(4);
         submitTo(1);
+        addBridge();
+    }
+
+    function committee() internal pure returns (Committee memory members) {
+        members = Committee(new address[](3), new string[](3), 2);
+        for (uint256 i = 0; i < 3; ++i) {
+            (members.keys[i], members.endpoints[i]) = (VM.addr(key(FIRST_ATTESTER + i)), ENDPOINT);
+        }
+    }
+
+    function addBridge() internal {
         consensus.setGuardian(GUARDIAN);
-        bridge = new AndeBridge(address(consensus), DAY, 1 ether);
+        bridge = new AndeBridge(address(consensus), DAY, 1 ether, committee(), address(0));
+        attesters = AndeAttesters(address(bridge.verifier()));
         VM.etch(GATE, address(new AndeGate()).code);
         VM.deal(GATE, RESERVE);
         VM.store(GATE, 0, bytes32((block.chainid << 160) | uint160(address(bridge))));
@@ -93,28 +112,65 @@ abstract contract BridgeFixture is DutiesFixture {
         gate.withdraw{value: amount}(to);
     }
 
-    /// @notice An accepted batch of one block with this `mixHash`. What is sent after it is of that block.
-    function post(bytes32 root) internal returns (Headers memory h) {
-        readLogs();
+    /// @notice The headers of a next batch with one block that has these roots and the current time.
+    function headersOf(bytes32 root, bytes32 stateRoot) internal view returns (Headers memory h, Submission memory s) {
         bytes[] memory fields = new bytes[](21);
         for (uint256 i = 0; i < fields.length; ++i) {
-            fields[i] = i == 6 ? RLP.encode(new bytes(256)) : RLP.encode(i == 13 ? root : keccak256(abi.encode(i)));
+            fields[i] = RLP.encode(keccak256(abi.encode(i)));
         }
+        (fields[3], fields[6]) = (RLP.encode(stateRoot), RLP.encode(new bytes(256)));
+        (fields[11], fields[13]) = (RLP.encode(clock), RLP.encode(root));
         h.execution = RLP.encode(fields);
         h.consensus = bytes.concat(new bytes(120), keccak256(h.execution));
-        Submission memory s = nextBatch(coordinator.tip().endHeight + 1, "data");
+        s = nextBatch(coordinator.tip().endHeight + 1, "data");
         s.header.lastBlockHash = keccak256(h.consensus);
         (uint64 head, uint64 tail,,) = coordinator.forcedState();
         consume(s, tail > head + 32 ? head + 32 : tail);
+        (h.batch, h.roots) = (s.header, RootClaim(keccak256(abi.encode(s.header)), stateRoot, root));
+    }
+
+    /// @notice An accepted batch of one block with this `mixHash`. What is sent after it is of that block.
+    function post(bytes32 root) internal returns (Headers memory) {
+        return post(root, "state");
+    }
+
+    function post(bytes32 root, bytes32 stateRoot) internal returns (Headers memory h) {
+        readLogs();
+        Submission memory s;
+        (h, s) = headersOf(root, stateRoot);
         certify(s, quorum(s.header.epoch));
         submit(s);
         VM.roll(s.header.endHeight);
-        h.batch = s.header;
     }
 
+    /// @notice Signatures of two attesters, given by their index. Other indices are keys outside the committee.
+    function attestations(RootClaim memory roots, uint256[2] memory who) internal view returns (bytes[] memory list) {
+        list = new bytes[](2);
+        for (uint256 i = 0; i < 2; ++i) {
+            (uint8 v, bytes32 r, bytes32 s) = VM.sign(key(FIRST_ATTESTER + who[i]), attesters.digestOf(roots));
+            list[i] = abi.encodePacked(r, s, v);
+        }
+    }
+
+    function attest(Headers memory h) internal returns (Headers memory) {
+        attesters.attest(h.roots, attestations(h.roots, [uint256(2), 0]));
+        return h;
+    }
+
+    function recording(Headers memory h) internal view returns (bytes memory) {
+        return abi.encodeCall(bridge.record, (h.batch, h.consensus, h.execution));
+    }
+
+    /// @notice Attests and records a batch.
     function record(Headers memory h) internal returns (uint64 batchIndex) {
+        attest(h);
         bridge.record(h.batch, h.consensus, h.execution);
         return h.batch.batchIndex;
+    }
+
+    /// @notice The claim of a message that is the whole tree of a forged root.
+    function stealing(Message memory theft, uint64 batchIndex) internal view returns (bytes memory) {
+        return abi.encodeCall(bridge.claim, (theft, batchIndex, new bytes32[](0)));
     }
 
     /// @notice Posts and records all messages, and lets the delay pass.
@@ -142,6 +198,20 @@ abstract contract BridgeFixture is DutiesFixture {
     function pause() internal {
         VM.prank(GUARDIAN);
         bridge.pause();
+    }
+
+    function strike(uint64 batchIndex) internal {
+        VM.prank(GUARDIAN);
+        bridge.strike(batchIndex);
+    }
+
+    /// @notice Installs a coordinator without the notice and the checks that an owner would have to get past.
+    function installCoordinator(address next) internal {
+        bytes32 live = bytes32(uint256(2));
+        VM.store(
+            address(consensus), live, VM.load(address(consensus), live) >> 160 << 160 | bytes32(uint256(uint160(next)))
+        );
+        assertEq(consensus.coordinator(), next, "the coordinator's slot");
     }
 
     function proposeCoordinator() internal returns (AndeSequencerCoordinator next) {

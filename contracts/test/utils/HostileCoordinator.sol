@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: MIT OR Apache-2.0
+pragma solidity ^0.8.28;
+
+/// @title HostileCoordinator
+/// @notice A coordinator of a hostile owner. It vouches for any batch, names any fee, and drops the bridge's messages.
+contract HostileCoordinator {
+    mapping(uint64 index => bytes32) public batchHash;
+    uint256 private _fee = 0.0001 ether;
+
+    function vouch(uint64 index, bytes32 hash) external {
+        batchHash[index] = hash;
+    }
+
+    function setFee(uint256 fee) external {
+        _fee = fee;
+    }
+
+    function enqueueForced(bytes calldata) external payable returns (uint64) {}
+
+    function forcedState() external view returns (uint64, uint64, uint64, uint256) {
+        return (0, 0, 0, _fee);
+    }
+}
