@@ -37,7 +37,7 @@ contract AndeConsensusMainnet is AndeConsensusBase {
                 minValidators: 4,
                 maxValidators: 64,
                 minStake: 1000e18,
-                maxWeightBps: 3300,
+                maxWeightBps: 0,
                 quorumNum: 2,
                 quorumDen: 3,
                 permissioned: true,

@@ -171,6 +171,12 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         _inherit(from);
     }
 
+    /// @inheritdoc IAndeSequencerCoordinator
+    function retire() external {
+        require(msg.sender == address(CONSENSUS), Unauthorized(msg.sender));
+        _replaced = true;
+    }
+
     /// @inheritdoc IAndeForcedInclusion
     function escapeBatch() external {
         BatchTip memory last = _loadTip();
@@ -298,7 +304,7 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
 
     /// @inheritdoc IAndeSequencerCoordinator
     function version() external pure returns (string memory) {
-        return "0.3.0";
+        return "0.4.0";
     }
 
     function _successor() internal view override returns (address) {

@@ -40,11 +40,12 @@ struct ConsensusConfig {
     ScheduleMode mode;
     /// Candidates needed to launch.
     uint16 minValidators;
-    /// Upper bound of a set; at most 256, the width of a certificate bitmap. Lowering it removes nobody.
+    /// Upper bound of a set; at most 256, the width of a certificate bitmap. After the launch it can only grow.
     uint16 maxValidators;
     /// Smallest stake of a registration, token wei.
     uint96 minStake;
     /// Largest share of one member in basis points of the total weight of its set; 0 switches the cap off.
+    /// A cap moves weight to whoever has the most seats, so it needs `permissioned` and can only be loosened after the launch.
     uint16 maxWeightBps;
     /// A certificate needs strictly more than quorumNum / quorumDen of the weight.
     uint16 quorumNum;
@@ -98,6 +99,8 @@ struct Validator {
     uint24 slashEra;
     /// Seconds, fixed when the validator leaves.
     uint32 unbondingDelay;
+    /// 1 + the last evaluated epoch in which the validator missed its only window; 0 when there is none.
+    uint32 loneMissPlus1;
     // slot 4
     address pendingOwner;
     uint32 evictedBy;

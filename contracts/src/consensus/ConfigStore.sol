@@ -15,6 +15,7 @@ abstract contract ConfigStore is ConsensusStorage {
         internal
     {
         ConfigLib.check(c, floors);
+        ConfigLib.checkCap(c);
         _configPtr = CodeStoreLib.write(ConfigLib.encode(c));
         _storeHot(c);
         registry.permissioned = c.permissioned;

@@ -121,6 +121,7 @@ contract ConsensusExtension is OwnerSlots, ConsensusViews, Guardian, Parameters 
         // The next set can have strangers in it.
         (, ConsensusConfig memory next) = _nextConfig(registry);
         ConfigLib.check(next, _floors());
+        ConfigLib.checkCap(next);
         _storeRegistry(registry);
         emit PermissionedDisabled();
     }

@@ -73,7 +73,7 @@ abstract contract ConsensusStorage is IAndeConsensusEvents, ReentrancyGuardTrans
     /// @dev Slashed stake that was not yet sent to the sink. Shares the slot of _duties, which every slash reads.
     uint96 internal _sinkOwed;
     address internal _pendingCoordinator;
-    /// @dev Earliest time of the replacement.
+    /// @dev Earliest time of the replacement without an approval.
     uint64 internal _coordinatorReadyAt;
     /// @dev Last epoch that was frozen when the coordinator was proposed, and the era then.
     uint32 internal _coordinatorEpoch;
@@ -95,6 +95,12 @@ abstract contract ConsensusStorage is IAndeConsensusEvents, ReentrancyGuardTrans
     /// @dev Time of the last halt, and the set that was on duty then.
     uint64 internal _haltedAt;
     EpochSet internal _haltedSet;
+    /// @dev Time of the oldest halt whose absent candidates may still have their seats.
+    uint64 internal _rollCallAt;
+    /// @dev Earliest time of the replacement while the approval of a quorum is valid.
+    uint64 internal _approvedReadyAt;
+    /// @dev When approvals of a coordinator expire. Only its first proposal sets this, because the signatures name no time.
+    mapping(address coordinator => uint256) internal _approvalExpiry;
 
     modifier whenLaunched() {
         _requireLaunched();
@@ -182,6 +188,11 @@ abstract contract ConsensusStorage is IAndeConsensusEvents, ReentrancyGuardTrans
         validator = _knownValidator(id);
         bool own = validator.owner == msg.sender || validator.signer == msg.sender;
         require(own, Unauthorized(msg.sender));
+    }
+
+    /// @dev Whether the validator is a candidate, or stopped being one less than MAX_DUTY ago.
+    function _isOnDuty(Validator storage validator) internal view returns (bool) {
+        return validator.activeIndexPlus1 != 0 || block.timestamp < validator.seenAt + MAX_DUTY;
     }
 
     /// @dev Whole tokens of a stake, saturating.

@@ -6,7 +6,7 @@ import {ScheduleLib} from "../libraries/ScheduleLib.sol";
 import {ValidatorSetLib} from "../libraries/ValidatorSetLib.sol";
 import {IAndeSlashing} from "../interfaces/IAndeSlashing.sol";
 import {AlreadySettled, EpochNotClosed, EvidenceExpired} from "./AndeErrors.sol";
-import {EpochRecord, EpochSet, Validator, ValidatorStatus} from "./AndeTypes.sol";
+import {EpochRecord, EpochSet, ScheduleMode, Validator, ValidatorStatus} from "./AndeTypes.sol";
 import {ScheduleReader} from "./ScheduleReader.sol";
 import {Slashing} from "./Slashing.sol";
 
@@ -44,8 +44,9 @@ abstract contract Downtime is Slashing, ScheduleReader {
 
         uint256 offenders = 0;
         uint256 jailed = 0;
-        bool amnesty =
-            record.voidedBy != 0 || uint256(record.skippedWindows) * AMNESTY_WINDOWS > schedule.windowsPerEpoch;
+        // A halt can close the current epoch. The time to leave jail counts from that moment, and could be over already.
+        bool amnesty = !_isLaunched() || record.voidedBy != 0
+            || uint256(record.skippedWindows) * AMNESTY_WINDOWS > schedule.windowsPerEpoch;
         if (record.skippedWindows != 0 && !amnesty) {
             uint256 bitmap;
             (bitmap, offenders) = _offenders(epoch, schedule);
@@ -56,14 +57,43 @@ abstract contract Downtime is Slashing, ScheduleReader {
 
     function _offenders(uint64 epoch, ScheduleLib.Schedule memory schedule)
         private
-        view
         returns (uint256 bitmap, uint256 count)
     {
         for (uint256 i = 0; i < schedule.members.length; ++i) {
             uint256 missed = _missed[epoch][ValidatorSetLib.idOf(schedule.members[i])];
-            if (missed < MIN_MISSED || missed * 2 < ScheduleLib.assignedWindows(schedule, i)) continue;
+            if (missed == 0) continue;
+            uint256 assigned = ScheduleLib.assignedWindows(schedule, i);
+            if (missed < MIN_MISSED) {
+                if (assigned != 1 || !_recordLoneMiss(epoch, schedule, i)) continue;
+            } else if (missed * 2 < assigned) {
+                continue;
+            }
             bitmap |= uint256(1) << i;
             ++count;
+        }
+    }
+
+    /// @dev Records that a member missed its only window of `epoch`. A small member never has two windows in one epoch.
+    /// @return repeated True when this miss and the recorded one are half of the windows that the member could expect from
+    ///                  the one epoch to the other. Expected windows are used because epochs without skips are not evaluated.
+    function _recordLoneMiss(uint64 epoch, ScheduleLib.Schedule memory schedule, uint256 index)
+        private
+        returns (bool repeated)
+    {
+        uint256[] memory members = schedule.members;
+        Validator storage validator = _validators[ValidatorSetLib.idOf(members[index])];
+        // Epochs have 32 bits, weights 48 and windows 14; a set is never empty.
+        unchecked {
+            (uint256 last, uint256 next) = (validator.loneMissPlus1, epoch + 1);
+            if (next > last) validator.loneMissPlus1 = uint32(next);
+            // There is no earlier miss, or the validator has left jail since.
+            if (last <= validator.joinEpoch) return false;
+            (uint256 own, uint256 all) = (1, members.length);
+            if (schedule.mode == ScheduleMode.Weighted) {
+                (own, all) = (ValidatorSetLib.memberWeight(members, index), ValidatorSetLib.weightOf(members[all - 1]));
+            }
+            uint256 epochs = (next > last ? next - last : last - next) + 1;
+            return epochs * schedule.windowsPerEpoch * own <= 2 * MIN_MISSED * all;
         }
     }
 

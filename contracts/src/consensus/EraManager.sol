@@ -24,7 +24,8 @@ import {CandidateList} from "./CandidateList.sol";
 /// @dev The era is part of every signed message. Sets that a halt makes void are kept for evidence and unbonding; the
 ///      keys in them can never certify a batch again.
 abstract contract EraManager is CandidateList, IAndeSlashing {
-    /// @dev Time after a halt in which the weight that a relaunch needs sinks from a quorum to nothing.
+    /// @dev Time that every candidate has to confirm its presence after a halt. A third of the weight can cause a halt and
+    ///      time the relaunch, so no relaunch may take a seat sooner.
     uint256 internal constant RETURN_TIME = 14 days;
 
     /// @inheritdoc IAndeSlashing
@@ -51,7 +52,8 @@ abstract contract EraManager is CandidateList, IAndeSlashing {
 
     /// @inheritdoc IAndeSlashing
     function confirmPresence(uint32 id) external {
-        require(_wasLaunched() && !_isLaunched(), AlreadyLaunched());
+        // A relaunch does not wait for everybody, so a candidate can still confirm after it.
+        require(_wasLaunched() && (!_isLaunched() || _validators[id].seenAt < _haltedAt), AlreadyLaunched());
         Validator storage validator = _presentValidator(id);
         require(validator.activeIndexPlus1 != 0, WrongStatus(id, uint8(validator.status)));
         validator.seenAt = uint40(block.timestamp);
@@ -63,8 +65,13 @@ abstract contract EraManager is CandidateList, IAndeSlashing {
         LiveState memory live = _loadLive();
         require(live.lastFrozenEpoch != 0, NotLaunched());
         require(live.flags & LAUNCHED == 0, AlreadyLaunched());
-        _requireReturned();
-        _dropAbsent();
+        if (block.timestamp < _haltedAt + RETURN_TIME) _requireReturned();
+        else _rollCallAt = _haltedAt;
+        // The time runs on through later halts: otherwise quick relaunches would keep lost keys seated forever.
+        if (block.timestamp >= _rollCallAt + RETURN_TIME) {
+            _dropAbsent(_rollCallAt);
+            _rollCallAt = _haltedAt;
+        }
         RegistryState memory registry = _loadRegistry();
         registry.setDirty = true;
         // Only tells ids of sets apart; it must not run out.
@@ -111,15 +118,11 @@ abstract contract EraManager is CandidateList, IAndeSlashing {
         return (height + 1) / _epochLength();
     }
 
-    /// @dev The members of the halted set who said that they are there must have a share of its weight that sinks with time:
-    ///      strangers cannot take the chain at once, and those who are lost cannot keep it for ever.
+    /// @dev Reverts unless a quorum of the halted set confirmed its presence.
     function _requireReturned() private view {
         EpochSet memory set = _haltedSet;
         (uint256 back, uint256 quorum, uint256 den) = _share(set, _isBack);
-        uint256 passed = block.timestamp - _haltedAt;
-        uint256 left = passed < RETURN_TIME ? RETURN_TIME - passed : 0;
-        bool enough = left == 0 || back * den * RETURN_TIME > quorum * left;
-        require(enough, QuorumNotReached(back, set.totalWeight));
+        require(back * den > quorum, QuorumNotReached(back, set.totalWeight));
     }
 
     /// @return weight Of the members that count.
@@ -137,21 +140,17 @@ abstract contract EraManager is CandidateList, IAndeSlashing {
         quorum *= set.totalWeight;
     }
 
-    /// @dev Who did not say that it is there loses its place, not its stake.
-    function _dropAbsent() private {
+    /// @dev Candidates that have not confirmed their presence since the halt at time `since` lose their seats, not their stake.
+    function _dropAbsent(uint256 since) private {
         for (uint256 i = _active.length; i != 0; --i) {
             uint32 id = ValidatorSetLib.idOf(_active[i - 1]);
             Validator storage validator = _validators[id];
-            if (!_isBack(validator)) _leaveAbsent(id, validator);
+            if (validator.seenAt < since) _leaveAbsent(id, validator);
         }
     }
 
     function _isBack(Validator storage validator) private view returns (bool) {
         return validator.activeIndexPlus1 != 0 && validator.seenAt >= _haltedAt;
-    }
-
-    function _isOnDuty(Validator storage validator) private view returns (bool) {
-        return validator.activeIndexPlus1 != 0 || block.timestamp < validator.seenAt + MAX_DUTY;
     }
 
     function _void(uint64 epoch, uint32 newEra) private {

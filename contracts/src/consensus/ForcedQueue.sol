@@ -57,7 +57,7 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     /// @dev Era in which `QueueState.openedTerm` was opened.
     uint32 internal _openedEra;
     /// @dev True once a successor took over.
-    bool private _replaced;
+    bool internal _replaced;
 
     /// @dev What the coordinator before this one left waiting: the entries below `upTo`.
     struct Inheritance {

@@ -35,6 +35,14 @@ abstract contract Parameters is OwnerSlots, ConfigStore, IAndeConsensusExtension
         if (index == ConfigLib.UNBONDING_WORD) {
             require(value >= old, ParamOutOfBounds(key, old, ConfigLib.MAX_UNBONDING));
         }
+        // With fewer seats the owner's newcomers could evict the members one by one.
+        if (index == ConfigLib.MAX_VALIDATORS_WORD) {
+            require(value >= old, ParamOutOfBounds(key, old, ConfigLib.MAX_SET));
+        }
+        // A tighter cap would move weight from stake to seats, which the owner hands out. Zero is the loosest cap.
+        if (index == ConfigLib.MAX_WEIGHT_WORD && value != 0) {
+            require(old != 0 && value >= old, ParamOutOfBounds(key, old, old == 0 ? 0 : ConfigLib.BPS));
+        }
         // Members who do not trust each other keep the quorum and the schedule that they came for.
         (uint256 first, uint256 last) = (0, uint8(type(ScheduleMode).max));
         if (!_isForOneOperator()) {
@@ -82,9 +90,9 @@ abstract contract Parameters is OwnerSlots, ConfigStore, IAndeConsensusExtension
         if (key == "timeoutBlocks") return 4;
         if (key == "mode") return ConfigLib.MODE_WORD;
         if (key == "minValidators") return 6;
-        if (key == "maxValidators") return 7;
+        if (key == "maxValidators") return ConfigLib.MAX_VALIDATORS_WORD;
         if (key == "minStake") return 8;
-        if (key == "maxWeightBps") return 9;
+        if (key == "maxWeightBps") return ConfigLib.MAX_WEIGHT_WORD;
         if (key == "quorum") return QUORUM_NUM_WORD;
         if (key == "evidenceWindow") return 14;
         if (key == "unbondingDelay") return ConfigLib.UNBONDING_WORD;

@@ -64,6 +64,7 @@ interface IAndeConsensusEvents {
     event ParamsEffective(uint64 indexed epoch);
     event CoordinatorProposed(address indexed coordinator, uint64 readyAt);
     event CoordinatorApproved(address indexed coordinator, uint64 readyAt);
+    event CoordinatorWithdrawn(address indexed coordinator);
     event GuardianSet(address indexed guardian);
     event Paused(uint8 mask, uint64 until);
     event Unpaused(uint8 mask);

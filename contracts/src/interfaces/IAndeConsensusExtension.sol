@@ -44,7 +44,8 @@ interface IAndeConsensusExtension is IAndeConsensusEvents {
 
     /// @notice Opens registration for everybody; after the launch it cannot be undone.
     /// @custom:reverts ParamOutOfBounds with "mode" or "quorumNum" while the next set would have the schedule or the quorum of
-    ///                 one operator's nodes: change it before, by configure or, after the launch, by setParam
+    ///                 one operator's nodes, and with "maxWeightBps" while it would have a cap: change it before, by configure
+    ///                 or, after the launch, by setParam
     function disablePermissioned() external;
 
     /// @notice Changes one parameter from the next frozen epoch on, inside its hard bounds. Owner only, after launch.
@@ -54,7 +55,9 @@ interface IAndeConsensusExtension is IAndeConsensusEvents {
     ///            downtimeSlashBps3, slashSink.
     ///            The sizes of windows and epochs cannot be changed after the launch. The quorum is two
     ///            thirds. Only from the rules for nodes of one operator, while registration is permissioned, can it
-    ///            become a half, and the mode another one.
+    ///            become a half, and the mode another one. maxValidators can only grow, and maxWeightBps can only grow or
+    ///            become 0, which is final.
+    /// @param value The new value. It is compared with one that is still pending, if there is one.
     /// @custom:reverts NotLaunched, ParamOutOfBounds (with min > max for a key that cannot be changed)
     function setParam(bytes32 key, uint256 value) external;
 

@@ -45,7 +45,10 @@ interface IAndeSlashing is IAndeConsensusEvents {
     /// @dev Who missed at least 2 windows and at least half as many as it was assigned is jailed: from the next frozen set on
     ///      it has no turns to propose. It keeps vote and stake. Nobody is jailed when more than a third of the windows were
     ///      skipped, when more than a third of the members would be, or when the epoch met a halt. Those in jail never have
-    ///      more than a third of the weight, and two candidates always stay.
+    ///      more than a third of the weight, and two candidates always stay. Nobody is jailed while the chain is halted.
+    ///      A member that missed its only window of two epochs is jailed too, if it could expect at most four windows from
+    ///      the one epoch to the other.
+    /// @param epoch A closed epoch.
     /// @custom:reverts EpochNotFrozen, EpochNotClosed, AlreadySettled, EvidenceExpired
     function settleDowntime(uint64 epoch) external;
 
@@ -57,14 +60,18 @@ interface IAndeSlashing is IAndeConsensusEvents {
     /// @custom:reverts NotLaunched, TooEarly
     function declareHalt() external;
 
-    /// @notice After a halt: says that a candidate is there and wants a place in the relaunch. For its owner and its signer.
-    ///         Who registers or leaves jail after the halt has said so.
-    /// @custom:reverts AlreadyLaunched unless halted, UnknownValidator, Unauthorized, WrongStatus
+    /// @notice Confirms after a halt that a candidate is present. Its owner or its signer must do so within 14 days of the
+    ///         halt, even if the chain was relaunched meanwhile. A registration or `unjail` after the halt counts as well.
+    /// @param id The candidate.
+    /// @custom:reverts AlreadyLaunched when the chain runs and no confirmation is due, UnknownValidator, Unauthorized,
+    ///                 WrongStatus
     function confirmPresence(uint32 id) external;
 
-    /// @notice After a halt: freezes fresh sets for the epoch of the next height and the one after, from the candidates who
-    ///         said that they are there. The others lose their place, and come back with `unjail`.
-    /// @dev Of the weight of the halted set more than a quorum must be there; what is needed sinks to nothing in 14 days.
+    /// @notice After a halt: freezes fresh sets for the epoch of the next height and the one after. Anyone may call.
+    /// @dev For 14 days after the halt a quorum of the halted set must have confirmed its presence, and the others keep their
+    ///      seats. After that any `minValidators` candidates suffice, including newcomers. A candidate that left a halt
+    ///      unconfirmed for 14 days loses its seat, and comes back with `unjail`. A candidate that confirmed is always seated,
+    ///      even if it never votes.
     /// @custom:reverts NotLaunched, AlreadyLaunched, QuorumNotReached, ParamOutOfBounds with fewer than minValidators
     function relaunch() external;
 

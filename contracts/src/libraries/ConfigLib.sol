@@ -13,6 +13,8 @@ library ConfigLib {
     uint256 internal constant L2_CHAIN_ID_WORD = 0;
     uint256 internal constant L2_GENESIS_HASH_WORD = 1;
     uint256 internal constant MODE_WORD = 5;
+    uint256 internal constant MAX_VALIDATORS_WORD = 7;
+    uint256 internal constant MAX_WEIGHT_WORD = 9;
     uint256 internal constant PERMISSIONED_WORD = 12;
     uint256 internal constant UNBONDING_WORD = 15;
     uint256 internal constant HALT_TIMEOUT_WORD = 16;
@@ -86,6 +88,13 @@ library ConfigLib {
         _in("downtimeSlashBps2", c.downtimeSlashBps2, 0, BPS);
         _in("downtimeSlashBps3", c.downtimeSlashBps3, c.downtimeSlashBps2, BPS);
         _in("slashSink", uint160(c.slashSink), 1, type(uint160).max);
+    }
+
+    /// @notice Reverts when registration is open and weights are capped: a party that splits its stake over many seats would
+    ///         gain weight.
+    /// @param c Parameters, with `permissioned` as it will be for the next set.
+    function checkCap(ConsensusConfig memory c) internal pure {
+        if (!c.permissioned) _in("maxWeightBps", c.maxWeightBps, 0, 0);
     }
 
     /// @notice ABI encoding of the parameters. All of them are static, so it is what lies in memory.

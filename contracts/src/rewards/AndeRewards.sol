@@ -16,7 +16,7 @@ import {
     TooEarly,
     TransferAmountMismatch
 } from "../consensus/AndeErrors.sol";
-import {ScheduleMode, SetInfo, ValidatorStatus, ValidatorView} from "../consensus/AndeTypes.sol";
+import {ConsensusConfig, ScheduleMode, SetInfo, ValidatorStatus, ValidatorView} from "../consensus/AndeTypes.sol";
 import {IAndeConsensus} from "../interfaces/IAndeConsensus.sol";
 import {IAndeSequencerCoordinator} from "../interfaces/IAndeSequencerCoordinator.sol";
 import {CodeStoreLib} from "../libraries/CodeStoreLib.sol";
@@ -38,6 +38,15 @@ contract AndeRewards is ReentrancyGuardTransient {
         address funder;
     }
 
+    /// @dev What a member with less than one window per epoch still owes for missed windows.
+    struct Arrears {
+        /// The misses of the epochs from `from` up to, but not including, `to` are counted. `to` is 0 while none are.
+        uint64 from;
+        uint64 to;
+        /// Token wei.
+        uint128 debt;
+    }
+
     uint256 internal constant CLAIM_TIME = 180 days;
 
     IAndeConsensus internal immutable CONSENSUS;
@@ -46,6 +55,9 @@ contract AndeRewards is ReentrancyGuardTransient {
     uint256 public programs;
     mapping(uint256 id => Program) public program;
     mapping(uint256 id => mapping(uint32 validator => BitMaps.BitMap)) private _claimed;
+    /// @notice Seconds that an epoch of the program must last to be paid in full.
+    mapping(uint256 id => uint256) public minEpochTime;
+    mapping(uint256 id => mapping(uint32 validator => Arrears)) private _arrears;
 
     event Funded(uint256 indexed id, IERC20 token, uint64 fromEpoch, uint32 epochs, uint96 perEpoch);
     event Paid(uint256 indexed id, uint32 indexed validator, address to, uint256 amount);
@@ -55,12 +67,31 @@ contract AndeRewards is ReentrancyGuardTransient {
         CONSENSUS = IAndeConsensus(consensus);
     }
 
+    /// @notice Calls `fundTimed` with a `minEpochTime` of one second for each block of an epoch.
+    /// @dev A chain with faster blocks would not be paid in full: use `fundTimed` for it.
+    function fund(IERC20 token, uint64 fromEpoch, uint32 epochs, uint96 perEpoch) external returns (uint256 id) {
+        ConsensusConfig memory config = CONSENSUS.config();
+        return fundTimed(token, fromEpoch, epochs, perEpoch, uint256(config.rotationInterval) * config.windowsPerEpoch);
+    }
+
     /// @notice Pays, with approved tokens and in full, for epochs that have not begun.
-    function fund(IERC20 token, uint64 fromEpoch, uint32 epochs, uint96 perEpoch)
-        external
+    /// @param token A token without fees on transfers.
+    /// @param fromEpoch First epoch of the program, after the current one.
+    /// @param epochs Number of epochs.
+    /// @param perEpoch Token wei for all members of one epoch together.
+    /// @param minEpochTime_ Seconds that an epoch must last on L1 to be paid in full, 1 to 2^32 - 1. A shorter epoch is paid in
+    ///                      proportion, because a quorum can close epochs as fast as it likes. So is an epoch whose batches
+    ///                      arrive together after a delay in posting.
+    /// @return id The new program.
+    function fundTimed(IERC20 token, uint64 fromEpoch, uint32 epochs, uint96 perEpoch, uint256 minEpochTime_)
+        public
         nonReentrant
         returns (uint256 id)
     {
+        require(
+            minEpochTime_ != 0 && minEpochTime_ <= type(uint32).max,
+            ParamOutOfBounds("minEpochTime", 1, type(uint32).max)
+        );
         (uint256 total, uint64 next) = (uint256(epochs) * perEpoch, CONSENSUS.currentEpoch() + 1);
         require(
             fromEpoch >= next && fromEpoch <= type(uint32).max, ParamOutOfBounds("fromEpoch", next, type(uint32).max)
@@ -68,6 +99,7 @@ contract AndeRewards is ReentrancyGuardTransient {
         require(total != 0 && total <= type(uint96).max, ParamOutOfBounds("total", 1, type(uint96).max));
         id = ++programs;
         program[id] = Program(token, fromEpoch, epochs, perEpoch, uint96(total), uint64(block.timestamp), msg.sender);
+        minEpochTime[id] = minEpochTime_;
         emit Funded(id, token, fromEpoch, epochs, perEpoch);
         uint256 before = token.balanceOf(address(this));
         token.safeTransferFrom(msg.sender, address(this), total);
@@ -76,6 +108,11 @@ contract AndeRewards is ReentrancyGuardTransient {
     }
 
     /// @notice Anyone pays the owner of a validator for closed epochs.
+    /// @dev A member with less than one window per epoch cannot pay for a missed window out of one epoch, so the rest is taken
+    ///      from its other epochs. For such a member the call reads every epoch between those that were claimed, once.
+    /// @param id The program.
+    /// @param validator Id of the validator.
+    /// @param epochs Closed epochs that were not claimed yet, in any order.
     /// @param places Its index in `getValidatorSet` of each of them.
     function claim(uint256 id, uint32 validator, uint64[] calldata epochs, uint8[] calldata places)
         external
@@ -87,8 +124,11 @@ contract AndeRewards is ReentrancyGuardTransient {
         for (uint256 i = 0; i < epochs.length; ++i) {
             require(!_claimed[id][validator].get(epochs[i]), AlreadySettled(epochs[i]));
             _claimed[id][validator].set(epochs[i]);
-            amount += earned(id, validator, epochs[i], places[i]);
+            (uint256 pay, uint256 debtPerMiss) = _earned(id, validator, epochs[i], places[i]);
+            amount += pay;
+            if (debtPerMiss != 0) _countMisses(_arrears[id][validator], validator, epochs[i], debtPerMiss);
         }
+        amount -= _repay(_arrears[id][validator], amount);
         program[id].left -= uint96(amount);
         emit Paid(id, validator, who.owner, amount);
         program[id].token.safeTransfer(who.owner, amount);
@@ -108,18 +148,74 @@ contract AndeRewards is ReentrancyGuardTransient {
 
     /// @notice perEpoch * (share of the weight - missed windows / all windows), at least 0. What one misses goes back to
     ///         the funder, so nobody gains by voting a proposal down.
-    function earned(uint256 id, uint32 validator, uint64 epoch, uint8 place) public view returns (uint256) {
-        Program storage p = program[id];
-        if (epoch < p.fromEpoch || epoch - p.fromEpoch >= p.epochs) return 0;
-        require(CONSENSUS.epochClosedAt(epoch) != 0, EpochNotClosed(epoch));
+    /// @dev An epoch shorter than `minEpochTime` pays in proportion. `claim` may deduct windows missed in other epochs.
+    /// @param id The program.
+    /// @param validator Id of the validator.
+    /// @param epoch A closed epoch; one outside the program earns nothing.
+    /// @param place Index of the validator in `getValidatorSet(epoch)`.
+    function earned(uint256 id, uint32 validator, uint64 epoch, uint8 place) external view returns (uint256 pay) {
+        (pay,) = _earned(id, validator, epoch, place);
+    }
+
+    /// @return pay See `earned`.
+    /// @return debtPerMiss The member's pay for the other epochs between two of its windows; 0 with a window in every epoch.
+    function _earned(uint256 id, uint32 validator, uint64 epoch, uint8 place)
+        private
+        view
+        returns (uint256 pay, uint256 debtPerMiss)
+    {
+        if (epoch < program[id].fromEpoch || epoch - program[id].fromEpoch >= program[id].epochs) return (0, 0);
+        uint256 budget = _budget(id, epoch);
         SetInfo memory set = CONSENSUS.setInfo(CONSENSUS.setIdOf(epoch));
         uint256 rules = CodeStoreLib.wordAt(set.ptr, set.size);
         uint256 windows = ValidatorSetLib.windowsOf(rules);
+        // In these units one window is `set.totalWeight`.
         uint256 share = _paidWeight(set, validator, epoch, place) * windows;
-        uint256 missed = CONSENSUS.missedWindows(epoch, validator) * uint256(set.totalWeight);
-        // There a change of the leader counts again in every later window, and after some all would have missed all.
-        if (ValidatorSetLib.modeOf(rules) == ScheduleMode.Standing) missed = 0;
-        return p.perEpoch * Math.saturatingSub(share, missed) / (windows * set.totalWeight);
+        pay = budget * Math.saturatingSub(share, _missed(validator, epoch) * set.totalWeight)
+            / (windows * set.totalWeight);
+        if (share == 0) return (0, 0);
+        uint256 perTurn = 0;
+        if (ValidatorSetLib.modeOf(rules) == ScheduleMode.Weighted) perTurn = set.totalWeight;
+        if (ValidatorSetLib.modeOf(rules) == ScheduleMode.RoundRobin) perTurn = share * set.size / windows;
+        debtPerMiss = budget * Math.saturatingSub(perTurn, share) / (windows * set.totalWeight);
+    }
+
+    /// @dev What the program pays all members together for a closed epoch.
+    function _budget(uint256 id, uint64 epoch) private view returns (uint256) {
+        uint256 closedAt = CONSENSUS.epochClosedAt(epoch);
+        require(closedAt != 0, EpochNotClosed(epoch));
+        uint256 openedAt = Math.max(CONSENSUS.epochClosedAt(epoch - 1), program[id].fundedAt);
+        uint256 least = minEpochTime[id];
+        return program[id].perEpoch * Math.min(Math.saturatingSub(closedAt, openedAt), least) / least;
+    }
+
+    /// @dev In mode Standing a change of the leader counts again in every later window, so no window counts as missed.
+    function _missed(uint32 validator, uint64 epoch) private view returns (uint256 missed) {
+        missed = CONSENSUS.missedWindows(epoch, validator);
+        if (missed != 0 && _modeOf(epoch) == ScheduleMode.Standing) missed = 0;
+    }
+
+    /// @dev Read from the set itself, because consensus contracts of version 0.2 have no `scheduleModeOf`.
+    function _modeOf(uint64 epoch) private view returns (ScheduleMode) {
+        SetInfo memory set = CONSENSUS.setInfo(CONSENSUS.setIdOf(epoch));
+        return ValidatorSetLib.modeOf(CodeStoreLib.wordAt(set.ptr, set.size));
+    }
+
+    /// @dev Extends the counted epochs to `epoch`. They have no gaps, so leaving an epoch unclaimed does not hide its miss.
+    function _countMisses(Arrears storage arrears, uint32 validator, uint64 epoch, uint256 debtPerMiss) private {
+        (uint64 from, uint64 to) = arrears.to == 0 ? (epoch, epoch) : (arrears.from, arrears.to);
+        uint256 misses = 0;
+        while (from > epoch) if (_missed(validator, --from) != 0) ++misses;
+        while (to <= epoch) if (_missed(validator, to++) != 0) ++misses;
+        (arrears.from, arrears.to) = (from, to);
+        // At most 2^32 epochs, each with less than 2^96.
+        arrears.debt += uint128(misses * debtPerMiss);
+    }
+
+    /// @dev Takes as much of the debt out of `amount` as it covers.
+    function _repay(Arrears storage arrears, uint256 amount) private returns (uint256 repaid) {
+        repaid = Math.min(arrears.debt, amount);
+        if (repaid != 0) arrears.debt -= uint128(repaid);
     }
 
     /// @dev None for who was in jail: without windows to miss it would be paid in full.
