@@ -30,9 +30,13 @@ contract DowntimeTest is DutiesFixture {
     }
 
     function _deployWith(uint16 members, uint64 windows) private {
+        _deployWith(members, windows, 64);
+    }
+
+    function _deployWith(uint16 members, uint64 windows, uint16 seats) private {
         deploy();
         ConsensusConfig memory config = consensus.config();
-        config.minValidators = members;
+        (config.minValidators, config.maxValidators) = (members, seats);
         config.rotationInterval = 1;
         config.windowsPerEpoch = uint32(windows);
         consensus.configure(config);
@@ -327,11 +331,11 @@ contract DowntimeTest is DutiesFixture {
     /// R84.
     /// @notice Who lost its place needs stake and room, like a newcomer.
     function test_unjail_afterAbsence_needsStakeAndRoom() external {
+        _deployWith(MEMBERS, WINDOWS, MEMBERS);
         _strike(3);
         _epochWithout(0, 0);
         pass(7 * DAY);
         consensus.removeAbsent(3);
-        consensus.setParam("maxValidators", 7);
         consensus.setParam("minStake", 1001e18);
         register(20, STAKE);
         _epochWithout(0, 0);

@@ -96,8 +96,8 @@ contract EpochsTest is ConsensusFixture {
         assertTrue(!consensus.isValidator(account(5)), "not in the set yet");
         assertEq(consensus.totalVotingPower(), 4000, "of the set");
         assertEq(consensus.getActiveValidatorsCount(), 4, "in the set");
-        assertEq(keccak256(bytes(consensus.version())), keccak256("0.3.0"), "version");
-        assertEq(keccak256(bytes(coordinator.version())), keccak256("0.3.0"), "version of the coordinator");
+        assertEq(keccak256(bytes(consensus.version())), keccak256("0.4.0"), "version");
+        assertEq(keccak256(bytes(coordinator.version())), keccak256("0.4.0"), "version of the coordinator");
     }
 
     function test_reads_beforeLaunch() external {
@@ -221,8 +221,7 @@ contract EpochsTest is ConsensusFixture {
         deploy();
         ConsensusConfig memory config = consensus.config();
         config.minValidators = 4;
-        config.maxWeightBps = 3300;
-        consensus.configure(config);
+        _configureCap(config);
         register(1, 7000e18);
         register(2, 1000e18);
         register(3, 1000e18);
@@ -236,12 +235,19 @@ contract EpochsTest is ConsensusFixture {
     function test_maxWeightBps_notForThree() external {
         deploy();
         ConsensusConfig memory config = consensus.config();
-        config.maxWeightBps = 3300;
-        consensus.configure(config);
+        _configureCap(config);
         register(1, 7000e18);
         register(2, 1000e18);
         register(3, 1000e18);
         assertEq(consensus.getValidatorSet(0)[0].weight, 7000, "no cap below four");
+    }
+
+    function _configureCap(ConsensusConfig memory config) private {
+        (config.maxWeightBps, config.permissioned) = (3300, true);
+        consensus.configure(config);
+        for (uint256 i = 1; i <= 4; ++i) {
+            consensus.setAllowed(account(i), true);
+        }
     }
 
     // Schedule ------------------------------------------------------------------------------------

@@ -16,39 +16,8 @@ import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordin
 import {BatchTip, ConsensusConfig, QuorumCert} from "../../src/consensus/AndeTypes.sol";
 import {IAndeSequencerCoordinator} from "../../src/interfaces/IAndeSequencerCoordinator.sol";
 import {DutiesFixture} from "../utils/DutiesFixture.sol";
+import {SuccessorCoordinator} from "../utils/SuccessorCoordinator.sol";
 import {VM} from "../utils/Vm.sol";
-
-/// @title SuccessorCoordinator
-/// @notice What a new coordinator shows when it takes over: where the chain of batches stands.
-contract SuccessorCoordinator {
-    address public immutable consensus;
-    uint64 public lastTerm;
-    BatchTip private _tip;
-    mapping(uint64 index => bytes32) public batchHash;
-
-    constructor(address consensus_) {
-        consensus = consensus_;
-    }
-
-    function follow(IAndeSequencerCoordinator present) external {
-        _tip = present.tip();
-        batchHash[_tip.batchIndex] = present.batchHash(_tip.batchIndex);
-        lastTerm = present.lastTerm();
-    }
-
-    function spoil(uint256 what) external {
-        if (what == 0) ++_tip.batchIndex;
-        if (what == 1) --_tip.endHeight;
-        if (what == 2) batchHash[_tip.batchIndex] = 0;
-        if (what == 3) ++lastTerm;
-    }
-
-    function takeOver(address) external {}
-
-    function tip() external view returns (BatchTip memory) {
-        return _tip;
-    }
-}
 
 contract GovernanceTest is DutiesFixture {
     address private constant GUARDIAN = address(0x6A);
@@ -64,13 +33,13 @@ contract GovernanceTest is DutiesFixture {
     /// R89.
     function test_setParam_fromNextFrozenEpoch() external {
         consensus.setParam("minStake", 2000e18);
-        consensus.setParam("maxValidators", 5);
+        consensus.setParam("maxValidators", 65);
         assertEq(consensus.config().minStake, 1000e18, "not yet");
         register(5, STAKE); // by the old rule
         finishEpoch();
         ConsensusConfig memory config = consensus.config();
         assertEq(config.minStake, 2000e18, "with the freeze");
-        assertEq(config.maxValidators, 5, "both of them");
+        assertEq(config.maxValidators, 65, "both of them");
         address owner = account(6);
         fund(owner, STAKE);
         VM.prank(owner);
@@ -175,9 +144,8 @@ contract GovernanceTest is DutiesFixture {
             "downtimeSlashBps3",
             "slashSink"
         ];
-        uint256[16] memory values = [
-            uint256(11), 2, 60, 1001e18, 3300, (4 << 16) | 6, 2 hours, 3 days, 2 days, 2, 600, 2, 400, 11, 101, 0xBEEF
-        ];
+        uint256[16] memory values =
+            [uint256(11), 2, 70, 1001e18, 0, (4 << 16) | 6, 2 hours, 3 days, 2 days, 2, 600, 2, 400, 11, 101, 0xBEEF];
         for (uint256 i = 0; i < keys.length; ++i) {
             consensus.setParam(keys[i], values[i]);
         }
@@ -185,9 +153,9 @@ contract GovernanceTest is DutiesFixture {
         ConsensusConfig memory c = consensus.config();
         assertEq(c.timeoutBlocks, 11, "timeoutBlocks");
         assertEq(c.minValidators, 2, "minValidators");
-        assertEq(c.maxValidators, 60, "maxValidators");
+        assertEq(c.maxValidators, 70, "maxValidators");
         assertEq(c.minStake, 1001e18, "minStake");
-        assertEq(c.maxWeightBps, 3300, "maxWeightBps");
+        assertEq(c.maxWeightBps, 0, "maxWeightBps");
         assertEq(c.quorumNum, 4, "quorumNum");
         assertEq(c.quorumDen, 6, "quorumDen");
         assertEq(c.evidenceWindow, 2 hours, "evidenceWindow");

@@ -6,6 +6,7 @@ import {
     AlreadyTombstoned,
     EpochNotClosed,
     NotInSet,
+    ParamOutOfBounds,
     TooEarly,
     TransferAmountMismatch
 } from "../../src/consensus/AndeErrors.sol";
@@ -26,6 +27,14 @@ contract RewardsTest is DutiesFixture {
     function setUp() external {
         setTime(clock);
         _launch(ScheduleMode.RoundRobin);
+    }
+
+    /// @dev Closes the running epoch, after the time that `fund` asks of it.
+    function _closeEpochs(uint256 count) private {
+        for (uint256 i = 0; i < count; ++i) {
+            pass(WINDOWS);
+            finishEpoch();
+        }
     }
 
     function _launch(ScheduleMode mode) private {
@@ -54,7 +63,7 @@ contract RewardsTest is DutiesFixture {
             submitSkipped(height, 1);
             --misses;
         }
-        finishEpoch();
+        _closeEpochs(1);
     }
 
     function _claim(uint32 validator, uint64 epoch, uint256 place) private {
@@ -93,7 +102,7 @@ contract RewardsTest is DutiesFixture {
         for (uint64 window = 0; window < WINDOWS - 1; ++window) {
             submitSkipped(coordinator.tip().endHeight + 1, 4);
         }
-        finishEpoch();
+        _closeEpochs(1);
         assertEq(rewards.earned(1, 1, 1, uint8(indexOf(1, 1))), 600, "its share");
     }
 
@@ -112,7 +121,7 @@ contract RewardsTest is DutiesFixture {
     function test_claim_notForAWrongPlaceAnOpenEpochOrTwice() external {
         VM.expectRevert(abi.encodeWithSelector(EpochNotClosed.selector, 1));
         _claim(1, 1, 0);
-        finishEpochs(6);
+        _closeEpochs(6);
         for (uint256 place = 1; place < 7; ++place) {
             VM.expectRevert(abi.encodeWithSelector(NotInSet.selector, 1, place));
             _claim(1, 1, place);
@@ -144,13 +153,26 @@ contract RewardsTest is DutiesFixture {
     function test_claim_notForTheJailedOrTheTombstoned() external {
         _epochWith(4);
         consensus.settleDowntime(1);
-        finishEpochs(4);
+        _closeEpochs(4);
         assertEq(consensus.jailedMembers(5), 4, "in jail");
         assertEq(rewards.earned(1, 3, 5, 2), 0, "no windows, no pay");
         assertEq(rewards.earned(1, 2, 5, 1), 600, "and no more for the others");
         equivocate(5, 1, key(2));
         VM.expectRevert(abi.encodeWithSelector(AlreadyTombstoned.selector, 2));
         _claim(2, 5, 1);
+    }
+
+    /// R137.
+    function test_fundTimed_paysAShortEpochInProportion() external {
+        assertEq(rewards.minEpochTime(1), WINDOWS, "a second for each block");
+        VM.expectRevert(abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("minEpochTime"), 1, type(uint32).max));
+        rewards.fundTimed(token, 2, 2, 2400, 0);
+        uint256 id = rewards.fundTimed(token, 2, 2, 2400, 2 * WINDOWS);
+        _closeEpochs(2);
+        pass(DAY);
+        finishEpoch();
+        assertEq(rewards.earned(id, 1, 2, 0), 300, "half of the time");
+        assertEq(rewards.earned(id, 1, 3, 0), 600, "no more for a long epoch");
     }
 
     /// R123, R125.

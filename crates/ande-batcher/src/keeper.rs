@@ -14,7 +14,7 @@ use alloy::{
     sol_types::SolCall as _,
 };
 use ande_contracts::{AndeConsensus, Reverted};
-use ande_l1::{L1View, TxError, TxManager, TxRequest, TxStatus};
+use ande_l1::{ContractRelease, L1View, TxError, TxManager, TxRequest, TxStatus};
 use ande_primitives::{Epoch, EpochSet, Era};
 use ande_store::Store;
 use ande_telemetry::Metrics;
@@ -29,7 +29,8 @@ use crate::{
 /// Number of ended epochs whose downtime is checked after startup.
 const DOWNTIME_LOOKBACK_EPOCHS: u64 = 16;
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
-/// The contract jails no validator that missed fewer windows than this.
+/// Contracts before version 0.4 ignore an epoch with fewer skipped windows than this. Later
+/// contracts count every missed window.
 const MIN_SKIPPED: u32 = 2;
 
 /// Sends maintenance calls when it is this validator's turn.
@@ -194,8 +195,9 @@ impl Keeper {
         let call = AndeConsensus::skippedWindowsCall { epoch: epoch.0 };
         let at = BlockId::number(view.final_block);
         let skipped = self.transactions.client().call(self.consensus, &call, at).await?;
+        let least = if config.release >= ContractRelease::V0_4 { 1 } else { MIN_SKIPPED };
         // A node that started with state sync may lack the older validator set.
-        let judged = if skipped >= MIN_SKIPPED { Some(self.store.set(epoch).await?) } else { None };
+        let judged = if skipped >= least { Some(self.store.set(epoch).await?) } else { None };
         if judged.is_some_and(|set| set.is_none_or(|set| set.rules.mode().has_turns())) {
             let set = self.set(open).await?;
             let rank = keeper_rank(&set.committee, epoch.0, self.own).unwrap_or(u32::MAX);

@@ -28,6 +28,10 @@ pub enum ContractRelease {
     /// own.
     #[serde(rename = "0.3")]
     V0_3,
+    /// A relaunch keeps absent validators seated for 14 days, a weight cap can only be loosened,
+    /// and single missed windows count across epochs.
+    #[serde(rename = "0.4")]
+    V0_4,
 }
 
 impl ContractRelease {
@@ -39,6 +43,7 @@ impl ContractRelease {
             (Some("0"), Some("1"), Some(_)) => Some(Self::V0_1),
             (Some("0"), Some("2"), Some(_)) => Some(Self::V0_2),
             (Some("0"), Some("3"), Some(_)) => Some(Self::V0_3),
+            (Some("0"), Some("4"), Some(_)) => Some(Self::V0_4),
             _ => None,
         }
     }
@@ -164,7 +169,7 @@ impl Asked<'_> {
             return Ok(());
         }
         let shown: String = version.chars().take(32).collect();
-        Err(self.wrong(format!("version {shown:?}, this software works with 0.1.x to 0.3.x")))
+        Err(self.wrong(format!("version {shown:?}, this software works with 0.1.x to 0.4.x")))
     }
 
     fn wrong(&self, why: String) -> DeploymentError {

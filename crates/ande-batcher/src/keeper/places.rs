@@ -16,16 +16,21 @@ use crate::{
 };
 
 impl Keeper {
-    /// After a halt, confirms this validator's presence, which a relaunch requires to seat it.
+    /// After a halt, confirms this validator's presence so that it keeps its seat.
     pub(super) async fn confirm_presence(&mut self, view: &L1View) -> Result<bool, BatcherError> {
-        let halted = !view.launched && view.era > Era(0) && keeps_votes(view);
-        if !halted || self.turns.rotated == Some(view.era) {
+        // Since version 0.4 the confirmation is still due after a relaunch that did not wait for it.
+        let accepts_late = view.config.is_some_and(|it| it.release >= ContractRelease::V0_4);
+        let may_be_due = view.era > Era(0) && keeps_votes(view) && (!view.launched || accepts_late);
+        if !may_be_due || self.turns.rotated == Some(view.era) {
             return Ok(false);
         }
         let has_place = |own: &&ValidatorInfo| {
             matches!(own.status, ValidatorStatus::Active | ValidatorStatus::Jailed)
         };
         let Some(own) = view.validator_of(self.own).filter(has_place) else {
+            if view.launched {
+                return Ok(false);
+            }
             let set = self.store.last_set().await?;
             let member = set.as_ref().and_then(|set| set.committee.get(self.own));
             if let Some(own) = member.and_then(|it| view.endpoint_of(it)).filter(has_place) {
@@ -45,7 +50,7 @@ impl Keeper {
         let input = AndeConsensus::confirmPresenceCall { id: own.id }.abi_encode();
         let mut sent = self.send(&format!("present:{}", view.era.0), input.into()).await?;
         // A jailed validator has lost its seat, or anybody may soon remove it.
-        if own.status == ValidatorStatus::Jailed {
+        if own.status == ValidatorStatus::Jailed && !view.launched {
             let input = AndeConsensus::unjailCall { id: own.id }.abi_encode();
             let left = self.send(&format!("returned:{}", view.era.0), input.into()).await?;
             if !matches!(sent, Sent::Done) {
@@ -54,11 +59,15 @@ impl Keeper {
         }
         match sent {
             Sent::Done => {
-                info!(
-                    validator = own.id,
-                    "confirmed this validator's presence to the halted contract"
-                )
+                info!(validator = own.id, "confirmed this validator's presence after the halt")
             }
+            // The chain runs, and this validator owes no confirmation.
+            Sent::Refused(reverted)
+                if view.launched
+                    && !matches!(
+                        reverted.error.as_deref(),
+                        Some(ContractError::Unauthorized(_))
+                    ) => {}
             Sent::Refused(reverted) => warn!(
                 validator = own.id,
                 %reverted,

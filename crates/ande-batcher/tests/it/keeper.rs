@@ -263,6 +263,25 @@ async fn a_proposer_that_misses_its_windows_is_jailed() {
 }
 
 #[tokio::test]
+async fn a_node_that_missed_the_halt_confirms_its_presence_after_the_relaunch() {
+    log();
+    let mut cluster = Cluster::start(4, config()).await;
+    cluster.nodes[3].crash().await;
+    cluster.declare_halt().await;
+    let consensus = AndeConsensus::new(cluster.l1.consensus, cluster.l1.bank());
+    eventually("a quorum has confirmed", async || {
+        cluster.l1.mine(1).await;
+        consensus.relaunch().call().await.ok()
+    })
+    .await;
+    consensus.relaunch().send().await.unwrap().get_receipt().await.unwrap();
+    assert_eq!(consensus.getValidatorSet(0).call().await.unwrap().len(), 4);
+    cluster.l1.mine(20).await;
+    cluster.restart(3).await;
+    cluster.until_all_are_there().await;
+}
+
+#[tokio::test]
 async fn a_new_node_gets_the_present_sets_while_those_of_an_ended_era_cannot_be_read() {
     log();
     let mut cluster = Cluster::start(4, config()).await;

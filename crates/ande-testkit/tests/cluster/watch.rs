@@ -65,9 +65,9 @@ async fn wait_cause(cluster: &TestCluster, cause: &str, words: &[&str]) -> Resul
 async fn the_chain_and_each_of_its_stalls_are_shown() -> Result<()> {
     let clock = WrongClock::new()?;
     let plan = Plan {
-        // No validator has two windows in an epoch, which it could be jailed for.
-        rotation: 8,
-        windows_per_epoch: 4,
+        // One skipped window is more than a third of an epoch, so nobody is jailed.
+        rotation: 16,
+        windows_per_epoch: 2,
         propose_timeout: Duration::from_secs(3),
         env: clock.as_ref().map_or_else(Vec::new, WrongClock::env),
         ..Plan::default()

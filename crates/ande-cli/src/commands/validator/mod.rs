@@ -80,10 +80,10 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         checks: Checks,
     },
-    /// After a halt, confirm that the validator is online so that the relaunch includes it
+    /// After a halt, confirm that the validator is online so that it keeps its seat
     ///
-    /// A running node does this automatically if it pays for L1 transactions with the validator
-    /// key.
+    /// Do this within 14 days of the halt, even if the chain was relaunched meanwhile. A running
+    /// node does it automatically if it pays for L1 transactions with the validator key.
     ConfirmPresence {
         #[command(flatten)]
         key: OwnerKey,

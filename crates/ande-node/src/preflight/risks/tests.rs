@@ -1,3 +1,5 @@
+use alloy::providers::Provider as _;
+use alloy_primitives::{B256, U256};
 use ande_config::{RawConfig, usable};
 use ande_contracts::RunningChainCoordinator;
 use ande_l1::{
@@ -83,8 +85,14 @@ async fn only_a_new_chain_is_rejected() {
 
     let contract = AndeConsensus::new(l1.consensus, l1.bank());
     let mut capped = contract.config().call().await.unwrap();
-    capped.maxWeightBps = 3_300;
+    (capped.maxWeightBps, capped.permissioned) = (3_300, true);
     contract.configure(capped).send().await.unwrap().get_receipt().await.unwrap();
+    // Only contracts before version 0.4 allow open registration with a cap. This clears
+    // `RegistryState.permissioned`, which is bit 40 of slot 3.
+    let slot = U256::from(3);
+    let mut registry = l1.bank().get_storage_at(l1.consensus, slot).await.unwrap();
+    registry.set_bit(40, false);
+    l1.rpc("anvil_setStorageAt", (l1.consensus, slot, B256::from(registry))).await;
     let rejected = check(REACHABLE_GAS_LIMIT, false).await.unwrap_err().to_string();
     assert!(rejected.contains("set maxWeightBps to 0"), "{rejected}");
     assert!(matches!(check(REACHABLE_GAS_LIMIT, true).await, Ok(Some(_))));
