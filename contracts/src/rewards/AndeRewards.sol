@@ -48,6 +48,8 @@ contract AndeRewards is ReentrancyGuardTransient {
     }
 
     uint256 internal constant CLAIM_TIME = 180 days;
+    /// @dev Epochs before a small member's first claim whose misses count. The limit bounds the gas of a member that joins late.
+    uint64 internal constant LOOKBACK = 32;
 
     IAndeConsensus internal immutable CONSENSUS;
 
@@ -109,7 +111,8 @@ contract AndeRewards is ReentrancyGuardTransient {
 
     /// @notice Anyone pays the owner of a validator for closed epochs.
     /// @dev A member with less than one window per epoch cannot pay for a missed window out of one epoch, so the rest is taken
-    ///      from its other epochs. For such a member the call reads every epoch between those that were claimed, once.
+    ///      from its other epochs. For such a member the call reads every epoch between those that were claimed, and up
+    ///      to 32 epochs before its first claim, once each.
     /// @param id The program.
     /// @param validator Id of the validator.
     /// @param epochs Closed epochs that were not claimed yet, in any order.
@@ -126,7 +129,7 @@ contract AndeRewards is ReentrancyGuardTransient {
             _claimed[id][validator].set(epochs[i]);
             (uint256 pay, uint256 debtPerMiss) = _earned(id, validator, epochs[i], places[i]);
             amount += pay;
-            if (debtPerMiss != 0) _countMisses(_arrears[id][validator], validator, epochs[i], debtPerMiss);
+            if (debtPerMiss != 0) _countMisses(id, validator, epochs[i], debtPerMiss);
         }
         amount -= _repay(_arrears[id][validator], amount);
         program[id].left -= uint96(amount);
@@ -202,8 +205,10 @@ contract AndeRewards is ReentrancyGuardTransient {
     }
 
     /// @dev Extends the counted epochs to `epoch`. They have no gaps, so leaving an epoch unclaimed does not hide its miss.
-    function _countMisses(Arrears storage arrears, uint32 validator, uint64 epoch, uint256 debtPerMiss) private {
-        (uint64 from, uint64 to) = arrears.to == 0 ? (epoch, epoch) : (arrears.from, arrears.to);
+    function _countMisses(uint256 id, uint32 validator, uint64 epoch, uint256 debtPerMiss) private {
+        Arrears storage arrears = _arrears[id][validator];
+        (uint64 from, uint64 to) = (arrears.from, arrears.to);
+        if (to == 0) from = to = epoch - uint64(Math.min(epoch - program[id].fromEpoch, LOOKBACK));
         uint256 misses = 0;
         while (from > epoch) if (_missed(validator, --from) != 0) ++misses;
         while (to <= epoch) if (_missed(validator, to++) != 0) ++misses;

@@ -56,16 +56,19 @@ contract BridgeGasTest is BridgeFixture, GasFixture {
         AndeRewards rewards = new AndeRewards(address(consensus));
         token.approve(address(rewards), type(uint256).max);
         rewards.fund(token, 1, 8, 600e18);
-        finishEpochs(9);
+        for (uint256 i = 0; i < 9; ++i) {
+            pass(10 minutes);
+            finishEpoch();
+        }
         uint64[] memory epochs = new uint64[](1);
         epochs[0] = 8;
         rewards.claim(1, 1, epochs, new uint8[](1));
-        _report("rewards_claim_1epoch", 145_000);
+        _report("rewards_claim_1epoch", 155_000);
         epochs = new uint64[](7);
         for (uint64 i = 0; i < 7; ++i) {
             epochs[i] = i + 1;
         }
         rewards.claim(1, 1, epochs, new uint8[](7));
-        _report("rewards_claim_7epochs", 220_000);
+        _report("rewards_claim_7epochs", 255_000);
     }
 }

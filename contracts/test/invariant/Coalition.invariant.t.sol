@@ -2,6 +2,7 @@
 pragma solidity ^0.8.28;
 
 import {TestBase} from "../utils/TestBase.sol";
+import {VM} from "../utils/Vm.sol";
 import {CoalitionHandler} from "./CoalitionHandler.sol";
 
 /// @title CoalitionInvariants
@@ -37,16 +38,19 @@ contract CoalitionInvariants is TestBase {
 
     /// @notice The handler ignores rejected actions, so this shows that each kind of action does happen.
     function test_historiesContainEveryAction() external {
-        CoalitionHandler[3] memory histories = [handler, new CoalitionHandler(), new CoalitionHandler()];
-        for (uint256 i = 0; i < 3 * 64; ++i) {
-            histories[i % 3].act(i);
+        CoalitionHandler[5] memory histories;
+        for (uint256 i = 0; i < 5; ++i) {
+            histories[i] = new CoalitionHandler();
+            for (uint256 call = 0; call < 48; ++call) {
+                histories[i].act(48 * i + call);
+            }
         }
         for (uint256 action = 0; action < handler.ACTIONS(); ++action) {
             uint256 accepted = 0;
-            for (uint256 i = 0; i < 3; ++i) {
+            for (uint256 i = 0; i < 5; ++i) {
                 accepted += histories[i].accepted(CoalitionHandler.Action(action));
             }
-            assertGt(accepted, 0, "an action never happened");
+            assertGt(accepted, 0, string.concat("action ", VM.toString(action), " never happened"));
         }
     }
 }

@@ -32,7 +32,7 @@ contract CoalitionHandler is ProductionFixture {
     }
 
     uint256 public constant ACTIONS = uint256(type(Action).max) + 1;
-    uint256 private constant STEPS = 4;
+    uint256 private constant STEPS = 5;
     uint32 private constant MAX_VALIDATORS = 12;
     uint256 private constant CONFIRM_WITHIN = 14 days - 1;
     uint256 private constant UNJAIL_WITHIN = 7 days - 1;
@@ -62,8 +62,9 @@ contract CoalitionHandler is ProductionFixture {
         if (count == 0) _begin(_draw(seed, 0));
         for (uint256 i = 0; i < STEPS; ++i) {
             seed = _draw(seed, clock + i);
-            // One step in three lets time pass.
-            if (seed % 3 == 0) _wait(_draw(seed, 1) % 9 days);
+            // Time and epochs drive all other actions.
+            if (seed % 6 < 2) _wait(_draw(seed, 1) % 9 days);
+            else if (seed % 6 == 2) _try(Action.Epoch, _draw(seed, 2));
             else _try(Action(_draw(seed, 1) % ACTIONS), _draw(seed, 2));
         }
     }
@@ -93,10 +94,17 @@ contract CoalitionHandler is ProductionFixture {
         assertTrue(tryConfigure(config), "configured");
         asOwner(abi.encodeCall(consensus.setGuardian, (GUARDIAN)));
         count = uint32(5 + r % 4);
-        uint256 coalition = _draw(r, 0) % (count + 1);
+        uint256 total = 0;
         for (uint32 id = 1; id <= count; ++id) {
-            (hostile[id], staked[id]) = (id <= coalition, 1000 + _draw(r, id) % 4000);
+            staked[id] = 1000 + _draw(r, id) % 4000;
             stakes.push(staked[id]);
+            total += staked[id];
+        }
+        // Half of the histories start with a coalition of any size, the others with one just short of a quorum.
+        uint256 room = _draw(r, 0) % 2 == 0 ? total * 2 / 3 : _draw(r, total) % (total + 1);
+        for (uint32 id = 1; id <= count; ++id) {
+            hostile[id] = staked[id] <= room;
+            if (hostile[id]) room -= staked[id];
         }
         launchProduction();
         unjailAt = clock + UNJAIL_WITHIN;
@@ -169,12 +177,16 @@ contract CoalitionHandler is ProductionFixture {
         attempt(RELAY, abi.encodeCall(consensus.settleDowntime, (epoch)));
     }
 
-    /// @dev The coalition confirms at once, or stays away.
+    /// @dev The coalition confirms at once, or stays away. In half of the halts the others confirm until it can relaunch.
     function _halt(uint256 r) private {
         consensus.declareHalt();
         for (uint32 id = 1; id <= count; ++id) {
             if (hostile[id] && r % 4 != 0) tryConfirm(id);
             if (!hostile[id] && confirmBy[id] == 0) confirmBy[id] = clock + CONFIRM_WITHIN;
+        }
+        if ((r >> 8) % 2 == 0) return;
+        for (uint32 id = 1; id <= count && !consensus.launched(); ++id) {
+            if (!hostile[id]) _answer(id, 1);
         }
     }
 
