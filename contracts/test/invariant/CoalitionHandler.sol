@@ -217,9 +217,9 @@ contract CoalitionHandler is ProductionFixture {
         staked[id] += tokens;
     }
 
-    /// @dev Rare, so that most histories keep enough validators to relaunch.
+    /// @dev Exits are rare, so that most histories keep enough validators to relaunch.
     function _leave(uint32 id, bool equivocates, uint256 r) private {
-        require(r % 4 == 0 && (hostile[id] || !equivocates), "stays");
+        require(equivocates ? hostile[id] : r % 4 == 0, "stays");
         uint64 epoch = consensus.currentEpoch();
         if (equivocates) equivocate(epoch, indexOf(epoch, id), key(id));
         else requestExit(id);
