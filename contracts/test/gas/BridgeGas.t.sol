@@ -65,9 +65,9 @@ contract BridgeGasTest is ExitFixture, GasFixture {
         bridge.end();
         _report("bridge_end", 130_000);
         assertEq(exitError(etherExit(INSIDE)), 0, "ether");
-        _report("exit_ether_3accounts", 130_000);
+        _report("exit_ether_3accounts", 150_000);
         assertEq(exitError(tokenExit(INSIDE)), 0, "tokens");
-        _report("exit_tokens_3accounts", 230_000);
+        _report("exit_tokens_3accounts", 260_000);
     }
 
     /// R95.

@@ -121,6 +121,7 @@ contract BridgeHandler is BridgeFixture {
     /// @dev In its last window so many proposers are passed over.
     function _endEpoch(uint32 skip) private {
         _batch(0);
+        pass(10 minutes);
         uint64 length = coordinator.epochLength();
         Submission memory s = nextBatch(((coordinator.tip().endHeight + 1) / length + 1) * length - 1, "data");
         uint64 window = consensus.windowOf(s.header.endHeight);
