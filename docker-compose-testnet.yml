@@ -1,4 +1,5 @@
-# A testnet on one machine: settlement chain, contracts, four validators, load balancer, monitoring.
+# A testnet on one machine: settlement chain, contracts, four validators, three attesters, load
+# balancer, monitoring.
 #
 #   ande init testnet --dir testnet
 #   docker compose --env-file testnet/compose.env -f docker-compose-testnet.yml up --wait
@@ -47,6 +48,13 @@ x-node: &node
   depends_on:
     contracts:
       condition: service_completed_successfully
+
+# A follower that signs the bridge's roots. A testnet of an earlier release has no attesters, and its
+# compose.env does not set the variable.
+x-attester: &attester
+  <<: *node
+  deploy:
+    replicas: ${ANDE_ATTESTER_REPLICAS:-0}
 
 services:
   settlement:
@@ -174,6 +182,51 @@ services:
       - "${ANDE_BIND:-127.0.0.1}:30306:30303"
       - "127.0.0.1:9094:9090"
 
+  attester-1:
+    <<: *attester
+    volumes:
+      - ${ANDE_TESTNET_DIR:-./testnet}/nodes/attester-1/node.toml:/etc/ande/node.toml:ro
+      - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
+      - attester-1:/var/lib/ande
+    secrets:
+      - source: attester-1
+        target: attester.key
+      - source: admin-token
+        target: admin.token
+    ports:
+      - "${ANDE_BIND:-127.0.0.1}:8621:8545"
+      - "127.0.0.1:9211:9090"
+
+  attester-2:
+    <<: *attester
+    volumes:
+      - ${ANDE_TESTNET_DIR:-./testnet}/nodes/attester-2/node.toml:/etc/ande/node.toml:ro
+      - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
+      - attester-2:/var/lib/ande
+    secrets:
+      - source: attester-2
+        target: attester.key
+      - source: admin-token
+        target: admin.token
+    ports:
+      - "${ANDE_BIND:-127.0.0.1}:8623:8545"
+      - "127.0.0.1:9212:9090"
+
+  attester-3:
+    <<: *attester
+    volumes:
+      - ${ANDE_TESTNET_DIR:-./testnet}/nodes/attester-3/node.toml:/etc/ande/node.toml:ro
+      - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
+      - attester-3:/var/lib/ande
+    secrets:
+      - source: attester-3
+        target: attester.key
+      - source: admin-token
+        target: admin.token
+    ports:
+      - "${ANDE_BIND:-127.0.0.1}:8625:8545"
+      - "127.0.0.1:9213:9090"
+
   # A node without a vote. `ande init testnet --follower` has the load balancer send reads to it.
   follower:
     <<: *node
@@ -290,6 +343,9 @@ volumes:
   node-2:
   node-3:
   node-4:
+  attester-1:
+  attester-2:
+  attester-3:
   follower:
   prometheus:
   alertmanager:
@@ -312,6 +368,12 @@ secrets:
     file: ${ANDE_TESTNET_DIR:-./testnet}/secrets/node-4/validator.key
   node-4-node:
     file: ${ANDE_TESTNET_DIR:-./testnet}/secrets/node-4/node.key
+  attester-1:
+    file: ${ANDE_TESTNET_DIR:-./testnet}/secrets/attester-1/attester.key
+  attester-2:
+    file: ${ANDE_TESTNET_DIR:-./testnet}/secrets/attester-2/attester.key
+  attester-3:
+    file: ${ANDE_TESTNET_DIR:-./testnet}/secrets/attester-3/attester.key
   # A testnet of an earlier release has no token.
   admin-token:
     file: ${ANDE_ADMIN_TOKEN_FILE:-/dev/null}

@@ -145,9 +145,9 @@ try_all start follower >"$work/start.log" 2>&1 || fail "start: $(cat "$work/star
 echo "the load balancer reads from the follower, and from validators without it"
 seen() {
     [ "$(curl -sfG 127.0.0.1:9093/api/v1/query --data-urlencode 'query=count(up{job="sequencer"} == 1)' |
-        jq -r '.data.result[0].value[1]')" = 5 ]
+        jq -r '.data.result[0].value[1]')" = 8 ]
 }
-until_true 60 "Prometheus sees four validators and the follower" seen
+until_true 60 "Prometheus sees four validators, three attesters and the follower" seen
 
 try_all down -v >"$work/down.log" 2>&1 || fail "down: $(cat "$work/down.log")"
 left=$(docker ps -aq; docker volume ls -q; docker network ls --format '{{.Name}}' | grep -vxE 'bridge|host|none' || true)

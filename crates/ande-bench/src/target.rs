@@ -97,7 +97,6 @@ pub(crate) fn config(
     env: &[(&str, &str)],
 ) -> Result<ClusterConfig> {
     Ok(ClusterConfig {
-        bridge: false,
         fork: ande_devnet::Fork::LATEST,
         mode,
         settles: mode == Mode::Contract,

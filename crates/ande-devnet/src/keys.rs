@@ -10,11 +10,14 @@ use eyre::Result;
 pub const VALIDATOR_KEY_FILE: &str = "validator.key";
 /// File of the node key in a node's directory.
 pub const NODE_KEY_FILE: &str = "node.key";
+/// File of the attester key in an attester's directory.
+pub const ATTESTER_KEY_FILE: &str = "attester.key";
 
-/// Keys of one validator.
+/// Keys of one node.
 #[derive(Clone)]
 pub struct NodeKeys {
-    /// Signs votes, checkpoints and its owner's transactions on the L1.
+    /// Signs votes, checkpoints and its owner's transactions on the L1. On an attester, this key
+    /// signs attestations instead.
     pub validator: PrivateKeySigner,
     /// Network identity.
     pub node: NodeKey,
@@ -26,15 +29,20 @@ impl NodeKeys {
     /// # Errors
     /// Unreadable or malformed files.
     pub fn load_or_create(dir: &Path) -> Result<Self> {
+        Self::load_or_create_named(dir, VALIDATOR_KEY_FILE)
+    }
+
+    /// Like [`load_or_create`](Self::load_or_create), with the signing key in the file `signer`.
+    pub(crate) fn load_or_create_named(dir: &Path, signer: &str) -> Result<Self> {
         fs::create_dir_all(dir)?;
-        let (validator, node) = (dir.join(VALIDATOR_KEY_FILE), dir.join(NODE_KEY_FILE));
+        let (validator, node) = (dir.join(signer), dir.join(NODE_KEY_FILE));
         if !validator.exists() {
             ande_keys::create_validator_key(&validator)?;
         }
         if !node.exists() {
             ande_keys::create_node_key(&node)?;
         }
-        Self::load(dir)
+        Self::load_named(dir, signer)
     }
 
     /// Reads the keys in `dir`.
@@ -42,7 +50,11 @@ impl NodeKeys {
     /// # Errors
     /// Missing, unreadable or malformed files.
     pub fn load(dir: &Path) -> Result<Self> {
-        let validator = ande_keys::read_validator_key(&dir.join(VALIDATOR_KEY_FILE))?;
+        Self::load_named(dir, VALIDATOR_KEY_FILE)
+    }
+
+    fn load_named(dir: &Path, signer: &str) -> Result<Self> {
+        let validator = ande_keys::read_validator_key(&dir.join(signer))?;
         let node = ande_keys::read_node_key(&dir.join(NODE_KEY_FILE))?;
         let validator = PrivateKeySigner::from_signing_key(validator.signing_key().clone());
         Ok(Self { validator, node })

@@ -2,7 +2,8 @@
 //!
 //! A [`Cluster`] is a complete network of real processes on one machine: [`Anvil`] as the
 //! settlement chain (L1), the contracts with registered validators, one `ande-node` process per
-//! [`Node`], and HAProxy in front if it is installed. A [`ClusterConfig`] describes the network;
+//! [`Node`], and HAProxy in front if it is installed. A chain with a bridge also has attesters, which
+//! are nodes too. A [`ClusterConfig`] describes the network;
 //! modes other than `contract` can run without an L1. `ande devnet` ([`operate`]), the cluster
 //! tests and the benchmarks all use this type.
 //!
@@ -72,7 +73,7 @@ pub use genesis::{
     genesis_file, write_genesis,
 };
 pub use interrupts::Interrupts;
-pub use keys::{NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE};
+pub use keys::{ATTESTER_KEY_FILE, NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE};
 pub use load::{Acknowledged, LOAD_SENDERS, Load, LoadCounts, LoadPlan, LoadReport};
 pub use machines::{Machine, MachinesOptions, init_machines};
 pub use node::Node;
@@ -82,8 +83,8 @@ pub use ports::{NodePorts, Ports, is_loopback};
 pub use process::{Launch, OnOrphan, Process};
 pub use rpc::{BlockTag, EthBlock, Hex, Rpc, RpcError};
 pub use testnet::{
-    ENV_FILE, L1_BLOCK_TIME_SECS, Owner, Testnet, TestnetContracts, TestnetOptions,
-    TestnetValidator, init_testnet, launch_testnet,
+    ENV_FILE, L1_BLOCK_TIME_SECS, Owner, Testnet, TestnetAttester, TestnetContracts,
+    TestnetOptions, TestnetValidator, init_testnet, launch_testnet,
 };
 pub use tools::{
     browser_binary, cli_binary, foundry_binary, in_path, node_binary, repository_root,

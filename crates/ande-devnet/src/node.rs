@@ -12,8 +12,8 @@ use eyre::{Result, eyre};
 use crate::{
     deployment::Deployment,
     genesis::GENESIS_FILE,
-    keys::NodeKeys,
-    node_config::{CONFIG_FILE, ConfigFile, NodeSettings},
+    keys::{ATTESTER_KEY_FILE, NodeKeys},
+    node_config::{CONFIG_FILE, ConfigFile, NodeSettings, attester_section},
     ports::NodePorts,
     process::{Launch, OnOrphan, Process},
     rpc::Rpc,
@@ -21,6 +21,16 @@ use crate::{
 
 const LOG_FILE: &str = "node.log";
 const STOP_GRACE: Duration = Duration::from_secs(15);
+
+/// Returns the name of the node with this index, which counts from 0.
+pub(crate) fn node_name(index: usize) -> String {
+    format!("node-{}", index + 1)
+}
+
+/// Returns the name of the attester with this index, which counts from 0.
+pub(crate) fn attester_name(index: usize) -> String {
+    format!("attester-{}", index + 1)
+}
 
 /// A node of the cluster.
 #[derive(Debug)]
@@ -39,9 +49,17 @@ impl Node {
     /// # Errors
     /// Unreadable keys.
     pub fn new(dir: &Path, index: usize, ports: NodePorts) -> Result<Self> {
-        let name = format!("node-{}", index + 1);
+        let name = node_name(index);
         let dir = dir.join(&name);
         let keys = NodeKeys::load_or_create(&dir)?;
+        Ok(Self { name, dir, keys, ports, id: 0, process: None })
+    }
+
+    /// Like [`new`](Self::new), for an attester.
+    pub(crate) fn attester(dir: &Path, index: usize, ports: NodePorts) -> Result<Self> {
+        let name = attester_name(index);
+        let dir = dir.join(&name);
+        let keys = NodeKeys::load_or_create_named(&dir, ATTESTER_KEY_FILE)?;
         Ok(Self { name, dir, keys, ports, id: 0, process: None })
     }
 
@@ -69,7 +87,7 @@ impl Node {
         &self.keys
     }
 
-    /// Address of its validator.
+    /// Address of its validator key or attester key.
     #[must_use]
     pub fn address(&self) -> Address {
         self.keys.address()
@@ -165,6 +183,17 @@ impl Node {
     ) -> Result<()> {
         let text = self.config(None, deployment, l1_url, settings);
         Ok(fs::write(self.config_file(), format!("{text}\n[follow]\nsources = {sources:?}\n"))?)
+    }
+
+    /// Writes the configuration file of an attester, which takes its blocks from the validators.
+    pub(crate) fn write_attester_config(
+        &self,
+        deployment: &Deployment,
+        l1_url: &str,
+        settings: &NodeSettings,
+    ) -> Result<()> {
+        let text = self.config(None, deployment, l1_url, settings);
+        Ok(fs::write(self.config_file(), text + &attester_section(ATTESTER_KEY_FILE))?)
     }
 
     fn config(

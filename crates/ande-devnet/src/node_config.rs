@@ -263,3 +263,8 @@ takeover_ms = {takeover}
         },
     )
 }
+
+/// Renders the section that makes a follower an attester.
+pub(crate) fn attester_section(key_file: &str) -> String {
+    format!("\n[attester]\nkey = \"{key_file}\"\n")
+}

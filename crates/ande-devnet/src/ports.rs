@@ -6,6 +6,8 @@ use ande_test_ports::{is_free, reserve};
 use eyre::{Result, bail, eyre};
 use serde::{Deserialize, Serialize};
 
+use crate::node::{attester_name, node_name};
+
 const RPC: u16 = 8545;
 const P2P: u16 = 30303;
 const OPS: u16 = 9090;
@@ -15,6 +17,8 @@ const SETTLEMENT: u16 = 18545;
 const LB_RPC: u16 = 8080;
 const LB_WS: u16 = 8081;
 const LB_STATS: u16 = 8404;
+/// Ports of the first attester, above those of 32 validators.
+const ATTESTER: NodePorts = NodePorts { rpc: 8621, ws: 8622, ops: 9211, p2p: 30371 };
 
 /// Ports of one node, all on loopback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,6 +46,9 @@ pub struct Ports {
     pub lb_stats: u16,
     /// The nodes in order.
     pub nodes: Vec<NodePorts>,
+    /// The attesters in order. A chain without a bridge, or with a bridge of v0.2.0, has none.
+    #[serde(default)]
+    pub attesters: Vec<NodePorts>,
 }
 
 /// Whether a host is this machine itself.
@@ -63,6 +70,14 @@ impl Ports {
     /// # Errors
     /// When a port would exceed 65535 or two would collide.
     pub fn documented(nodes: usize, offset: u16) -> Result<Self> {
+        Self::documented_with_attesters(nodes, 0, offset)
+    }
+
+    /// Like [`documented`](Self::documented), for a network that also has attesters.
+    ///
+    /// # Errors
+    /// A port would exceed 65535, or two ports would collide.
+    pub fn documented_with_attesters(nodes: usize, attesters: usize, offset: u16) -> Result<Self> {
         let at = |base: u16, index: u16| {
             base.checked_add(index)
                 .and_then(|port| port.checked_add(offset))
@@ -82,6 +97,16 @@ impl Ports {
                         ws: at(RPC, 2 * i + 1)?,
                         ops: at(OPS, i + over)?,
                         p2p: at(P2P, i)?,
+                    })
+                })
+                .collect::<Result<_>>()?,
+            attesters: (0..u16::try_from(attesters)?)
+                .map(|i| {
+                    Ok(NodePorts {
+                        rpc: at(ATTESTER.rpc, 2 * i)?,
+                        ws: at(ATTESTER.ws, 2 * i)?,
+                        ops: at(ATTESTER.ops, i)?,
+                        p2p: at(ATTESTER.p2p, i)?,
                     })
                 })
                 .collect::<Result<_>>()?,
@@ -105,7 +130,17 @@ impl Ports {
             lb_ws: reserve()?,
             lb_stats: reserve()?,
             nodes: (0..nodes).map(|_| NodePorts::free()).collect::<Result<_>>()?,
+            attesters: Vec::new(),
         })
+    }
+
+    /// Adds ports reserved for this process for `count` attesters.
+    ///
+    /// # Errors
+    /// Too few ports are free.
+    pub fn with_free_attesters(self, count: usize) -> Result<Self> {
+        let attesters = (0..count).map(|_| NodePorts::free()).collect::<Result<_>>()?;
+        Ok(Self { attesters, ..self })
     }
 
     /// Adds free ports for one more node.
@@ -127,8 +162,9 @@ impl Ports {
             ("load balancer WebSocket".to_owned(), self.lb_ws),
             ("load balancer statistics".to_owned(), self.lb_stats),
         ];
-        for (i, node) in self.nodes.iter().enumerate() {
-            let name = |what: &str| format!("node-{} {what}", i + 1);
+        let nodes = (0..).map(node_name).zip(&self.nodes);
+        for (owner, node) in nodes.chain((0..).map(attester_name).zip(&self.attesters)) {
+            let name = |what: &str| format!("{owner} {what}");
             all.extend([
                 (name("RPC"), node.rpc),
                 (name("WebSocket"), node.ws),
@@ -177,12 +213,14 @@ mod tests {
         assert_eq!(column(|n| n.ops), [9090, 9091, 9092, 9094]);
         assert_eq!(ports.settlement, 18545);
         assert_eq!(Ports::documented(1, 100).unwrap().nodes[0].rpc, 8645);
+        let largest = Ports::documented_with_attesters(32, 32, 0).unwrap();
+        assert_eq!(largest.attesters[1], NodePorts { rpc: 8623, ws: 8624, ops: 9212, p2p: 30372 });
     }
 
     #[test]
     fn documented_ports_are_reserved_by_nobody() {
         for offset in (0..=1_400).step_by(100) {
-            for (what, port) in Ports::documented(7, offset).unwrap().named() {
+            for (what, port) in Ports::documented_with_attesters(7, 3, offset).unwrap().named() {
                 assert!(
                     !ande_test_ports::RANGE.contains(&port),
                     "{what} with offset {offset}: {port}"

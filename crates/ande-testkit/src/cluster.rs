@@ -274,23 +274,26 @@ impl TestCluster {
         result
     }
 
-    /// Prints the end of every node's log.
+    /// Prints the end of the log of every node and attester.
     pub fn print_logs(&mut self) {
         for index in 0..self.size() {
-            let Ok(node) = self.cluster.node_mut(index) else { continue };
-            let name = node.name().to_owned();
-            if let Some(process) = node.process() {
-                let state = process.try_wait().map_or_else(
-                    || format!("running, pid {}", process.pid()),
-                    |status| status.to_string(),
-                );
-                let tail = process.log_tail(LOG_LINES);
-                eprintln!("--- {name} ({state})");
-                for line in tail.lines() {
-                    eprintln!("{}", line.chars().take(LOG_COLUMNS).collect::<String>());
-                }
-            }
+            let _ = self.cluster.node_mut(index).map(print_log);
         }
+        for index in 0..self.cluster.attesters().len() {
+            let _ = self.cluster.attester_mut(index).map(print_log);
+        }
+    }
+}
+
+fn print_log(node: &mut Node) {
+    let name = node.name().to_owned();
+    let Some(process) = node.process() else { return };
+    let state = process
+        .try_wait()
+        .map_or_else(|| format!("running, pid {}", process.pid()), |status| status.to_string());
+    eprintln!("--- {name} ({state})");
+    for line in process.log_tail(LOG_LINES).lines() {
+        eprintln!("{}", line.chars().take(LOG_COLUMNS).collect::<String>());
     }
 }
 

@@ -7,12 +7,13 @@
 //!
 //! | Modules | Purpose |
 //! |---|---|
-//! | `plan`, `cluster` | Configure the cluster; start, kill and freeze its processes; read their logs |
+//! | `plan`, `cluster`, `attesters` | Configure the cluster; start, kill and freeze its processes; read their logs |
 //! | `settlement`, `progress`, `traffic` | Call the L1 contracts, wait for heights, send transactions |
 //! | `invariants`, `certificate_check`, `consensus_block` | Check agreement and certificates after a fault |
 //! | `height_watch` | Measure the longest time without a block |
 //! | `execution_client`, `monitoring`, `browser`, `programs`, `wrong_clock` | Run other software beside the cluster |
 
+mod attesters;
 mod browser;
 mod certificate_check;
 mod cluster;

@@ -8,7 +8,7 @@ use std::{
 };
 
 use ande_devnet::{Launch, OnOrphan, Process, in_path, wait_until};
-use ande_monitoring::{files, targets_file};
+use ande_monitoring::{files, follower_target, targets_file};
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use reqwest::Url;
 use serde_json::Value;
@@ -164,7 +164,12 @@ fn write(cluster: &TestCluster, dir: &Path, port: u16, alerts: u16) -> Result<()
         ("alertmanager", vec![("alertmanager".to_owned(), local(alerts))]),
     ] {
         let file = dir.join("targets").join(format!("{name}.yml"));
-        fs::write(file, targets_file("", &targets))?;
+        let mut text = targets_file("", &targets);
+        if name == "sequencer" {
+            let attesters = cluster.cluster().attesters().iter();
+            text.extend(attesters.map(|it| follower_target(it.name(), &local(it.ports().ops))));
+        }
+        fs::write(file, text)?;
     }
     Ok(())
 }

@@ -31,6 +31,8 @@ pub struct Plan {
     pub fork: Fork,
     /// Whether it has a bridge.
     pub bridge: bool,
+    /// Number of attesters of a new bridge. A majority of them must sign.
+    pub attesters: usize,
     /// Time between blocks.
     pub block_time: Duration,
     /// Longest time without a block.
@@ -68,6 +70,7 @@ impl Default for Plan {
             executor: Executor::Evm,
             fork: Fork::LATEST,
             bridge: false,
+            attesters: 1,
             block_time: Duration::from_millis(200),
             heartbeat: Duration::from_secs(2),
             rotation: 10,
@@ -104,7 +107,11 @@ impl Plan {
                 .unwrap_or(UNUSUAL_CHAIN_ID),
             ports: match stored {
                 Some(stored) => stored.ports,
-                None => Ports::free(self.stakes.len())?,
+                None => Ports::free(self.stakes.len())?.with_free_attesters(if self.bridge {
+                    self.attesters
+                } else {
+                    0
+                })?,
             },
             mode: self.mode,
             settles: self.settles || self.mode == Mode::Contract,
@@ -112,7 +119,6 @@ impl Plan {
             l2_chain_id: L2_CHAIN_ID,
             executor: self.executor,
             fork: self.fork,
-            bridge: self.bridge,
             block_time: self.block_time,
             rotation: self.rotation,
             windows_per_epoch: self.windows_per_epoch,

@@ -23,9 +23,9 @@ const MIN_BLOCK_TIME: Duration = Duration::from_millis(200);
 pub(crate) enum InitCommand {
     /// Generate the directory that docker-compose-testnet.yml needs
     ///
-    /// Writes the genesis, keys and configuration for four validators, the load balancer
-    /// configuration, Prometheus targets and a random Grafana password. A second run rewrites the
-    /// configuration and keeps the keys, the genesis and the password.
+    /// Writes the genesis, keys and configuration for four validators and three attesters, the load
+    /// balancer configuration, Prometheus targets and a random Grafana password. A second run
+    /// rewrites the configuration and keeps the keys, the genesis and the password.
     #[command(after_help = "Example:\n  \
         ande init testnet --dir testnet\n  \
         docker compose --env-file testnet/compose.env -f docker-compose-testnet.yml up --wait")]
@@ -139,7 +139,12 @@ impl InitCommand {
                 let contracts = ande_devnet::launch_testnet(&dir, l1_rpc.as_str(), &note).await?;
                 output.show(&contracts, |it: &TestnetContracts| {
                     let bridge = it.bridge.map(|it| {
-                        format!("bridge       {}\nrewards      {}\n", it.bridge, it.rewards)
+                        let factory = it.token_factory.map(|it| format!("factory      {it}\n"));
+                        let factory = factory.unwrap_or_default();
+                        format!(
+                            "bridge       {}\nrewards      {}\n{factory}",
+                            it.bridge, it.rewards
+                        )
                     });
                     format!(
                         "token        {}\nconsensus    {}\ncoordinator  {}\n{}",
@@ -227,6 +232,9 @@ impl Made {
                 "{}  {}  {}\n",
                 validator.name, validator.address, validator.node_id
             ));
+        }
+        for attester in &self.testnet.attesters {
+            text.push_str(&format!("{}  {}\n", attester.name, attester.address));
         }
         text.push_str(&format!(
             "\n{dir} is ready; its secrets belong to user {uid}. Next:\n  \

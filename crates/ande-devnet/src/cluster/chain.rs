@@ -15,6 +15,7 @@ use crate::{
     deployment::{Deployment, Registered},
     genesis::{Executor, write_genesis_of},
     node::Node,
+    ports::Ports,
 };
 
 /// Makes the genesis and, where the chain settles, the L1 with contracts and validators.
@@ -25,9 +26,14 @@ pub(super) async fn new_chain(
     config: &ClusterConfig,
     anvil: &mut Anvil,
     nodes: &[Node],
+    attesters: &[Node],
     say: &dyn Fn(&str),
 ) -> Result<Deployment> {
     let (executor, l2_chain_id) = (config.executor, config.l2_chain_id);
+    ensure!(
+        attesters.is_empty() || (config.settles && executor == Executor::Evm),
+        "attesters need a bridge, and a bridge needs the EVM and an L1"
+    );
     let mut deployment = Deployment {
         mode: config.mode,
         l1_chain_id: 0,
@@ -51,14 +57,14 @@ pub(super) async fn new_chain(
             .collect(),
     };
     if config.settles {
-        if config.bridge && executor == Executor::Evm {
+        if !attesters.is_empty() {
             deployment.genesis_hash = add_gate(&config.dir, config.l1_chain_id)?;
         }
         anvil.forget_state()?;
         say(&format!("starting the L1 (anvil) on port {}", config.ports.settlement));
         anvil.start().await.wrap_err("cannot start the L1")?;
         say(&format!("deploying the contracts, registering {} validators", nodes.len()));
-        settle(&mut deployment, config, anvil, nodes).await?;
+        settle(&mut deployment, config, anvil, nodes, attesters).await?;
     }
     Ok(deployment)
 }
@@ -69,6 +75,7 @@ async fn settle(
     config: &ClusterConfig,
     anvil: &Anvil,
     nodes: &[Node],
+    attesters: &[Node],
 ) -> Result<()> {
     let url = anvil.url();
     let bank = Account::bank(&url)?;
@@ -84,7 +91,8 @@ async fn settle(
     };
     anvil.mine_instantly().await?;
     let contracts = deploy(&bank, &plan).await?;
-    deploy_bridge(&config.dir, &bank, contracts.consensus).await?;
+    let committee = attesters.iter().map(|it| (it.address(), it.rpc_url())).collect();
+    deploy_bridge(&config.dir, &bank, contracts.consensus, committee).await?;
     for ((node, tokens), validator) in
         nodes.iter().zip(&config.stakes).zip(&mut deployment.validators)
     {
@@ -159,6 +167,8 @@ pub(super) fn check_unchanged(stored: &Deployment, config: &ClusterConfig) -> Re
         config.windows_per_epoch.to_string(),
     );
     compare("validators", stored.validators.len().to_string(), config.stakes.len().to_string());
+    let attesters = |ports: &Ports| ports.attesters.len().to_string();
+    compare("attesters", attesters(&stored.ports), attesters(&config.ports));
     compare(
         "block time",
         format!("{} ms", stored.block_time_ms),

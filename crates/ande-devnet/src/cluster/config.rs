@@ -18,7 +18,8 @@ pub struct ClusterConfig {
     pub settles: bool,
     /// Stake of each validator in whole tokens; one node per entry.
     pub stakes: Vec<u64>,
-    /// All ports.
+    /// All ports. A new chain gets a bridge if there are ports for attesters, which requires the EVM
+    /// and an L1.
     pub ports: Ports,
     /// Chain id of the L1.
     pub l1_chain_id: u64,
@@ -28,8 +29,6 @@ pub struct ClusterConfig {
     pub executor: Executor,
     /// The rules that a new chain begins with.
     pub fork: Fork,
-    /// Whether a new chain gets a bridge, where it has the EVM and an L1.
-    pub bridge: bool,
     /// Time between blocks.
     pub block_time: Duration,
     /// Heights per window.

@@ -31,7 +31,7 @@ impl Cluster {
         };
         let started = Instant::now();
         let rpcs = self.nodes.iter().map(Node::rpc).collect::<Result<Vec<_>>>()?;
-        self.wait_answers(&rpcs).await?;
+        self.wait_answers().await?;
         say("all nodes respond; sending a transaction to each");
         let top = self.order_everywhere(&rpcs).await?;
         say(&format!(
@@ -55,9 +55,10 @@ impl Cluster {
         Ok(())
     }
 
-    async fn wait_answers(&mut self, rpcs: &[Rpc]) -> Result<()> {
-        for (index, rpc) in rpcs.iter().enumerate() {
-            let what = format!("{} responds", self.nodes[index].name());
+    async fn wait_answers(&mut self) -> Result<()> {
+        let all = self.nodes.iter().chain(&self.attesters);
+        let all = all.map(|node| Ok((format!("{} responds", node.name()), node.rpc()?)));
+        for (what, rpc) in all.collect::<Result<Vec<_>>>()? {
             wait_until(&what, READY_TIMEOUT, async || {
                 self.check_alive()?;
                 Ok(rpc.height().await.ok())

@@ -34,6 +34,25 @@ pub(super) struct Manifest {
     pub(super) lb_ws: Option<String>,
     /// The nodes.
     pub(super) validators: Vec<ManifestNode>,
+    /// The bridge's attesters.
+    pub(super) attesters: Vec<ManifestAttester>,
+}
+
+/// One attester of a healthy cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ManifestAttester {
+    /// Address of the attester key.
+    pub(super) address: Address,
+    /// JSON-RPC, which the committee lists.
+    pub(super) rpc: String,
+    /// WebSocket.
+    pub(super) ws: String,
+    /// Metrics and status.
+    pub(super) ops: String,
+    /// Process id.
+    pub(super) pid: Option<u32>,
+    /// Directory with configuration, key, data and log.
+    pub(super) dir: PathBuf,
 }
 
 /// The L1 of a cluster.
@@ -124,6 +143,18 @@ impl Cluster {
                     ws: node.ws_url(),
                     ops: node.ops_url(),
                     p2p: node.p2p(),
+                    pid: node.pid(),
+                    dir: node.dir().to_path_buf(),
+                })
+                .collect(),
+            attesters: self
+                .attesters
+                .iter()
+                .map(|node| ManifestAttester {
+                    address: node.address(),
+                    rpc: node.rpc_url(),
+                    ws: node.ws_url(),
+                    ops: node.ops_url(),
                     pid: node.pid(),
                     dir: node.dir().to_path_buf(),
                 })

@@ -2,8 +2,9 @@
 //!
 //! This module owns the processes. `start` launches them, `chain` creates or continues the chain,
 //! `health` waits until the cluster works, and `manifest` and `welcome` describe the cluster to
-//! scripts and to people.
+//! scripts and to people. `attesters` controls the followers that sign the bridge's roots.
 
+mod attesters;
 mod chain;
 mod config;
 mod health;
@@ -47,6 +48,7 @@ pub struct Cluster {
     contract_heights: Range<u64>,
     anvil: Anvil,
     nodes: Vec<Node>,
+    attesters: Vec<Node>,
     haproxy: Option<Process>,
     /// Funded accounts that were handed out.
     wallets: AtomicUsize,
@@ -272,6 +274,7 @@ impl Cluster {
         let processes = self
             .nodes
             .iter_mut()
+            .chain(&mut self.attesters)
             .filter_map(Node::process)
             .chain(self.anvil.process())
             .chain(self.haproxy.as_mut());
@@ -297,7 +300,7 @@ impl Cluster {
         if let Some(mut haproxy) = self.haproxy.take() {
             result = result.and(haproxy.stop(Duration::from_secs(2)).await.map(|_| ()));
         }
-        let stops = self.nodes.iter_mut().map(Node::stop);
+        let stops = self.nodes.iter_mut().chain(&mut self.attesters).map(Node::stop);
         for stopped in futures::future::join_all(stops).await {
             result = result.and(stopped);
         }

@@ -54,6 +54,10 @@ impl Cluster {
             .zip(&config.ports.nodes)
             .map(|(index, ports)| Node::new(&config.dir, index, *ports))
             .collect::<Result<Vec<_>>>()?;
+        let attesters = (0..)
+            .zip(&config.ports.attesters)
+            .map(|(index, ports)| Node::attester(&config.dir, index, *ports))
+            .collect::<Result<Vec<_>>>()?;
         let deployment = match stored {
             Some(stored) => {
                 say(&format!("continuing the chain in {}", config.dir.display()));
@@ -61,7 +65,7 @@ impl Cluster {
                 stored
             }
             None => {
-                let deployment = new_chain(&config, &mut anvil, &nodes, say).await?;
+                let deployment = new_chain(&config, &mut anvil, &nodes, &attesters, say).await?;
                 deployment.save(&config.dir)?;
                 deployment
             }
@@ -70,6 +74,9 @@ impl Cluster {
             node.set_id(registered.id);
             node.write_config(&deployment, &anvil.url(), &config.nodes)?;
         }
+        for attester in &attesters {
+            attester.write_attester_config(&deployment, &anvil.url(), &config.nodes)?;
+        }
 
         let mut cluster = Self {
             config,
@@ -77,6 +84,7 @@ impl Cluster {
             contract_heights: 1..u64::MAX,
             anvil,
             nodes,
+            attesters,
             haproxy: None,
             wallets: AtomicUsize::new(0),
             _lock: lock,
@@ -84,6 +92,12 @@ impl Cluster {
         say(&format!("starting {} nodes", cluster.nodes.len()));
         for index in 0..cluster.nodes.len() {
             cluster.start_node(index)?;
+        }
+        if !cluster.attesters.is_empty() {
+            say(&format!("starting {} attesters", cluster.attesters.len()));
+        }
+        for index in 0..cluster.attesters.len() {
+            cluster.start_attester(index)?;
         }
         if cluster.config.load_balancer {
             cluster.start_load_balancer(say)?;

@@ -37,6 +37,10 @@ impl Cluster {
             chain_id = self.deployment.l2_chain_id,
             nodes = nodes.join(" "),
         );
+        if !self.attesters.is_empty() {
+            let attesters: Vec<String> = self.attesters.iter().map(Node::rpc_url).collect();
+            let _ = writeln!(text, "  attesters         {}", attesters.join(" "));
+        }
         if self.config.settles {
             let _ = writeln!(text, "  L1 (anvil)        {}", self.l1_url());
         }

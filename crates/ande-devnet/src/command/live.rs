@@ -50,6 +50,7 @@ pub(crate) struct LiveView {
 /// One sample of a cluster's state.
 struct Look {
     nodes: Vec<Option<Observation>>,
+    attesters: Vec<Option<Observation>>,
     /// The last batch: `None` without an L1, `Some(None)` if L1 does not respond.
     tip: Option<Option<BatchTip>>,
 }
@@ -96,17 +97,20 @@ impl LiveView {
     }
 
     async fn look(&self, cluster: &Cluster) -> Look {
-        let urls: Vec<String> = cluster.nodes().iter().map(|node| node.ops_url()).collect();
-        let nodes = join_all(urls.iter().map(|url| Observation::fetch(&self.http, url)))
-            .await
-            .into_iter()
-            .map(Result::ok)
-            .collect();
+        let all = cluster.nodes().iter().chain(cluster.attesters());
+        let urls: Vec<String> = all.map(|node| node.ops_url()).collect();
+        let mut nodes: Vec<_> =
+            join_all(urls.iter().map(|url| Observation::fetch(&self.http, url)))
+                .await
+                .into_iter()
+                .map(Result::ok)
+                .collect();
+        let attesters = nodes.split_off(cluster.nodes().len());
         let tip = match cluster.config().settles {
             true => Some(timeout(ANSWER_LIMIT, cluster.tip()).await.ok().and_then(Result::ok)),
             false => None,
         };
-        Look { nodes, tip }
+        Look { nodes, attesters, tip }
     }
 
     fn load_text(&mut self, now: LoadCounts) -> String {
@@ -198,6 +202,10 @@ fn line(cluster: &Cluster, look: &Look, load: Option<&str>) -> String {
         peers.join("/"),
         look.batches(),
     );
+    if !look.attesters.is_empty() {
+        let up = look.attesters.iter().flatten().count();
+        let _ = write!(text, "  attesters {up}/{}", look.attesters.len());
+    }
     if let Some(trouble) = look.best().and_then(Observation::trouble) {
         let _ = write!(text, "  [{trouble}]");
     }
@@ -223,7 +231,8 @@ fn block(cluster: &Cluster, look: &Look, load: Option<&str>, uptime: Duration) -
         let _ = writeln!(text, " load {load}");
     }
     let proposer = look.best().and_then(Observation::proposer);
-    for (node, observed) in cluster.nodes().iter().zip(&look.nodes) {
+    let attesters = cluster.attesters().iter().zip(&look.attesters);
+    for (node, observed) in cluster.nodes().iter().zip(&look.nodes).chain(attesters) {
         let mark = if Some(u64::from(node.id())) == proposer { "*" } else { " " };
         let state = observed.as_ref().map_or_else(
             || "no response".into(),
@@ -239,7 +248,7 @@ fn block(cluster: &Cluster, look: &Look, load: Option<&str>, uptime: Duration) -
         );
         let pid = node.pid().map_or_else(|| "-".into(), |pid| pid.to_string());
         let _ =
-            writeln!(text, " {mark} {:<8} {}  pid {pid:<8} {state}", node.name(), node.address());
+            writeln!(text, " {mark} {:<10} {}  pid {pid:<8} {state}", node.name(), node.address());
     }
     text
 }

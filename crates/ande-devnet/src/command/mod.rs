@@ -108,14 +108,19 @@ async fn watch(
     Ok(())
 }
 
-/// Restarts exited nodes after a delay, as a service manager would.
+/// Restarts exited nodes and attesters after a delay, as a service manager would.
 fn restart_ended_nodes(
     cluster: &mut Cluster,
     view: &mut LiveView,
     down: &mut HashMap<usize, Instant>,
 ) -> Result<()> {
-    for index in 0..cluster.nodes().len() {
-        let node = cluster.node_mut(index)?;
+    let nodes = cluster.nodes().len();
+    for index in 0..nodes + cluster.attesters().len() {
+        let attester = index.checked_sub(nodes);
+        let node = match attester {
+            Some(attester) => cluster.attester_mut(attester)?,
+            None => cluster.node_mut(index)?,
+        };
         let name = node.name().to_owned();
         let Some(process) = node.process() else { continue };
         let Some(status) = process.try_wait() else { continue };
@@ -127,7 +132,10 @@ fn restart_ended_nodes(
             Instant::now()
         });
         if since.elapsed() >= RESTART_DELAY {
-            cluster.start_node(index)?;
+            match attester {
+                Some(attester) => cluster.start_attester(attester)?,
+                None => cluster.start_node(index)?,
+            }
             down.remove(&index);
             cluster.write_manifest()?;
             view.say(&format!("{name} restarted"));

@@ -9,6 +9,7 @@ use eyre::{Result, ensure};
 
 use crate::{
     anvil::{L1_CHAIN_ID, L1_FINAL_AFTER},
+    bridge::ATTESTERS,
     cluster::ClusterConfig,
     contracts::STAKE,
     deployment::Deployment,
@@ -23,7 +24,7 @@ use crate::{
 const DIR: &str = "devnet";
 const MAX_VALIDATORS: usize = 32;
 
-/// Options of a local network: L1, contracts, validators and load balancer.
+/// Options of a local network: L1, contracts, validators, attesters and load balancer.
 #[derive(Clone, Debug, Args)]
 pub struct Options {
     /// Consensus mode, which determines the quorum and the proposer schedule. Modes other than
@@ -43,6 +44,10 @@ pub struct Options {
     /// with --settle, otherwise 3]
     #[arg(long)]
     pub validators: Option<usize>,
+    /// Number of attesters, a majority of whom must sign a root before the bridge pays. A chain has
+    /// a bridge if it has an L1 and the EVM. [default: 3]
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u8).range(1..=32))]
+    pub attesters: Option<u8>,
     /// Block time under load, for example 200ms or 2s. [default: 1s]
     #[arg(long, value_parser = parse_duration)]
     pub block_time: Option<Duration>,
@@ -133,9 +138,21 @@ impl Options {
         if settles && stored.is_none() {
             nodes.check_epochs(u64::from(rotation) * u64::from(windows_per_epoch), block_time)?;
         }
+        let executor =
+            self.executor.or(stored.map(|chain| chain.executor)).unwrap_or(Executor::Evm);
+        let has_bridge = settles && executor == Executor::Evm;
+        ensure!(
+            has_bridge || self.attesters.is_none(),
+            "--attesters needs a bridge, which needs an L1 (--settle) and --executor evm"
+        );
+        let attesters = (self.attesters.map(usize::from))
+            .or(stored.map(|chain| chain.ports.attesters.len()))
+            .unwrap_or(if has_bridge { ATTESTERS } else { 0 });
         let ports = match (self.port_offset, stored) {
-            (None, Some(chain)) => chain.ports.clone(),
-            (offset, _) => Ports::documented(validators, offset.unwrap_or(0))?,
+            (None, Some(chain)) if chain.ports.attesters.len() == attesters => chain.ports.clone(),
+            (offset, _) => {
+                Ports::documented_with_attesters(validators, attesters, offset.unwrap_or(0))?
+            }
         };
         Ok(ClusterConfig {
             dir,
@@ -145,9 +162,8 @@ impl Options {
             ports,
             l1_chain_id,
             l2_chain_id: L2_CHAIN_ID,
-            executor: self.executor.or(stored.map(|chain| chain.executor)).unwrap_or(Executor::Evm),
+            executor,
             fork: self.fork.unwrap_or(Fork::LATEST),
-            bridge: mode == Mode::Contract,
             block_time,
             rotation,
             windows_per_epoch,
@@ -235,6 +251,23 @@ mod tests {
         assert!(refused(&[&raft[..], &["--settle"]].concat()).is_err());
         assert_eq!(refused(&["--mode", "single", "--settle"]), Ok(()));
         assert!(refused(&["--mode", "single", "--settle", "--validators", "2"]).is_err());
+    }
+
+    #[test]
+    fn every_new_chain_with_an_l1_and_the_evm_has_attesters() {
+        let dir = tempfile::tempdir().unwrap();
+        let attesters = |words: &[&str]| {
+            let options = parse(&[&["--dir", dir.path().to_str().unwrap()], words].concat());
+            options.cluster().ok().map(|config| config.ports.attesters.len())
+        };
+        assert_eq!(attesters(&[]), Some(3));
+        assert_eq!(attesters(&["--attesters", "1"]), Some(1));
+        assert_eq!(attesters(&["--executor", "none"]), Some(0));
+        for mode in ["single", "rotating", "health", "raft"] {
+            assert_eq!(attesters(&["--mode", mode, "--settle"]), Some(3));
+            assert_eq!(attesters(&["--mode", mode]), Some(0));
+            assert_eq!(attesters(&["--mode", mode, "--attesters", "1"]), None);
+        }
     }
 
     #[test]

@@ -121,7 +121,8 @@ async fn act(
         first_era: 0,
     };
     let contracts = deploy(bank, &plan).await?;
-    deploy_bridge(dir, bank, contracts.consensus).await?;
+    let committee = testnet.attesters.iter().map(|it| (it.address, it.endpoint.clone())).collect();
+    deploy_bridge(dir, bank, contracts.consensus, committee).await?;
     for index in missing {
         let validator = &testnet.validators[*index];
         say(&format!("registering {} ({})", validator.name, validator.address));

@@ -17,13 +17,14 @@ use ande_monitoring::{follower_target, targets_file};
 use ande_node::{FORCED_PACE, MIN_PROPOSE_TIMEOUT};
 use eyre::{Context as _, Result, ensure};
 
-use super::{Testnet, TestnetOptions, TestnetValidator, endpoint, names};
+use super::{Testnet, TestnetAttester, TestnetOptions, TestnetValidator, endpoint, names};
 use crate::{
     anvil::L1_CHAIN_ID,
-    bridge::add_gate,
+    bridge::{ATTESTERS, add_gate},
     genesis::{read_genesis, write_public_genesis},
-    keys::{NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE},
-    node_config::{CONFIG_FILE, ConfigFile, NodeSettings},
+    keys::{ATTESTER_KEY_FILE, NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE},
+    node::attester_name,
+    node_config::{CONFIG_FILE, ConfigFile, NodeSettings, attester_section},
 };
 
 /// Directory of the files that other users must not read.
@@ -78,7 +79,8 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
     if before.is_none() && !token.exists() {
         ande_keys::create_password(&token)?;
     }
-    let testnet = Testnet::new(options, before.as_ref(), genesis, validators)?;
+    let attesters = attesters(&secrets, before.as_ref())?;
+    let testnet = Testnet::new(options, before.as_ref(), genesis, validators, attesters)?;
     if let Some(before) = &before {
         testnet.check_unchanged(before, dir)?;
     }
@@ -90,7 +92,7 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
             "slow forced transactions can hold up the posting of batches: choose a block time of at most {FORCED_PACE:?}"
         );
     }
-    let owner = give_secrets(&secrets, owner)?;
+    let owner = give_secrets(&secrets, &testnet, owner)?;
     testnet.save(dir)?;
     write_configuration(dir, &testnet, options.follower, token.exists())?;
     let mut env = format!(
@@ -102,8 +104,27 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
     if token.exists() {
         env += &format!("ANDE_ADMIN_TOKEN_FILE={}\n", token.canonicalize()?.display());
     }
+    if !testnet.attesters.is_empty() {
+        env += "ANDE_ATTESTER_REPLICAS=1\n";
+    }
     write_public(&dir.join(ENV_FILE), &env)?;
     Ok((testnet, owner))
+}
+
+/// Reads the attesters' keys, and creates them for a new testnet. An existing testnet keeps its
+/// attesters, even if it has none, because its committee may be on L1 already.
+fn attesters(secrets: &Path, before: Option<&Testnet>) -> Result<Vec<TestnetAttester>> {
+    let mut attesters = Vec::new();
+    for name in (0..before.map_or(ATTESTERS, |it| it.attesters.len())).map(attester_name) {
+        let file = secrets.join(&name).join(ATTESTER_KEY_FILE);
+        if before.is_none() && !file.exists() {
+            fs::create_dir_all(secrets.join(&name))?;
+            ande_keys::create_validator_key(&file)?;
+        }
+        let address = ande_keys::read_validator_key(&file)?.address();
+        attesters.push(TestnetAttester { endpoint: endpoint(&name), name, address });
+    }
+    Ok(attesters)
 }
 
 fn write_configuration(
@@ -123,9 +144,11 @@ fn write_configuration(
     let any = |port: u16| format!("0.0.0.0:{port}");
     let mut ops = Vec::new();
     let validators = testnet.validators.iter().map(|validator| (validator.name.as_str(), true));
+    let attesters: Vec<&str> = testnet.attesters.iter().map(|it| it.name.as_str()).collect();
     // Always configure the follower, so that its container can be started at any time.
-    for (name, votes) in validators.chain([(TESTNET_FOLLOWER, false)]) {
-        let text = ConfigFile {
+    let followers = attesters.iter().chain([&TESTNET_FOLLOWER]).map(|name| (*name, false));
+    for (name, votes) in validators.chain(followers) {
+        let mut text = ConfigFile {
             header: HEADER,
             name,
             data_dir: "/var/lib/ande/data",
@@ -142,6 +165,9 @@ fn write_configuration(
             is_public: true,
         }
         .text(&testnet.chain(), &settings);
+        if attesters.contains(&name) {
+            text += &attester_section(&format!("/run/secrets/{ATTESTER_KEY_FILE}"));
+        }
         let node = dir.join("nodes").join(name);
         make_public(&node)?;
         write_public(&node.join(CONFIG_FILE), &text)?;
@@ -164,9 +190,10 @@ fn write_configuration(
         ("alertmanager", one("alertmanager", 9093)),
     ] {
         let mut text = targets_file(&format!("# {HEADER}\n"), &listeners);
-        if follower && job == "sequencer" {
-            text +=
-                &follower_target(TESTNET_FOLLOWER, &format!("{TESTNET_FOLLOWER}:{TESTNET_OPS}"));
+        if job == "sequencer" {
+            for name in attesters.iter().chain(follower.then_some(&TESTNET_FOLLOWER)) {
+                text += &follower_target(name, &format!("{name}:{TESTNET_OPS}"));
+            }
         }
         write_public(&targets.join(format!("{job}.yml")), &text)?;
     }
@@ -179,7 +206,7 @@ fn write_configuration(
 }
 
 /// Makes the containers' user the owner and only reader of the secrets.
-fn give_secrets(secrets: &Path, owner: Owner) -> Result<Owner> {
+fn give_secrets(secrets: &Path, testnet: &Testnet, owner: Owner) -> Result<Owner> {
     let mut files = vec![secrets.join(GRAFANA_PASSWORD_FILE)];
     files.extend(Some(secrets.join(ADMIN_TOKEN_FILE)).filter(|file| file.exists()));
     let mut dirs = vec![secrets.to_path_buf()];
@@ -187,6 +214,10 @@ fn give_secrets(secrets: &Path, owner: Owner) -> Result<Owner> {
         let node = secrets.join(name);
         files.extend([node.join(VALIDATOR_KEY_FILE), node.join(NODE_KEY_FILE)]);
         dirs.push(node);
+    }
+    for attester in &testnet.attesters {
+        files.push(secrets.join(&attester.name).join(ATTESTER_KEY_FILE));
+        dirs.push(secrets.join(&attester.name));
     }
     for (paths, mode) in [(&files, 0o400), (&dirs, 0o700)] {
         for path in paths {
@@ -263,6 +294,27 @@ mod tests {
         fs::remove_file(&key).unwrap();
         let error = init_testnet(&dir, TestnetOptions::default(), us).unwrap_err().to_string();
         assert!(error.contains("cannot be read") && !key.exists(), "{error}");
+    }
+
+    #[test]
+    fn a_new_testnet_has_attesters_and_an_earlier_one_gets_none() {
+        let root = tempfile::tempdir().unwrap();
+        let (dir, us) = (root.path(), ourselves(root.path()));
+        let has =
+            |file: &str, text: &str| fs::read_to_string(dir.join(file)).unwrap().contains(text);
+        let (made, _) = init_testnet(dir, TestnetOptions::default(), us).unwrap();
+        assert_eq!(made.attesters.len(), 3);
+        assert!(has("nodes/attester-3/node.toml", "key = \"/run/secrets/attester.key\""));
+        assert!(has("prometheus/targets/sequencer.yml", "attester-3:9090"));
+        assert!(
+            has(ENV_FILE, "ANDE_ATTESTER_REPLICAS=1") && !has("haproxy/haproxy.cfg", "attester")
+        );
+
+        let mut earlier = serde_json::to_value(made).unwrap();
+        earlier.as_object_mut().unwrap().remove("attesters");
+        fs::write(dir.join(super::super::FILE), earlier.to_string()).unwrap();
+        assert_eq!(init_testnet(dir, TestnetOptions::default(), us).unwrap().0.attesters, []);
+        assert!(!has(ENV_FILE, "ATTESTER") && !has("prometheus/targets/sequencer.yml", "attester"));
     }
 
     #[test]

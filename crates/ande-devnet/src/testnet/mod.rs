@@ -24,6 +24,7 @@ use crate::{
     contracts::{Contracts, STAKE},
     deployment::write_json,
     genesis::{Executor, L2_CHAIN_ID},
+    node::node_name,
     node_config::{ChainConfig, Validators},
 };
 
@@ -67,6 +68,20 @@ pub struct Testnet {
     pub stake: u64,
     /// The validators in the order of their containers.
     pub validators: Vec<TestnetValidator>,
+    /// The bridge's attesters. A testnet of v0.2.0 or earlier has none.
+    #[serde(default)]
+    pub attesters: Vec<TestnetAttester>,
+}
+
+/// One attester of a testnet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TestnetAttester {
+    /// Name of node and container.
+    pub name: String,
+    /// Endpoint that the committee lists.
+    pub endpoint: String,
+    /// Address of the attester key.
+    pub address: Address,
 }
 
 /// One validator of a testnet.
@@ -89,6 +104,7 @@ impl Testnet {
         before: Option<&Self>,
         genesis_hash: B256,
         validators: Vec<TestnetValidator>,
+        attesters: Vec<TestnetAttester>,
     ) -> Result<Self> {
         let bank: PrivateKeySigner = BANK_KEY.parse()?;
         let (consensus, coordinator) = Contracts::first_of(bank.address());
@@ -109,6 +125,7 @@ impl Testnet {
                 .unwrap_or(6),
             stake: STAKE,
             validators,
+            attesters,
         })
     }
 
@@ -186,7 +203,7 @@ impl Testnet {
 
 /// Names of the nodes.
 fn names() -> impl Iterator<Item = String> {
-    (1..=TESTNET_NODES).map(|number| format!("node-{number}"))
+    (0..TESTNET_NODES).map(node_name)
 }
 
 /// Returns the endpoint that a node registers.

@@ -46,9 +46,10 @@ fn every_service_is_confined_watched_and_pinned() -> Result<()> {
     }
     let node = top.get("x-node").wrap_err("no x-node")?;
     assert!(node.contains("<<: *common"));
-    assert_eq!(services.len(), 11);
+    assert_eq!(services.len(), 14);
     for (name, own) in &services {
-        let all = if own.contains("<<: *node") { format!("{own}{node}") } else { own.clone() };
+        let own = own.replace("<<: *attester", top.get("x-attester").wrap_err("no x-attester")?);
+        let all = if own.contains("<<: *node") { format!("{own}{node}") } else { own };
         assert!(all.contains("<<: *common") && all.contains("healthcheck:"), "{name}");
         let word = |key: &str| blocks(&all, 4).remove(key).or_else(|| blocks(&all, 2).remove(key));
         let user = word("user").wrap_err_with(|| format!("{name} has no user"))?;
@@ -69,6 +70,12 @@ fn ports_and_chain_are_those_of_the_house() -> Result<()> {
         for (host, container) in
             [(node.rpc, 8545), (node.ws, 8546), (node.p2p, 30303), (node.ops, 9090)]
         {
+            assert!(service.contains(&format!(":{host}:{container}\"")), "{host}: {service}");
+        }
+    }
+    for (index, node) in Ports::documented_with_attesters(4, 3, 0)?.attesters.iter().enumerate() {
+        let service = services.get(&format!("attester-{}", index + 1)).wrap_err("no attester")?;
+        for (host, container) in [(node.rpc, 8545), (node.ops, 9090)] {
             assert!(service.contains(&format!(":{host}:{container}\"")), "{host}: {service}");
         }
     }
@@ -98,6 +105,6 @@ fn every_file_that_is_mounted_is_made_or_in_the_repository() -> Result<()> {
         let path = rest.split(':').next().unwrap_or(rest).trim_start_matches('/');
         assert!(dir.join(path).exists(), "{line}");
     }
-    assert_eq!(made, 22, "mounts of the testnet's directory");
+    assert_eq!(made, 31, "mounts of the testnet's directory");
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use std::{os::unix::fs::MetadataExt as _, path::PathBuf, time::Duration};
 
-use ande_contracts::AndeConsensus;
+use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeTokenFactory};
 use ande_devnet::{
     Account, Anvil, DeployPlan, Mode, NodeKeys, OnOrphan, Owner, Ports, Rpc, TestnetOptions,
     deploy, fund, init_testnet, launch_testnet, register, wait_until,
@@ -121,6 +121,17 @@ async fn an_interrupted_launch_of_a_testnet_goes_on_and_a_second_one_does_nothin
     let config = consensus.config().call().await?;
     assert_eq!(config.l2GenesisHash, testnet.genesis_hash);
     assert_eq!((config.rotationInterval, config.windowsPerEpoch), (10, 6));
+
+    let addresses = done.bridge.unwrap();
+    let bridge = AndeBridge::new(addresses.bridge, bank.provider());
+    let factory = AndeTokenFactory::new(bridge.tokenFactory().call().await?, bank.provider());
+    assert_eq!(Some(*factory.address()), addresses.token_factory);
+    assert_eq!(factory.bridge().call().await?, addresses.bridge);
+    let verifier = AndeAttesters::new(bridge.verifier().call().await?, bank.provider());
+    let committee = verifier.committee().call().await?;
+    assert_eq!(committee.keys, Vec::from_iter(testnet.attesters.iter().map(|it| it.address)));
+    assert_eq!(committee.endpoints[2], "http://attester-3:8545");
+    assert_eq!(committee.threshold.to::<u8>(), 2);
 
     let sent = bank.nonce().await?;
     let again = launch_testnet(&dir.join("files"), &anvil.url(), &say).await?;

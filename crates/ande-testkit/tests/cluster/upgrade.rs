@@ -38,7 +38,6 @@ pub(crate) async fn released_cluster(release: Release) -> Result<TestCluster> {
     fs::rename(stored.path().join("contract"), dir.path())?;
     let plan = Plan {
         block_time: Duration::from_millis(if release == Release::V0_1 { 500 } else { 1_000 }),
-        bridge: release != Release::V0_1,
         rotation: 5,
         windows_per_epoch: 16,
         load_balancer: true,
