@@ -22,6 +22,7 @@ use eyre::{ContextCompat as _, Result, bail, ensure};
 use serde_json::Value;
 
 use crate::{
+    bridge::round_trip,
     cluster_changes::{change, changed},
     documents::{fenced, path, read, run},
     forced::{consumed, force},
@@ -64,6 +65,7 @@ async fn a_majority_of_an_operators_cluster_settles() -> Result<()> {
     let plan = Plan {
         mode: Mode::Raft,
         settles: true,
+        bridge: true,
         stakes: vec![STAKE; 3],
         rotation: 5,
         ..Plan::default()
@@ -84,6 +86,7 @@ async fn a_majority_of_an_operators_cluster_settles() -> Result<()> {
             force(cluster, &cluster.wallet().await?.next_transfer()?.raw).await?;
             let entry = consumed(cluster, 1, 0).await?;
             cluster.wait_batched(entry.block_number.wrap_err("no block")?, LIMIT).await?;
+            round_trip::deposit_and_withdraw(cluster, 1).await?;
             let config = cluster.node(1)?.config_file();
             let words = ["schedule", "--config", config.to_str().wrap_err("the path is text")?];
             let turns = run_program(&cli_binary()?, &words, cluster.dir()).await?;
@@ -101,6 +104,7 @@ async fn a_majority_of_an_operators_cluster_settles() -> Result<()> {
             load.finish().await?;
             let top = cluster.wait_in_sync(LIMIT).await?;
             verify_up_to(cluster, top).await?;
+            round_trip::claim(cluster, 2).await?;
             restore_one(cluster, 1).await?;
             cluster.check_invariants(&[]).await.map(|_| ())
         })

@@ -1,4 +1,5 @@
-//! `ande bridge genesis`: adds the gate contract to the genesis of a new chain.
+//! `ande bridge genesis`: adds the gate contract and the deterministic deployer to
+//! the genesis of a new chain.
 
 use std::{fs::File, io::Write as _, path::PathBuf};
 

@@ -104,9 +104,9 @@ impl Propose {
             tokio::time::timeout(REQUEST_TIMEOUT, rollup.get_code_at(GATE).into_future()).await;
         if matches!(gate, Ok(Ok(code)) if !code.is_empty()) {
             note(
-                "a fallback ends the bridge: deposits and withdrawals would still take ether but \
-                 never arrive. Have the guardian pause the bridge now, and see \
-                 docs/chain-owners/bridge-incident.md",
+                "a fallback ends the bridge: no root is recorded afterwards, so holders leave with \
+                 their balances at the last recorded root. Stop deposits now, as \
+                 docs/chain-owners/add-l1-settlement.md#emergency-fallback describes",
             );
         }
         // A block that any of the nodes has is certified.

@@ -6,6 +6,7 @@ mod forgery;
 mod history;
 mod invariants;
 mod invented;
+pub(crate) mod round_trip;
 mod without_gate;
 
 use alloy::{

@@ -2,6 +2,7 @@
 
 use alloy::{primitives::Address, providers::Provider as _};
 use ande_config::{ClusterConfig, Mode, NodeConfig};
+use ande_execution::BridgeLink;
 use eyre::{Result, bail, ensure, eyre};
 use futures::future::join_all;
 use serde_json::Value;
@@ -21,6 +22,27 @@ pub(super) async fn check_genesis(config: &NodeConfig) -> Result<()> {
             && own.chain.genesis_hash.is_none_or(|hash| hash == genesis),
         "{} names the genesis or chain ID of another chain than the local node runs",
         config.file.display()
+    );
+    Ok(())
+}
+
+/// Number of the owner's nonces that are compared with the bridge's address. It exceeds the number of
+/// transactions that the command sends for the largest cluster.
+const OWNER_NONCES: u64 = 1_024;
+
+/// Requires that the bridge of the genesis can still be deployed after the contracts. The genesis
+/// fixes its chain and address, and nodes that settle do not start without it.
+pub(super) fn check_bridge(link: BridgeLink, l1_chain_id: u64, owner: Address) -> Result<()> {
+    ensure!(
+        link.l1_chain_id == l1_chain_id,
+        "the genesis has its bridge on chain {}, but --l1-rpc serves chain {l1_chain_id}",
+        link.l1_chain_id
+    );
+    ensure!(
+        (0..OWNER_NONCES).all(|nonce| owner.create(nonce) != link.bridge),
+        "--owner-key is the key that must deploy the bridge {}, and this command would use up its \
+         nonce; choose another owner key",
+        link.bridge
     );
     Ok(())
 }
@@ -81,6 +103,15 @@ mod tests {
         let provider = provider_of(node.url()).unwrap();
         provider.client().request_noparams::<Value>("evm_mine").await.unwrap();
         check_history([node.url()].into_iter()).await.unwrap();
+    }
+
+    #[test]
+    fn the_bridge_of_the_genesis_must_remain_deployable() {
+        let link = BridgeLink { l1_chain_id: 1, bridge: signer(1).create(0) };
+        check_bridge(link, 1, signer(2)).unwrap();
+        let error = |chain_id, owner| check_bridge(link, chain_id, owner).unwrap_err().to_string();
+        assert!(error(5, signer(2)).contains("serves chain 5"));
+        assert!(error(1, signer(1)).contains("choose another owner key"));
     }
 
     #[test]

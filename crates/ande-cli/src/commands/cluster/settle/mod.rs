@@ -13,7 +13,7 @@ use alloy::{
     primitives::{Address, U256},
     providers::Provider as _,
 };
-use ande_config::{ClusterConfig, ExecutorConfig, NodeConfig, Overrides};
+use ande_config::{ClusterConfig, ExecutorConfig, Genesis, NodeConfig, Overrides};
 use ande_contracts::AndeConsensus;
 use ande_devnet::{Account, Contracts, parse_duration};
 use ande_keys::{read_configured_key, read_text, read_validator_key, replace_text};
@@ -24,7 +24,7 @@ use serde::Serialize;
 use url::Url;
 
 use self::{
-    checks::{check_genesis, check_history, check_order},
+    checks::{check_bridge, check_genesis, check_history, check_order},
     plan::{lines, steps},
 };
 use super::{
@@ -124,6 +124,7 @@ impl Settle {
         let latest = local_provider(&config)?.get_block_number().await;
         let latest = latest.wrap_err("the local node does not respond")?;
         check_genesis(&config).await?;
+        let bridge = Genesis::read(&config)?.bridge();
         if self.dry_run {
             let first = self.first_height(&config, latest)?;
             if self.owner_key.is_some() {
@@ -131,7 +132,7 @@ impl Settle {
                     note(&format!("{error:#}"));
                 }
             }
-            return output.show(&steps(&last, first), |steps| lines(steps));
+            return output.show(&steps(&last, first, bridge), |steps| lines(steps));
         }
         let owner = self.owner_key.as_deref().map(read_validator_key).transpose()?;
         let owner =
@@ -226,7 +227,7 @@ impl Settle {
         u64::from(self.rotation_interval) * u64::from(self.windows_per_epoch)
     }
 
-    /// Rejects a wrong L1, and epochs that are too short for it. The contracts fix the epoch length
+    /// Rejects a wrong L1, a wrong owner key, and epochs that are too short for L1. The contracts fix the epoch length
     /// permanently, and with short epochs nodes stall in every epoch or do not start.
     async fn check_l1(&self, config: &NodeConfig) -> Result<()> {
         let chain_id = crate::deployment::provider(&self.l1_rpc)?.get_chain_id().await;
@@ -235,6 +236,11 @@ impl Settle {
             chain_id != config.chain.l2_chain_id,
             "--l1-rpc serves chain {chain_id}, which is the chain ID of the rollup itself"
         );
+        if let (Genesis::Evm(genesis, _), Some(owner)) = (Genesis::read(config)?, &self.owner_key)
+            && let Some(link) = genesis.bridge()
+        {
+            check_bridge(link, chain_id, read_validator_key(owner)?.address())?;
+        }
         if self.allow_short_epochs {
             return Ok(());
         }

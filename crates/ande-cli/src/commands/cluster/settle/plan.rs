@@ -1,5 +1,6 @@
 //! The steps that `ande cluster settle --dry-run` lists.
 
+use alloy::primitives::Address;
 use ande_config::ClusterConfig;
 use serde::Serialize;
 
@@ -10,10 +11,10 @@ pub(super) struct Step {
     way_back: &'static str,
 }
 
-pub(super) fn steps(last: &ClusterConfig, first: u64) -> Vec<Step> {
+pub(super) fn steps(last: &ClusterConfig, first: u64, bridge: Option<Address>) -> Vec<Step> {
     let members = last.members.len();
     let step = |what: String, way_back| Step { what, way_back };
-    vec![
+    let mut steps = vec![
         step(
             format!(
                 "deploy L1 contracts that define the validator set from height {first}, the start \
@@ -45,7 +46,15 @@ pub(super) fn steps(last: &ClusterConfig, first: u64) -> Vec<Step> {
                 .to_owned(),
             "not possible once a frozen validator set includes outside validators",
         ),
-    ]
+    ];
+    if let Some(bridge) = bridge {
+        let what = format!(
+            "deploy the bridge at {bridge} with DeployBridge.s.sol, and start its attesters; nodes \
+             stop at height {first} without the bridge"
+        );
+        steps.insert(1, step(what, "not possible: that address can hold only one bridge"));
+    }
+    steps
 }
 
 pub(super) fn lines(steps: &[Step]) -> String {
