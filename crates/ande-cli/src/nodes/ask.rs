@@ -172,7 +172,17 @@ fn read(document: Value) -> Result<NodeStatus, String> {
 }
 
 async fn ask(http: &reqwest::Client, url: &str) -> Result<Value, String> {
-    let body = json!({ "jsonrpc": "2.0", "id": 1, "method": "ande_status", "params": [] });
+    call_node(http, url, "ande_status", json!([])).await
+}
+
+/// Calls a JSON-RPC method of an untrusted node. The error is safe to print.
+pub(crate) async fn call_node(
+    http: &reqwest::Client,
+    url: &str,
+    method: &str,
+    params: Value,
+) -> Result<Value, String> {
+    let body = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
     let short = |error: reqwest::Error| {
         if error.is_timeout() {
             return "timeout".to_owned();

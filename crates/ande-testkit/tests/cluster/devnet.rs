@@ -46,6 +46,18 @@ impl Devnet {
             .collect()
     }
 
+    /// Returns the names of the warnings of `ande doctor` for the node in `dir`.
+    pub(crate) async fn warnings(dir: &Path) -> Result<Vec<String>> {
+        let mut doctor = Command::new(cli_binary()?);
+        doctor
+            .args(["doctor", "--json", "--timeout", "60s", "--config"])
+            .arg(dir.join("node.toml"));
+        let report: Value = serde_json::from_slice(&doctor.output().await?.stdout)?;
+        let findings = report["findings"].as_array().wrap_err("no findings")?;
+        let warnings = findings.iter().filter(|finding| finding["severity"] == "warning");
+        Ok(warnings.filter_map(|finding| finding["check"].as_str()).map(str::to_owned).collect())
+    }
+
     async fn check_l1_chain_id(&self, expected: &str, dir: &Path) -> Result<()> {
         let settlement = self.manifest["l1_rpc"].as_str().wrap_err("no settlement chain")?;
         let chain_id = cast(&["chain-id", "--rpc-url", settlement], dir).await?;
@@ -73,7 +85,10 @@ fn command(dir: &Path, args: &[&str]) -> Result<Command> {
 fn offset() -> Result<u16> {
     (1..15)
         .map(|hundreds| hundreds * 100)
-        .find(|offset| Ports::documented(1, *offset).is_ok_and(|ports| ports.check_free().is_ok()))
+        .find(|offset| {
+            Ports::documented_with_attesters(1, 1, *offset)
+                .is_ok_and(|ports| ports.check_free().is_ok())
+        })
         .wrap_err("no free ports")
 }
 
@@ -81,7 +96,8 @@ fn offset() -> Result<u16> {
 async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
     let dir = tempfile::tempdir()?;
     let offset = offset()?.to_string();
-    let args = ["--validators", "1", "--block-time", "200ms", "--port-offset", &offset];
+    let args = ["--validators", "1", "--attesters", "1", "--block-time", "200ms"];
+    let args = [&args[..], &["--port-offset", &offset]].concat();
     let (mut last, mut first_block) = (0, None);
     for _ in 0..2 {
         let network = Devnet::start(dir.path(), &args).await?;
@@ -93,8 +109,13 @@ async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
         .await?;
         let block = node.block(1_u64).await?.wrap_err("no block 1")?.hash;
         ensure!(*first_block.get_or_insert(block) == block, "another chain has begun");
+        let attester = network.manifest["attesters"][0]["rpc"].as_str().wrap_err("no attester")?;
+        let attester = Rpc::new(attester, BUSY)?;
+        let follows = async || Ok(attester.height().await.ok().filter(|height| *height >= last));
+        wait_until("the attester follows", BUSY, follows).await?;
         network.stop().await?;
         ensure!(node.height().await.is_err(), "its node still runs");
+        ensure!(attester.height().await.is_err(), "its attester still runs");
     }
     let args = [&args[..], &["--l1-chain-id", "900"]].concat();
     let refused = command(dir.path(), &args)?.output();
@@ -104,5 +125,28 @@ async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
     let dir = tempfile::tempdir()?;
     let network = Devnet::start(dir.path(), &args).await?;
     network.check_l1_chain_id("900", dir.path()).await?;
+    attester_is_checked_and_restarted(&network, dir.path()).await?;
     network.stop().await
+}
+
+/// `ande doctor` notices a dead attester, and the devnet restarts it.
+async fn attester_is_checked_and_restarted(network: &Devnet, dir: &Path) -> Result<()> {
+    let warnings = async || {
+        let mut warnings = Devnet::warnings(&dir.join("attester-1")).await?;
+        warnings.retain(|check| check.contains("attester") || check.contains("bridge"));
+        eyre::Ok(warnings)
+    };
+    let pid = network.manifest["attesters"][0]["pid"].to_string();
+    let devnet = network.process.id().wrap_err("it ended")?.to_string();
+    // While the devnet is suspended, it does not restart the attester.
+    for (signal, pid) in [("STOP", &devnet), ("KILL", &pid)] {
+        ensure!(Command::new("kill").args(["-s", signal, pid]).status().await?.success());
+    }
+    let found = warnings().await;
+    ensure!(Command::new("kill").args(["-s", "CONT", &devnet]).status().await?.success());
+    ensure!(found.as_ref().is_ok_and(|found| *found == ["attesters-too-few"]), "{found:?}");
+    wait_until("the attester responds again", BUSY, async || {
+        Ok(warnings().await?.is_empty().then_some(()))
+    })
+    .await
 }

@@ -237,6 +237,15 @@ async fn a_chain_of_v0_2_opens_imports_pays_its_withdrawal_and_goes_on() -> Resu
     check_v0_2(&network, &dir, &blocks, transaction).await?;
     let before = grows_under_load(&network).await?;
     claims_the_open_withdrawal(&network, &dir).await?;
+    let manifest = &network.manifest;
+    ensure!(
+        manifest["attesters"] == json!([]) && manifest["token_factory"].is_null(),
+        "{manifest}"
+    );
+    let warnings = Devnet::warnings(&dir.join("node-1")).await?;
+    for check in ["consensus-quorum", "consensus-rewards", "bridge-theft", "bridge-loss"] {
+        ensure!(warnings.contains(&format!("old-{check}")), "{check} is not in {warnings:?}");
+    }
     posts(&network.nodes()?[0], before).await?;
     network.stop().await?;
 

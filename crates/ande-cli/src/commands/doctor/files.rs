@@ -21,6 +21,7 @@ pub(super) struct Identities {
     pub(super) validator: Option<Address>,
     pub(super) node: Option<NodeId>,
     pub(super) poster: Option<Address>,
+    pub(super) attester: Option<Address>,
 }
 
 impl Identities {
@@ -54,6 +55,7 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
         Some(key) => address(key, findings),
         None => validator,
     };
+    let attester = config.attester.as_ref().and_then(|it| address(&it.key, findings));
     let node = match config.keys.node.as_deref().map(ande_keys::read_node_key).transpose() {
         Ok(key) => key.map(|key| key.id()),
         Err(error) => {
@@ -73,7 +75,7 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
         let remedy = "set ops.admin_token_file to a file with a random token and mode 0600";
         findings.fault("admin-token", whole(&error), remedy);
     }
-    Identities { validator, node, poster }
+    Identities { validator, node, poster, attester }
 }
 
 /// Reports an unreadable keystore password file.

@@ -1,12 +1,14 @@
-//! `ande doctor`: checks a node's configuration, keys, ports, contracts, clock, disk and data, and
-//! reports why the node is not ready or failed.
+//! `ande doctor`: checks a node's configuration, keys, ports, contracts, bridge, clock, disk and data,
+//! and reports why the node is not ready or failed.
 
+mod bridge;
 mod chain;
 mod clock;
 mod data;
 mod files;
 mod finding;
 mod forks;
+mod known_faults;
 mod l1_endpoints;
 mod machine;
 mod members;
@@ -123,6 +125,8 @@ impl DoctorArgs {
             chain::validator(&direct, config, &keys, running, findings).await;
             chain::poster(config, &keys, balance, findings).await;
             l1_endpoints::check(config, keys.poster, findings).await;
+            known_faults::consensus(config, findings).await;
+            bridge::check(&direct, config, keys.attester, findings).await;
         }
     }
 }
