@@ -54,18 +54,20 @@ enum Duty {
     SettleDowntime,
     ConfirmPresence,
     RecordRoot,
+    ReleaseDebts,
     LookIntoJail,
 }
 
 impl Duty {
     /// The most urgent first.
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 8] = [
         Self::ReportVotes,
         Self::ReportCheckpoints,
         Self::Freeze,
         Self::SettleDowntime,
         Self::ConfirmPresence,
         Self::RecordRoot,
+        Self::ReleaseDebts,
         Self::LookIntoJail,
     ];
 }
@@ -81,9 +83,7 @@ pub(crate) struct Turns {
     reporting: Waiting,
     accusing: Waiting,
     settling: Waiting,
-    recording: Waiting,
-    /// The last batch whose withdrawal root was sent to the bridge.
-    recorded: Option<u64>,
+    bridge: bridge::BridgeTurns,
     /// When the keeper last checked whether an escape, a halt or a relaunch is possible, and the
     /// advice that it logged.
     standstill: Option<Instant>,
@@ -134,6 +134,7 @@ impl Keeper {
             Duty::SettleDowntime => self.settle_downtime(view).await,
             Duty::ConfirmPresence => self.confirm_presence(view).await,
             Duty::RecordRoot => self.record_root(view).await,
+            Duty::ReleaseDebts => self.release_debts(view).await,
             Duty::LookIntoJail => self.look_into_jail(view).await,
         }
     }

@@ -36,7 +36,8 @@
 //! # Keeper
 //!
 //! Posting validators also take turns to send the contracts' permissionless maintenance calls. They
-//! report equivocation, freeze validator sets, settle downtime and record withdrawal roots.
+//! report equivocation, freeze validator sets, settle downtime, and have withdrawal roots attested
+//! and recorded.
 //!
 //! # Derivation
 //!

@@ -35,6 +35,7 @@
 //! - `celestia` adds Celestia as a data availability layer. See [`data_layer`].
 //! - `test-support` exports `usable`, a minimal valid configuration for tests.
 
+mod attester;
 mod batcher;
 mod celestia;
 mod chain;
@@ -70,6 +71,7 @@ mod test_support;
 use std::path::{Path, PathBuf};
 
 pub use ande_keys::{KeyConfig, read_text, replace_text};
+pub use attester::AttesterConfig;
 pub use chain::{ChainConfig, ExecutorConfig};
 pub use checker::{ConfigProblems, has_wrong_checksum};
 pub use cluster::{ClusterConfig, ClusterMember, Fallback, RawCluster};

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use url::Url;
 
 use super::{
+    attester::{AttesterConfig, RawAttester},
     batcher::RawBatcher,
     celestia::RawCelestia,
     chain::{ChainConfig, RawChain},
@@ -65,6 +66,8 @@ pub struct RawConfig {
     pub keys: RawKeys,
     /// Upstream nodes from which a follower downloads blocks.
     pub follow: RawFollow,
+    /// The key with which a follower signs roots for the bridge.
+    pub attester: RawAttester,
     /// The settlement chain (L1): endpoints, contract addresses, finality and fee limits.
     pub l1: RawL1,
     /// The peer-to-peer network on which validators exchange proposals and votes.
@@ -102,6 +105,7 @@ impl Default for RawConfig {
             execution_client: None,
             keys: RawKeys::default(),
             follow: RawFollow::default(),
+            attester: RawAttester::default(),
             l1: RawL1::default(),
             p2p: RawP2p::default(),
             rpc: RawRpc::default(),
@@ -138,6 +142,8 @@ pub struct NodeConfig {
     pub execution_client: Option<ClientConfig>,
     /// Key files.
     pub keys: KeyFiles,
+    /// `None` unless the node is an attester.
+    pub attester: Option<AttesterConfig>,
     /// The nodes from which a follower downloads blocks. If empty, it uses the validators.
     pub follow_sources: Vec<Url>,
     /// The L1 settings. On a chain without L1 there are no endpoints, and the chain ID and
@@ -236,6 +242,7 @@ impl NodeConfig {
             execution_client: raw
                 .execution_client
                 .and_then(|raw| c.execution_client(raw, &chain, timeouts)),
+            attester: c.attester(raw.attester, &keys),
             keys,
             follow_sources: c.follow(&raw.follow),
             beacon_urls,

@@ -25,6 +25,11 @@
 //! stall at every epoch. [`ForkContract`] reads hard fork times and signals readiness, and
 //! [`BridgeView`] holds the bridge's withdrawal roots.
 //!
+//! # Recording roots
+//!
+//! [`RootRecord`] encodes the call that records a batch in the bridge. [`collect_attestations`] and
+//! [`AttesterClient`] gather the attesters' signatures that must reach L1 before that call.
+//!
 //! # Sending transactions
 //!
 //! [`TxManager`] sends the transactions of one key, which no other program may use.
@@ -44,6 +49,7 @@
 //! [`BlobBundle`] computes the KZG commitments and proofs for EIP-4844 blobs. [`BlobSource`]
 //! fetches blobs from beacon nodes and verifies them against their versioned hashes.
 
+mod attestations;
 mod backlog;
 mod backoff;
 mod beginning;
@@ -68,6 +74,7 @@ mod pace;
 mod poller;
 mod quorum;
 mod reader;
+mod root_record;
 mod sets;
 mod size_limit;
 #[cfg(feature = "test-support")]
@@ -81,6 +88,10 @@ mod validators;
 mod view;
 mod withdrawal_roots;
 
+pub use attestations::{
+    ATTESTER_ALARM, Attest, AttestError, Attestation, AttesterClient, AttesterCommittee,
+    NoSignature, collect_attestations,
+};
 pub use backlog::ForcedBacklog;
 pub use beginning::read_beginning;
 pub use blobs::{
@@ -101,6 +112,7 @@ pub use forks::{AnnouncedFork, ContractForks, ForkContract};
 pub use log_span::LogSpan;
 pub use pace::Pace;
 pub use reader::{L1Reader, ReaderError};
+pub use root_record::{RootClaim, RootRecord, newest_settled_batch};
 pub use sets::read_set;
 pub use size_limit::{SIZE_LIMIT_REMEDY, SizeLimit};
 pub use timing::{Timing, TimingError, check_timing};
@@ -112,4 +124,4 @@ pub use tx::{
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};
 pub use view::{ForcedView, L1View};
-pub use withdrawal_roots::BridgeView;
+pub use withdrawal_roots::{BridgeGuard, BridgeView};

@@ -8,7 +8,7 @@ use std::{
 use alloy::{
     eips::BlockId,
     primitives::{Address, B256, Keccak256},
-    rpc::types::Filter,
+    rpc::types::{Filter, Log},
 };
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator as Coordinator};
 use ande_primitives::{Epoch, Era, Height};
@@ -36,6 +36,8 @@ struct Events {
     latest: B256,
     /// Whether any of the events is in a block that became final.
     any_final: bool,
+    /// The events of the bridge and its verifier.
+    of_bridge: Vec<Log>,
 }
 
 /// Keeps the [`L1View`] up to date.
@@ -50,6 +52,8 @@ pub(crate) struct Poller {
     view: watch::Sender<L1View>,
     /// Digest of the events after the final block when the latest state was read, if it is known.
     events: Option<B256>,
+    /// The events of the bridge and its verifier when the bridge was read, if they are known.
+    bridge_events: Option<Vec<Log>>,
     /// Number of the final block up to which the final state was read.
     final_read: Option<u64>,
     /// Whether the last poll left part of the final state unread.
@@ -88,6 +92,7 @@ impl Poller {
             pace,
             view,
             events: None,
+            bridge_events: None,
             final_read: None,
             final_due: false,
             refused_span: None,
@@ -178,11 +183,13 @@ impl Poller {
         if !fresh {
             self.refused_span = None;
         }
-        let events = self.events(&final_block, &latest).await;
+        let mut events = self.events(&final_block, &latest).await;
         let seen = events.as_ref().map(|events| events.latest);
         if !fresh || seen.is_none() || seen != self.events {
             self.read_latest(&mut next, &latest).await?;
         }
+        let of_bridge = events.as_mut().map(|events| std::mem::take(&mut events.of_bridge));
+        self.read_bridge(&mut next, &latest, of_bridge, fresh).await?;
         self.events = seen;
         let is_due = self.final_due || next.forced_error.is_some();
         if !fresh || is_due || events.is_none_or(|events| events.any_final) {
@@ -278,7 +285,9 @@ impl Poller {
             return None;
         }
         let mut contracts = self.coordinators.all();
-        contracts.extend(self.bridge.into_iter().chain([config.consensus]));
+        let verifier = self.view.borrow().bridge.as_ref().and_then(|it| Some(it.committee()?.0));
+        let bridge: Vec<_> = self.bridge.into_iter().chain(verifier).collect();
+        contracts.extend(bridge.iter().chain([&config.consensus]));
         let filter = Filter::new()
             .address(contracts)
             .from_block((from + 1).min(latest.number))
@@ -298,14 +307,36 @@ impl Poller {
         };
         let mut hasher = Keccak256::new();
         let mut any_final = false;
-        for log in logs {
+        for log in &logs {
             if log.block_number.is_some_and(|number| number <= final_block.number) {
                 any_final = true;
             }
             hasher.update(log.block_hash.unwrap_or_default());
             hasher.update(log.log_index.unwrap_or_default().to_be_bytes());
         }
-        Some(Events { latest: hasher.finalize(), any_final })
+        let of_bridge = logs.into_iter().filter(|log| bridge.contains(&log.address())).collect();
+        Some(Events { latest: hasher.finalize(), any_final, of_bridge })
+    }
+
+    /// Reads the bridge only if it may have changed, which most batches do not cause.
+    async fn read_bridge(
+        &mut self,
+        next: &mut L1View,
+        latest: &L1Block,
+        events: Option<Vec<Log>>,
+        fresh: bool,
+    ) -> Result<(), L1Error> {
+        let Some(address) = self.bridge else { return Ok(()) };
+        let before = next.bridge.as_ref();
+        let expired =
+            before.is_none_or(|it| it.expires_between(next.latest_time, latest.timestamp));
+        if !fresh || expired || events.is_none() || events != self.bridge_events {
+            let at = BlockId::hash(latest.hash);
+            let mut bridge = BridgeView::read(&self.client, address, before, at).await?;
+            bridge.observe(events.as_deref().unwrap_or_default());
+            (next.bridge, self.bridge_events) = (Some(bridge), events);
+        }
+        Ok(())
     }
 
     async fn read_latest(&mut self, next: &mut L1View, latest: &L1Block) -> Result<(), L1Error> {
@@ -313,9 +344,6 @@ impl Poller {
         let at = BlockId::hash(latest.hash);
         self.coordinators = self.coordinators.at(client, consensus, latest).await?;
         next.coordinators = self.coordinators.clone();
-        if let Some(bridge) = self.bridge {
-            next.bridge = Some(BridgeView::read(client, bridge, at).await?);
-        }
         let coordinator = self.coordinators.present();
         let tip = read_tip(client, coordinator, latest.hash).await?;
         let is_same_epoch =

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use alloy::primitives::{Address, B256};
 use ande_primitives::{Epoch, Era, Member};
+use ande_store::{Store, StoreError};
 
 use crate::{BatchTip, BridgeView, ContractConfig, Coordinators, EndpointStatus, ValidatorInfo};
 
@@ -116,6 +117,15 @@ impl L1View {
     #[must_use]
     pub fn age(&self) -> Option<Duration> {
         self.last_ok.map(|at| at.elapsed())
+    }
+
+    /// Index of the stored batch that contains the last accepted block.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn last_accepted_batch(&self, store: &Store) -> Result<Option<u64>, StoreError> {
+        let Some(tip) = self.tip else { return Ok(None) };
+        Ok(store.batch_of_height(tip.end_height).await?.map(|batch| batch.header.batch_index))
     }
 
     /// The validator that signs with this key.

@@ -1,24 +1,23 @@
-//! The withdrawal roots in `AndeBridge`, the L1 side of the bridge, against which withdrawals are
-//! claimed. This module reads the recorded roots and encodes the call that records the next one.
+//! The state of `AndeBridge`, the L1 side of the bridge: the withdrawal roots against which
+//! withdrawals are claimed, and the verifier that must accept each new root.
 
 use alloy::{
-    consensus::Header,
     eips::BlockId,
-    primitives::{Address, B256, Bytes},
-    rlp::Decodable as _,
-    sol_types::{SolCall as _, SolValue as _},
+    primitives::{Address, B256},
+    rpc::types::Log,
+    sol_types::{SolCall as _, SolEvent as _},
 };
 use ande_contracts::{
-    AndeBridge::{Record, recordCall, recordsCall, stateCall},
-    batch_header_to_sol,
+    AndeAttesters::Attested,
+    AndeBridge::{self, Record, recordsCall, stateCall},
 };
-use ande_primitives::{Canonical as _, Height};
-use ande_store::{Store, StoreError};
 
-use crate::{BatchTip, DeploymentError, L1Client, L1Error};
+use crate::{AttesterCommittee, DeploymentError, L1Client, L1Error};
 
 /// Number of records in a full page that the contract returns.
 const PAGE: usize = 256;
+/// The opcode with which a contract's dispatcher loads each selector.
+const PUSH4: u8 = 0x63;
 
 /// The state of `AndeBridge`.
 #[derive(Clone, Debug, Default)]
@@ -31,12 +30,39 @@ pub struct BridgeView {
     pub paused_until: u64,
     /// Recorded roots, newest first, down to the first root that is ready for claims.
     pub records: Vec<Record>,
+    /// Whether a successor has taken over.
+    pub moved: bool,
+    /// `None` for a bridge of v0.2.0, which has no verifier and cannot end.
+    pub guard: Option<BridgeGuard>,
+}
+
+/// The verifier of a bridge, and the changes that are ahead. Times are in Unix seconds.
+#[derive(Clone, Debug, Default)]
+pub struct BridgeGuard {
+    /// Whether the bridge has ended.
+    pub ended: bool,
+    /// The time from which anyone can end the bridge, or 0 if it has never sent a message.
+    pub ends_at: u64,
+    /// The contract that must accept each new record.
+    pub verifier: Address,
+    /// The verifier's members, if it is an attester committee.
+    pub committee: Option<AttesterCommittee>,
+    /// Content hash of the batch that this node last saw the committee attest.
+    pub attested: Option<B256>,
+    /// The time at which another verifier takes effect, or 0 if none is pending.
+    pub verifier_changes_at: u64,
+    /// The time from which a successor may take over, or 0 if none is named.
+    pub moves_at: u64,
+    /// Whether debts wait for the daily limit.
+    pub has_backlog: bool,
 }
 
 impl BridgeView {
+    /// Reads the bridge. `before` supplies the values that cannot change.
     pub(crate) async fn read(
         client: &L1Client,
         address: Address,
+        before: Option<&Self>,
         at: BlockId,
     ) -> Result<Self, L1Error> {
         let state = client.call(address, &stateCall {}, at).await?;
@@ -46,7 +72,38 @@ impl BridgeView {
             next = page.get(PAGE - 1).map_or(0, |last| last.previous.to());
             records.extend(page);
         }
-        Ok(Self { address, delay: state.delay, paused_until: state.pauseEnd, records })
+        let moved = client.call(address, &AndeBridge::hasMovedCall {}, at).await?;
+        let known = match before {
+            Some(before) => before.guard.clone(),
+            None => has_verifier(client, address, at).await?.then(BridgeGuard::default),
+        };
+        let guard = match known {
+            Some(known) => Some(known.read(client, address, at).await?),
+            None => None,
+        };
+        Ok(Self {
+            address,
+            delay: state.delay,
+            paused_until: state.pauseEnd,
+            records,
+            moved,
+            guard,
+        })
+    }
+
+    /// Whether the passing of L1 time from `then` to `now` changes the view without an event.
+    pub(crate) fn expires_between(&self, then: u64, now: u64) -> bool {
+        let Some(guard) = &self.guard else { return false };
+        let mut times = self.records.iter().map(|it| it.readyAt).chain([guard.verifier_changes_at]);
+        times.any(|time| then < time && time <= now)
+    }
+
+    /// Notes the last attestation among the events.
+    pub(crate) fn observe(&mut self, events: &[Log]) {
+        let Some(guard) = &mut self.guard else { return };
+        let of_verifier = events.iter().rev().filter(|log| log.address() == guard.verifier);
+        let mut attested = of_verifier.filter_map(|log| Attested::decode_log(&log.inner).ok());
+        guard.attested = attested.next().map(|event| event.batchHash).or(guard.attested);
     }
 
     /// The newest recorded root, or zero if there is none.
@@ -55,32 +112,58 @@ impl BridgeView {
         self.records.first().map_or(B256::ZERO, |record| record.root)
     }
 
-    /// Encodes the call that records the withdrawal root of the last accepted block. Returns `None`
-    /// if that root is already recorded, or if this node does not have the accepted block.
-    ///
-    /// # Errors
-    /// The store fails.
-    pub async fn next_record(
-        &self,
-        store: &Store,
-        tip: &BatchTip,
-    ) -> Result<Option<Bytes>, StoreError> {
-        if tip.end_height == Height(0) {
-            return Ok(None);
-        }
-        let Some(commit) = store.commit_at(tip.end_height).await? else { return Ok(None) };
-        let block = commit.block;
-        if !Header::decode(&mut &block.execution[..]).is_ok_and(|it| it.mix_hash != self.root()) {
-            return Ok(None);
-        }
-        let batch = store.batch_of_height(tip.end_height).await?;
-        Ok(batch.filter(|batch| batch.header.last_block_hash == block.hash()).map(|batch| {
-            // Encoded by hand, because each binding has its own copy of the batch header struct.
-            let header = Bytes::from(block.header.to_canonical());
-            let arguments = (batch_header_to_sol(&batch.header), header, block.execution);
-            [&recordCall::SELECTOR[..], &arguments.abi_encode_params()].concat().into()
-        }))
+    /// Batch index of the newest record, or 0 if there is none.
+    #[must_use]
+    pub fn last_recorded(&self) -> u64 {
+        self.records.first().map_or(0, |record| record.batchIndex.to())
     }
+
+    /// Whether the bridge has ended or moved, and so takes no further record.
+    #[must_use]
+    pub fn is_closed(&self) -> bool {
+        self.moved || self.guard.as_ref().is_some_and(|guard| guard.ended)
+    }
+
+    /// The verifier's address and members, if it is an attester committee.
+    #[must_use]
+    pub fn committee(&self) -> Option<(Address, &AttesterCommittee)> {
+        let guard = self.guard.as_ref()?;
+        Some((guard.verifier, guard.committee.as_ref()?))
+    }
+}
+
+impl BridgeGuard {
+    async fn read(self, client: &L1Client, bridge: Address, at: BlockId) -> Result<Self, L1Error> {
+        let verifier = client.call(bridge, &AndeBridge::verifierCall {}, at).await?;
+        let known = if verifier == self.verifier { self } else { Self::default() };
+        // The owner chooses the verifier, so a verifier that fails must not stop the L1 reader.
+        let committee = AttesterCommittee::read(client, verifier, at).await;
+        let pending = client.call(bridge, &AndeBridge::pendingVerifierCall {}, at).await?;
+        Ok(Self {
+            ended: client.call(bridge, &AndeBridge::hasEndedCall {}, at).await?,
+            ends_at: client.call(bridge, &AndeBridge::endsAtCall {}, at).await?.saturating_to(),
+            verifier,
+            committee: committee.unwrap_or(known.committee),
+            attested: known.attested,
+            verifier_changes_at: pending.changesAt,
+            moves_at: client.call(bridge, &AndeBridge::movesAtCall {}, at).await?,
+            has_backlog: !client.call(bridge, &AndeBridge::backlogCall {}, at).await?.is_zero(),
+        })
+    }
+}
+
+/// Whether the bridge is newer than v0.2.0. Endpoints report a revert in ways that cannot be told
+/// from a failure, so this inspects the code instead of calling `verifier()`.
+pub(crate) async fn has_verifier(
+    client: &L1Client,
+    bridge: Address,
+    at: BlockId,
+) -> Result<bool, L1Error> {
+    let code = client.code_at(bridge, at).await?;
+    if code.is_empty() {
+        return Err(L1Error::NoCode(bridge));
+    }
+    Ok(code.windows(5).any(|it| it[0] == PUSH4 && it[1..] == AndeBridge::verifierCall::SELECTOR))
 }
 
 /// Checks that `bridge` is an `AndeBridge` that belongs to this consensus contract.

@@ -208,6 +208,9 @@ async fn check_only(config: &NodeConfig) -> Result<(), NodeError> {
         Some(signer) => println!("validator {signer}"),
         None => println!("validator none: the node follows"),
     }
+    if let Some(key) = &keys.attester {
+        println!("attester  {}", key.address());
+    }
     println!("node      {}", keys.node.id());
     if keys.validator.is_some() {
         println!("poster    {}", keys.poster.address());

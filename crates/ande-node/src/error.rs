@@ -6,6 +6,7 @@ use std::{
     net::SocketAddr,
 };
 
+use alloy_primitives::B256;
 use ande_batcher::BatcherError;
 use ande_config::{ConfigError, GenesisFileError, data_layer::OpenError};
 use ande_consensus_api::{DataLayerError, EngineError, SignError};
@@ -111,6 +112,22 @@ pub enum NodeError {
         /// The first height of the contracts.
         first: Height,
     },
+    /// A node has an attester key, but its chain has no bridge.
+    #[error("attester.key is set, but the genesis has no bridge: remove the [attester] section")]
+    AttesterWithoutBridge,
+    /// An attester's data directory has blocks that it has not validated as an attester.
+    #[error(
+        "this attester has not validated the stored blocks, which come from state sync, a snapshot, \
+         a restore or a run without attester.key: start with an empty data directory, or confirm \
+         with another attester that block {height} has this hash and set attester.trusted_block = \
+         \"{hash}\""
+    )]
+    UntrustedHistory {
+        /// Height of the latest stored block.
+        height: Height,
+        /// Hash of its Ethereum header.
+        hash: B256,
+    },
     /// The chain is new, and its settings would let an outsider harm it.
     #[error("a new chain must not start with these settings: {}", .0.join("; "))]
     UnsafeSettings(Vec<String>),
@@ -157,6 +174,8 @@ impl NodeError {
             | Self::Client(_)
             | Self::Celestia(_)
             | Self::NeedsState { .. }
+            | Self::AttesterWithoutBridge
+            | Self::UntrustedHistory { .. }
             | Self::UnsafeSettings(_) => EXIT_CONFIG,
             Self::Store(_)
             | Self::Reader(_)

@@ -34,9 +34,10 @@
 //! | `chain` | reads of blocks, transactions, logs and state in Ethereum's JSON form |
 //! | `views` | ANDE's own response types, such as status, readiness and certificates |
 //! | `context` | the state shared by all methods |
-//! | `services`, `namespaces`, `draining` | inputs from the node |
+//! | `services`, `attestation`, `namespaces`, `draining` | inputs from the node |
 //! | `error`, `error_codes` | JSON-RPC errors |
 
+mod attestation;
 mod chain;
 mod context;
 mod draining;
@@ -49,6 +50,7 @@ mod services;
 mod views;
 
 pub use ande_http::{IpNet, private_networks};
+pub use attestation::{AttestationSource, Unattested};
 pub use draining::Draining;
 pub use error_codes::{ERROR_CODES, ErrorCode};
 pub use methods::openrpc;

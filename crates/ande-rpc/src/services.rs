@@ -14,7 +14,7 @@ use ande_store::Store;
 use ande_telemetry::Metrics;
 use tokio::sync::watch;
 
-use crate::{Draining, OpsAccess, RpcApis};
+use crate::{AttestationSource, Draining, OpsAccess, RpcApis};
 
 /// What other nodes last said of themselves.
 pub type PeerBook = watch::Receiver<BTreeMap<NodeId, Hello>>;
@@ -212,6 +212,8 @@ pub struct RpcServices {
     pub evm: Option<EvmReader>,
     /// How the external execution client is doing; none without one.
     pub client: Option<watch::Receiver<ClientStatus>>,
+    /// Signs roots for the bridge; `None` unless the node is an attester.
+    pub attester: Option<Arc<dyn AttestationSource>>,
     /// What the listeners serve.
     pub apis: RpcApis,
     /// Access to the endpoints for operators.

@@ -43,6 +43,9 @@ pub struct SequencerConfig {
     pub own_second: bool,
     /// Whether this node sends and uses sender hints in transaction gossip.
     pub sender_hints: bool,
+    /// Whether this node also validates the forced transactions of certified blocks against the
+    /// queue, as an attester must. Other nodes believe the quorum.
+    pub audits_forced: bool,
 }
 
 impl SequencerConfig {
@@ -67,6 +70,7 @@ impl SequencerConfig {
             forced_settling: Duration::from_secs(4),
             own_second: false,
             sender_hints: false,
+            audits_forced: false,
         }
     }
 

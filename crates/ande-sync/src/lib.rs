@@ -31,6 +31,7 @@
 //!   chain back to that block.
 //! * Nothing in this crate touches the slashing protection file.
 
+mod attester_history;
 pub mod data_dir;
 mod deposit_audit;
 mod draft_dir;
@@ -49,6 +50,7 @@ mod snapshot;
 mod state_sync;
 mod validator_sets;
 
+pub use attester_history::AttesterHistory;
 pub use deposit_audit::{DepositCheck, Deposits};
 pub use draft_dir::DataDirError;
 pub use eras::open_store;

@@ -133,3 +133,14 @@ pub struct ValidatorLabels {
 impl Labels for ValidatorLabels {
     const NAMES: &'static [&'static str] = &["validator"];
 }
+
+/// A member of the bridge's current attester committee, which has at most 32.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+pub struct AttesterLabels {
+    /// Address of its key.
+    pub attester: String,
+}
+
+impl Labels for AttesterLabels {
+    const NAMES: &'static [&'static str] = &["attester"];
+}

@@ -34,9 +34,9 @@ pub use error::TelemetryError;
 pub use export::{METRICS_CONTENT_TYPE, metrics_markdown, openmetrics_to_text, sample};
 pub use handles::{Counter, CounterFamily, FloatGauge, Gauge, GaugeFamily, Histogram, Labels};
 pub use labels::{
-    BatchStateLabels, BuildLabels, CryptoBackendLabels, DaLabels, HeadLabels, MethodLabels,
-    PeerLabels, PoolDropLabels, PoolRefusalLabels, RejectionLabels, SubscriptionEndLabels,
-    TopicLabels, ValidatorLabels, ValidatorStatusLabels,
+    AttesterLabels, BatchStateLabels, BuildLabels, CryptoBackendLabels, DaLabels, HeadLabels,
+    MethodLabels, PeerLabels, PoolDropLabels, PoolRefusalLabels, RejectionLabels,
+    SubscriptionEndLabels, TopicLabels, ValidatorLabels, ValidatorStatusLabels,
 };
 pub use logging::{LogConfig, LogFormat, init_tracing};
 pub use table::{METRICS, MetricKind, MetricSpec, MetricTable, Metrics};

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use prometheus_client::registry::Registry;
 
 use crate::{
-    BatchStateLabels, BuildLabels, Counter, CounterFamily, CryptoBackendLabels, DaLabels,
-    FloatGauge, Gauge, GaugeFamily, HeadLabels, Histogram, MethodLabels, PeerLabels,
+    AttesterLabels, BatchStateLabels, BuildLabels, Counter, CounterFamily, CryptoBackendLabels,
+    DaLabels, FloatGauge, Gauge, GaugeFamily, HeadLabels, Histogram, MethodLabels, PeerLabels,
     PoolDropLabels, PoolRefusalLabels, RejectionLabels, SubscriptionEndLabels, TopicLabels,
     ValidatorLabels, ValidatorStatusLabels, handles::Handle,
 };
@@ -327,6 +327,21 @@ metrics! {
     bridge_mismatches: Counter = "ande_bridge_mismatches_total", "findings",
         "Accepted batches, recorded withdrawal roots and arrived deposits that conflict with this \
          node's data";
+    bridge_ends_in: FloatGauge = "ande_bridge_ends_in_seconds", "seconds",
+        "L1 time until anyone can end the bridge, negative if that is possible now, or 0 if the \
+         bridge is unused, closed or from v0.2.0";
+    bridge_verifier_change: Gauge = "ande_bridge_verifier_change_timestamp_seconds", "seconds",
+        "Time at which the bridge's pending verifier takes effect, or 0 if there is none";
+    bridge_successor: Gauge = "ande_bridge_successor_timestamp_seconds", "seconds",
+        "Time from which the bridge's pending successor may take over, or 0 if there is none";
+    bridge_attester_up: GaugeFamily<AttesterLabels> = "ande_bridge_attester_up", "flag",
+        "1 if the attester signed the settled batch that this validator last requested";
+    bridge_attester_disagrees: GaugeFamily<AttesterLabels> = "ande_bridge_attester_disagrees", "flag",
+        "1 if the attester reports a forgery, or signed other roots than this validator has";
+    bridge_attester_threshold: Gauge = "ande_bridge_attester_threshold", "attesters",
+        "Signatures that a root needs, or 0 if this node monitors no attester committee";
+    attester_outside_committee: Gauge = "ande_attester_outside_committee", "flag",
+        "1 if this node has an attester key that is not in the bridge's committee";
     forced_waiting: Gauge = "ande_forced_waiting", "transactions",
         "Forced transactions that are final on L1 and not yet in a block";
     forced_oldest_age: FloatGauge = "ande_forced_oldest_age_seconds", "seconds",

@@ -1,6 +1,8 @@
 //! Starts the services of a chain with L1: the batcher, and the watchers of the bridge, the forced
 //! queue, hard forks and eras.
 
+use std::sync::Arc;
+
 use ande_batcher::{
     Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, Ledger, follow_cut_rules,
 };
@@ -8,17 +10,25 @@ use ande_config::data_layer;
 use ande_l1::{BlobSource, TxConfig, TxManager};
 use ande_membership::{watch_departure, watch_era};
 use ande_peer::PeerClient;
-use ande_rpc::Draining;
+use ande_rpc::{AttestationSource, Draining};
 use ande_sync::is_held;
 
 use super::{
-    Node, bridge_watch::BridgeWatch, chain::ChainServices, forced_watch::ForcedWatch,
-    fork_contract, fraud_alarm::FraudAlarm, l1::Settlement, services::Services,
+    Node, attester::Attester, attester_watch::AttesterWatch, bridge_watch::BridgeWatch,
+    chain::ChainServices, forced_watch::ForcedWatch, fork_contract, fraud_alarm::FraudAlarm,
+    l1::Settlement, services::Services,
 };
 use crate::error::NodeError;
 
-/// Starts the services that read from L1 and post to it. Returns the service that signs the batches
-/// of other validators.
+/// The services that sign batches on request.
+#[derive(Default)]
+pub(super) struct Signers {
+    /// Signs checkpoints for other validators.
+    pub(super) checkpoints: Option<CheckpointService>,
+    pub(super) attester: Option<Arc<dyn AttestationSource>>,
+}
+
+/// Starts the services that read from L1 and post to it.
 ///
 /// # Errors
 /// An endpoint is invalid, or the database or the slashing protection file fails.
@@ -28,7 +38,7 @@ pub(super) async fn start(
     settlement: Settlement,
     draining: Draining,
     services: &mut Services,
-) -> Result<CheckpointService, NodeError> {
+) -> Result<Signers, NodeError> {
     let Node { config, keys, store, .. } = node;
     let Settlement { client, pace, reader, check, .. } = settlement;
     let rules = config.batcher.cut_rules();
@@ -79,7 +89,7 @@ pub(super) async fn start(
             signer: node.signer(),
             peers: PeerClient::clone(&node.peer_client),
             transactions,
-            blobs: BlobSource::new(client, config.beacon_urls.clone(), config.l1.timeout)?,
+            blobs: BlobSource::new(client.clone(), config.beacon_urls.clone(), config.l1.timeout)?,
             pace,
             layer,
             consensus: config.l1.consensus,
@@ -107,6 +117,13 @@ pub(super) async fn start(
     if let Some(watch) = watch {
         services.spawn_steady("bridge watch", watch.run(node.stop.clone()));
     }
+    if has_bridge && voter.is_some() {
+        services.spawn_steady("attester watch", AttesterWatch::of(node).run(node.stop.clone()));
+    }
+    let attester = Attester::of(node, chain, &client, alarm.clone());
+    if let Some(attester) = attester.clone() {
+        services.spawn_steady("attester", attester.run(node.stop.clone()));
+    }
     let stop = node.stop.clone();
     services.spawn("batcher", async move {
         match batcher.run(stop.child_token()).await {
@@ -122,5 +139,5 @@ pub(super) async fn start(
         let era = watch_era(node.l1.clone(), store.clone(), node.era, node.stop.clone());
         services.spawn_era_watch("era", era);
     }
-    Ok(checkpoints)
+    Ok(Signers { checkpoints: Some(checkpoints), attester: attester.map(|it| it as _) })
 }

@@ -91,9 +91,9 @@ impl BridgeWatch {
 
     pub(super) async fn run(mut self, stop: CancellationToken) {
         while stop.run_until_cancelled(tokio::time::sleep(CHECK_INTERVAL)).await.is_some() {
-            let (view, queued) = {
+            let (view, queued, now) = {
                 let l1 = self.l1.borrow();
-                (l1.bridge.clone(), l1.queued)
+                (l1.bridge.clone(), l1.queued, l1.latest_time)
             };
             // A shutdown also freezes the engine.
             let is_alarmed = self.alarm.has_frozen() && !stop.is_cancelled();
@@ -104,7 +104,18 @@ impl BridgeWatch {
             let open =
                 view.records.iter().filter(|it| !self.compared.contains(&(it.height, it.root)));
             self.metrics.bridge_unverified.set(open.count() as u64);
+            self.report_changes(view, now);
         }
+    }
+
+    /// Publishes the times at which the bridge can end, move or change its verifier.
+    fn report_changes(&self, view: BridgeView, now: u64) {
+        let is_open = !view.is_closed();
+        let guard = view.guard.filter(|_| is_open).unwrap_or_default();
+        let ends_in = if guard.ends_at == 0 { 0.0 } else { guard.ends_at as f64 - now as f64 };
+        self.metrics.bridge_ends_in.set(ends_in);
+        self.metrics.bridge_verifier_change.set(guard.verifier_changes_at);
+        self.metrics.bridge_successor.set(guard.moves_at);
     }
 
     async fn look(

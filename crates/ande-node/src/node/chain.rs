@@ -127,6 +127,7 @@ fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
         // Some node of the cluster may have an external execution client.
         own_second: config.chain.block_time >= MIN_CLIENT_BLOCK_TIME,
         sender_hints: config.sender_hints,
+        audits_forced: config.attester.is_some(),
         forced_settling: forced_watch::settling(&config.l1),
         ..SequencerConfig::new(config.chain.l2_chain_id)
     }

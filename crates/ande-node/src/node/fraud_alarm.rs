@@ -4,6 +4,8 @@
 //! The process keeps running, because otherwise it could neither raise alerts nor serve proofs of
 //! the honest chain.
 
+use std::sync::{Arc, OnceLock};
+
 use ande_rpc::Draining;
 use ande_sync::FraudLog;
 use ande_telemetry::Metrics;
@@ -19,6 +21,7 @@ pub(super) struct FraudAlarm {
     /// Stops the consensus engine.
     freeze: CancellationToken,
     findings: FraudLog,
+    first: Arc<OnceLock<String>>,
 }
 
 impl FraudAlarm {
@@ -26,7 +29,7 @@ impl FraudAlarm {
     pub(super) fn of(node: &Node, draining: Draining) -> Self {
         let (metrics, freeze) = (node.metrics.clone(), node.freeze.clone());
         let findings = FraudLog::of(&node.config.data_dir, node.era);
-        let alarm = Self { metrics, draining, freeze, findings };
+        let alarm = Self { metrics, draining, freeze, findings, first: Arc::default() };
         alarm.findings.read().lines().for_each(|finding| alarm.sound(finding));
         alarm
     }
@@ -42,17 +45,23 @@ impl FraudAlarm {
         self.sound(&finding);
     }
 
+    /// The finding that first sounded the alarm, if it has sounded.
+    pub(super) fn first_finding(&self) -> Option<&str> {
+        self.first.get().map(String::as_str)
+    }
+
     /// Whether the consensus engine was told to stop, by this alarm or by a shutdown.
     pub(super) fn has_frozen(&self) -> bool {
         self.freeze.is_cancelled()
     }
 
     fn sound(&self, finding: &str) {
+        self.first.get_or_init(|| finding.to_owned());
         let kept_in = self.findings.files();
         error!(
             finding,
             kept_in = %kept_in.display(),
-            "forgery detected: the guardian must pause the bridge; this node accepts no more blocks"
+            "forgery detected: alert the guardian; this node accepts no more blocks"
         );
         self.metrics.bridge_mismatches.inc();
         self.draining.stop();

@@ -15,6 +15,8 @@ use crate::error::NodeError;
 pub(crate) struct Keys {
     /// None for a follower.
     pub(crate) validator: Option<ValidatorKey>,
+    /// Signs roots for the bridge, if the node is an attester.
+    pub(crate) attester: Option<ValidatorKey>,
     pub(crate) node: NodeKey,
     /// Pays for L1 transactions. A follower posts nothing, and gets a random key by default.
     pub(crate) poster: ValidatorKey,
@@ -40,9 +42,10 @@ impl Keys {
             Some(file) => read_node_key(file)?,
             None => random_node_key(),
         };
-        let client = config.execution_client.as_ref();
+        let (client, attester) = (config.execution_client.as_ref(), config.attester.as_ref());
         Ok(Self {
             validator,
+            attester: attester.map(|it| read_configured_key(&it.key)).transpose()?,
             node,
             poster,
             client: client.map(|client| read_jwt_secret(&client.jwt_secret)).transpose()?,

@@ -1,5 +1,7 @@
 //! Assembles a node, runs it, and shuts it down in order.
 
+mod attester;
+mod attester_watch;
 mod batches;
 mod bridge_watch;
 mod chain;
@@ -139,8 +141,12 @@ async fn assemble(
     switch_guard(&configured, &config, keys.validator.as_ref())?;
     let mut services = Services::new(stop.clone());
     let genesis = Genesis::read(&config)?;
+    if config.attester.is_some() && genesis.bridge().is_none() {
+        return Err(NodeError::AttesterWithoutBridge);
+    }
     let block_zero = genesis.payload();
     let mut storage = Storage::open(&config, &keys, block_zero.hash()).await?;
+    attester::check_history(config.attester.as_ref(), &storage.store).await?;
     let has_forgotten = storage.has_forgotten;
     let validators =
         Validators::open(&config, &keys, &genesis, &mut storage, &mut services, &stop).await?;
@@ -149,23 +155,16 @@ async fn assemble(
     let engine = consensus::engine(&node, handed)?;
     let view = engine.view();
     let chain = chain::open(&node, genesis, view.clone()).await?;
-    let checkpoints = match validators {
+    let signers = match validators {
         Validators::OfContract(settlement) => {
-            Some(batches::start(&node, &chain, settlement, draining.clone(), &mut services).await?)
+            batches::start(&node, &chain, settlement, draining.clone(), &mut services).await?
         }
-        Validators::Configured(_) => None,
+        Validators::Configured(_) => batches::Signers::default(),
     };
     start_steady(&node, &chain, view.clone(), &mut services);
     let is_successor = listeners.are_given;
-    let close_ops = servers::start(
-        &node,
-        &chain,
-        view.clone(),
-        checkpoints,
-        draining,
-        listeners,
-        &mut services,
-    )?;
+    let close_ops =
+        servers::start(&node, &chain, view.clone(), signers, draining, listeners, &mut services)?;
     if let Some(until) = node.config.until().filter(|_| !is_held) {
         services.spawn_era_watch("phase", watch_height(node.store.clone(), until, stop.clone()));
         if node.signer.is_some() {

@@ -2,7 +2,6 @@
 
 use std::{path::PathBuf, sync::Arc};
 
-use ande_batcher::CheckpointService;
 use ande_config::{ExecutorConfig, Mode, NodeConfig};
 use ande_consensus_api::View;
 use ande_forks::ForkSchedule;
@@ -13,8 +12,8 @@ use tokio::sync::watch;
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
 use super::{
-    Node, VERSION, chain::ChainServices, listeners::Listeners, peer_service::PeerService,
-    services::Services, tx_relay,
+    Node, VERSION, batches::Signers, chain::ChainServices, listeners::Listeners,
+    peer_service::PeerService, services::Services, tx_relay,
 };
 use crate::error::NodeError;
 
@@ -27,7 +26,7 @@ pub(super) fn start(
     node: &Node,
     chain: &ChainServices,
     view: watch::Receiver<View>,
-    checkpoints: Option<CheckpointService>,
+    Signers { checkpoints, attester }: Signers,
     draining: Draining,
     listeners: Listeners,
     services: &mut Services,
@@ -43,6 +42,7 @@ pub(super) fn start(
         forks: chain.outlook.subscribe(),
         evm: chain.execution.reader(),
         client: chain.execution.client(),
+        attester,
         apis: config.rpc.apis.clone(),
         access: crate::ops_access(config)?,
         ingress,

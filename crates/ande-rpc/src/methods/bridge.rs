@@ -1,11 +1,13 @@
-//! `ande_getDeposit` and `ande_getMessageProof`: messages to the rollup and from it.
+//! The bridge: messages to the rollup and from it, and the roots that L1 records.
 
 use std::sync::Arc;
 
 use alloy::sol_types::{SolCall as _, SolEvent as _};
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, Bytes, U256};
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::{EvmReader, GATE};
+use ande_l1::{Attestation, L1View, RootRecord, newest_settled_batch};
+use ande_store::{Store, StoreError};
 
 use super::{ande::MAX_STORED, args::Args, forced};
 use crate::{
@@ -80,16 +82,57 @@ pub(crate) async fn get_message_proof(
     let records = l1.bridge.clone().unwrap_or_default().records;
     let found = context.read_heavy(move |evm| prove(evm, number, &records)).await?;
     let Some(mut proof) = found else { return Ok(None) };
-    match (proof.ready_at, l1.bridge.zip(l1.tip)) {
+    match (proof.ready_at, l1.tip) {
         (Some(time), _) if time <= l1.latest_time => proof.state = MessageState::Ready,
         (Some(_), _) => proof.state = MessageState::Recorded,
-        (None, Some((bridge, tip))) if tip.end_height.0 > proof.block_number => {
+        (None, Some(tip)) if tip.end_height.0 > proof.block_number => {
             proof.state = MessageState::Posted;
-            proof.record = bridge.next_record(&context.services.store, &tip).await?;
+            proof.record = recordable(&context.services.store, &l1, proof.block_number).await?;
         }
         (None, _) => {}
     }
     Ok(Some(proof))
+}
+
+/// The `record` call for a batch that ends after block `after` and that needs no `attest` call first.
+async fn recordable(store: &Store, l1: &L1View, after: u64) -> Result<Option<Bytes>, StoreError> {
+    let Some(bridge) = l1.bridge.as_ref().filter(|it| !it.is_closed()) else { return Ok(None) };
+    let index = match &bridge.guard {
+        None => l1.last_accepted_batch(store).await?,
+        // Only the verifier knows whether it has its evidence.
+        Some(guard) if guard.committee.is_none() => newest_settled_batch(store).await?,
+        Some(guard) => match guard.attested {
+            Some(hash) => store.batch_by_content_hash(hash).await?.map(|it| it.header.batch_index),
+            None => None,
+        },
+    };
+    let Some(index) = index.filter(|it| *it > bridge.last_recorded()) else { return Ok(None) };
+    Ok(RootRecord::of(store, index).await?.filter(|it| it.height > after).map(|it| it.record))
+}
+
+pub(crate) async fn get_bridge_record(
+    context: Arc<Context>,
+    args: Args,
+) -> Result<Option<RootRecord>, RpcError> {
+    let (index, store) = (args.number(0)?, &context.services.store);
+    Ok(match index {
+        _ if bridge(&context).is_none() => None,
+        Some(index) if index < MAX_STORED => RootRecord::of(store, index).await?,
+        Some(_) => None,
+        None => RootRecord::newest_settled(store).await?,
+    })
+}
+
+pub(crate) async fn get_attestation(
+    context: Arc<Context>,
+    args: Args,
+) -> Result<Option<Attestation>, RpcError> {
+    let index = args.index(0)?;
+    let Some(attester) = &context.services.attester else {
+        let reason = "this node does not attest: it has no attester.key, or its chain has no L1";
+        return Err(RpcError::NotServed(reason.into()));
+    };
+    Ok(attester.attestation(index).await?)
 }
 
 /// The message, proven against the oldest of `records` that has it and is of this chain.

@@ -139,6 +139,8 @@ impl Table {
         self.add("ande_forcedTransaction", 1, forced::forced_transaction)?;
         self.add("ande_getDeposit", 1, bridge::get_deposit)?;
         self.add("ande_getMessageProof", 1, bridge::get_message_proof)?;
+        self.add("ande_getBridgeRecord", 1, bridge::get_bridge_record)?;
+        self.add("ande_getAttestation", 1, bridge::get_attestation)?;
         self.add("admin_nodeInfo", 0, admin::node_info)?;
         self.add("admin_peers", 0, admin::peers)?;
         self.add("admin_drain", 0, admin::drain)?;

@@ -122,6 +122,20 @@ fn methods() -> Vec<Value> {
             &[("number", "Message number, from 0", component("Count"), true)],
             nullable(component("MessageProof")),
         ),
+        method(
+            "ande_getBridgeRecord",
+            "Returns the roots of a batch, with the calldata for the bridge's `record`; null if \
+             the node lacks the batch's last block",
+            &[("index", "Defaults to the newest settled batch", component("Count"), false)],
+            nullable(component("BridgeRecord")),
+        ),
+        method(
+            "ande_getAttestation",
+            "Returns an attester's signature of a recent batch's roots; null until the batch is \
+             settled and executed",
+            &[("index", "Batch index", component("Count"), true)],
+            nullable(component("Attestation")),
+        ),
     ]
 }
 
@@ -340,6 +354,23 @@ fn schemas() -> Value {
             ("readyAt", number(), false),
             ("record", bytes(), false),
             ("claim", bytes(), false),
+        ]),
+        "RootClaim": object("The roots after the last block of a batch", vec![
+            ("batchHash", hash(), true),
+            ("stateRoot", hash(), true),
+            ("messageRoot", hash(), true),
+        ]),
+        "BridgeRecord": object("The input with which the bridge records a batch", vec![
+            ("batchIndex", number(), true),
+            ("height", number(), true),
+            ("claim", component("RootClaim"), true),
+            ("record", bytes(), true),
+        ]),
+        "Attestation": object("An attester's EIP-712 signature for the bridge's verifier", vec![
+            ("claim", component("RootClaim"), true),
+            ("verifier", address(), true),
+            ("attester", address(), true),
+            ("signature", bytes(), true),
         ]),
         "Status": object("The status of the node", vec![
             ("service", any(), true),

@@ -434,6 +434,7 @@ impl Node {
         let transfer = Transfer::default();
         let forks = watch::Sender::default();
         let services = RpcServices {
+            attester: None,
             access: ande_rpc::OpsAccess::default(),
             forks: forks.subscribe(),
             info: NodeInfo {

@@ -14,7 +14,7 @@ use ande_primitives::{
 use ande_txpool::{BlockRoom, PoolError, PooledTransaction, check_type};
 use parking_lot::Mutex;
 
-use super::{Chain, pace::QUICK_GAS, unavailable};
+use super::{Chain, pace::QUICK_GAS, unavailable, validate::Stage};
 
 /// How long this node withholds its vote from blocks that omit a due forced transaction, at one
 /// position in the queue. By then an honest proposer has had its turn. If that block was not
@@ -138,12 +138,13 @@ impl Chain {
     /// This node can check only the part of the queue that it has read from L1. It can neither
     /// verify an unread transaction nor notice its omission. The node keeps reading, so a block
     /// that it cannot check yet is `Unknown`, never `Invalid`, and is validated again in a later
-    /// round.
-    pub(crate) async fn validate_forced(
+    /// round. A certified block may omit a due transaction, which then stays in the queue.
+    pub(super) async fn validate_forced(
         &self,
         before: ForcedPosition,
         header: &Header,
         fork: Fork,
+        stage: Stage,
     ) -> Result<Vec<ForcedInput>, Verdict> {
         let from = before.up_to;
         // A chain without contracts consumes nothing, even if earlier contracts left a queue
@@ -190,6 +191,7 @@ impl Chain {
             )));
         }
         if let Some((index, due_at_ms)) = next
+            && stage == Stage::Candidate
             && forced.len() > count
             && header.timestamp_ms >= due_at_ms
             && self.inclusion_grace.withholds_vote(from, Instant::now())

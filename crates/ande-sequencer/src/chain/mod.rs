@@ -105,6 +105,7 @@ pub struct Chain {
     timely_bytes: Mutex<TimelyBytes>,
     omissions: Mutex<omissions::Omissions>,
     inclusion_grace: InclusionGrace,
+    forced_fault: watch::Sender<Option<String>>,
 }
 
 impl std::fmt::Debug for Chain {
@@ -131,7 +132,15 @@ impl Chain {
             timely_bytes: Mutex::new(TimelyBytes::ANY),
             omissions: Mutex::default(),
             inclusion_grace: InclusionGrace::default(),
+            forced_fault: watch::Sender::default(),
         })
+    }
+
+    /// Reports a certified block that violates the rules for forced transactions. The chain imports
+    /// no further block then. Only a chain with [`SequencerConfig::audits_forced`] detects this.
+    #[must_use]
+    pub fn forced_fault(&self) -> watch::Receiver<Option<String>> {
+        self.forced_fault.subscribe()
     }
 
     /// Returns the fork that is active at this time. `Err` says why this node cannot take part in

@@ -86,8 +86,14 @@ impl Chain {
             ));
         }
         let included = check_outcomes(tip.forced, header, &payload).map_err(Verdict::Invalid)?;
-        let check = || self.check_body(&tip, header, &payload, (fork, included), stage);
-        self.with_verified_senders(&tip, &candidate.block, check).await?;
+        let check = |forced| self.check_body(&tip, header, &payload, (fork, included), forced);
+        let check =
+            |forced| self.with_verified_senders(&tip, &candidate.block, move || check(forced));
+        match stage {
+            Stage::Candidate => check(Some(stage)).await?,
+            Stage::Certified if config.audits_forced => self.audit(header, check).await?,
+            Stage::Certified => check(None).await?,
+        }
         failpoint("validate-after-execute").await;
         self.store_candidate(candidate, stage)
             .await
@@ -96,19 +102,42 @@ impl Chain {
         Ok(())
     }
 
+    /// Validates a certified block against the forced queue. If the block is valid only as long as
+    /// its header is believed, the quorum has forged it, and this reports the fault.
+    async fn audit<F: Future<Output = Result<(), Verdict>>>(
+        &self,
+        header: &Header,
+        check: impl Fn(Option<Stage>) -> F,
+    ) -> Result<(), Verdict> {
+        // The executor remembers the forged block as valid, so it must not be checked again.
+        if let Some(finding) = self.forced_fault.borrow().clone() {
+            return Err(Verdict::Unknown(finding));
+        }
+        let reason = match check(Some(Stage::Certified)).await {
+            Err(Verdict::Invalid(reason)) => reason,
+            verdict => return verdict,
+        };
+        if let Err(invalid @ Verdict::Invalid(_)) = check(None).await {
+            return Err(invalid);
+        }
+        let finding = format!("forged forced transactions in block {}: {reason}", header.height);
+        self.forced_fault.send_replace(Some(finding.clone()));
+        Err(Verdict::Unknown(finding))
+    }
+
     /// The checks whose result depends on who signed the transactions. `included` counts the forced transactions at the
-    /// start of the block.
+    /// start of the block. They are validated for the stage `forced`, or believed if that is `None`.
     async fn check_body(
         &self,
         tip: &Tip,
         header: &Header,
         payload: &Payload,
         (fork, included): (Fork, usize),
-        stage: Stage,
+        forced: Option<Stage>,
     ) -> Result<(), Verdict> {
-        let forced = match stage {
-            Stage::Candidate => Some(self.validate_forced(tip.forced, header, fork).await?),
-            Stage::Certified => None,
+        let forced = match forced {
+            Some(stage) => Some(self.validate_forced(tip.forced, header, fork, stage).await?),
+            None => None,
         };
         let transactions = self.parts.pool.check_transactions(&payload.transactions).await;
         let transactions = transactions.map_err(Verdict::Invalid)?;

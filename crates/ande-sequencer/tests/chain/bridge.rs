@@ -8,7 +8,7 @@ use ande_consensus_api::{Application as _, Verdict};
 use ande_contracts::AndeGate;
 use ande_execution::{
     COURIER,
-    ForcedInput::{Message, Skipped},
+    ForcedInput::{Message, Skipped, Transaction},
     GATE, Payload,
 };
 use ande_forks::Fork;
@@ -21,7 +21,9 @@ use ande_sequencer::Replay;
 use tempfile::TempDir;
 
 use crate::{
-    fixture::{Admit as _, BRIDGE, GWEI, L2_CHAIN, Node, TIPS, certify, courier, key, wallet},
+    fixture::{
+        Admit as _, BRIDGE, GWEI, L2_CHAIN, Node, TIPS, candidate, certify, courier, key, wallet,
+    },
     forced::{built, final_on, now, outcomes, queue_of, reason, verdict_on},
 };
 
@@ -105,6 +107,35 @@ async fn proposers_cannot_leave_out_double_reorder_or_alter_a_message() {
     }
     let (start, block) = built(&a, 2, &entries, vec![first, second]).await;
     assert_eq!(verdict_on(&b, &start, block).await, Verdict::Valid);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_attester_imports_no_block_that_censors_or_invents_a_forced_transaction() {
+    let ((quorum, _a), (follower, _b)) = (node(Fork::Osaka).await, node(Fork::Osaka).await);
+    let raw = wallet(1).tip(0, 1);
+    // The entry is overdue, which must not stop the import of a block that leaves it queued.
+    let entries = queue_of([(NEWCOMER, &raw)], now() - 7_200);
+    for (inputs, is_honest) in [
+        (vec![], true),
+        (vec![Transaction(raw.clone())], true),
+        (vec![Skipped(Malformed)], false),
+        (vec![Message(message(0, 7))], false),
+    ] {
+        let (start, block) = built(&quorum, inputs.len(), &entries, inputs.clone()).await;
+        let block = candidate(block, Round(0));
+        assert_eq!(follower.chain.adopt(&start, &block).await, Verdict::Valid);
+        let dir = tempfile::tempdir().unwrap();
+        let attester = Node::attester(dir.path()).await.with_fork(Fork::Osaka);
+        if !inputs.is_empty() {
+            assert!(reason(attester.chain.adopt(&start, &block).await).1.contains("not final"));
+        }
+        final_on(&attester, &entries).await;
+        for _attempt in 0..2 {
+            let verdict = attester.chain.adopt(&start, &block).await;
+            assert_eq!(verdict == Verdict::Valid, is_honest, "{inputs:?}: {verdict:?}");
+        }
+        assert_eq!(attester.chain.forced_fault().borrow().is_none(), is_honest);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -283,6 +283,16 @@ impl Node {
             .await
     }
 
+    /// Like [`bridged`](Self::bridged), and validates the forced transactions of certified blocks.
+    pub async fn attester(dir: &Path) -> Self {
+        let Self { store, executor, senders, evm, .. } =
+            Self::bridged(dir, |evm| Arc::new(evm)).await;
+        let reader = evm.clone().unwrap();
+        let limits = PoolLimits { block_gas_limit: reader.gas_limit(), ..PoolLimits::default() };
+        let pool = Pool::new(limits, Arc::new(EvmAccounts::new(reader)));
+        Self::assemble(store, executor, pool, senders, |it| it.audits_forced = true, evm).await
+    }
+
     async fn and_sets(self) -> Self {
         for epoch in 0..40 {
             self.store.put_set(&set(epoch)).await.unwrap();

@@ -1,0 +1,323 @@
+//! The attester: a follower that signs the roots of settled batches for the bridge.
+//!
+//! The attester trusts neither the validators nor the coordinator, which the owner can replace. It
+//! signs only while all rules under "Attesters" in `docs/spec/bridge.md` hold. The chain itself
+//! validates forced transactions as it imports blocks, and reports a violation to this service.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use alloy::{eips::BlockId, sol_types::SolCall};
+use alloy_primitives::{Address, B256};
+use ande_config::AttesterConfig;
+use ande_contracts::{AndeBridge, AndeGate};
+use ande_execution::{EvmReader, Payload};
+use ande_l1::{
+    ATTESTER_ALARM, Attestation, BridgeView, L1Client, L1View, RootClaim, RootRecord,
+    newest_settled_batch,
+};
+use ande_primitives::{BatchHeader, Block, Height, ValidatorKey, with_causes};
+use ande_rpc::{AttestationSource, Unattested};
+use ande_store::{BatchState, Store};
+use ande_sync::AttesterHistory;
+use ande_telemetry::Metrics;
+use futures::future::BoxFuture;
+use tokio::sync::{Mutex, watch};
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use super::{Node, chain::ChainServices, fraud_alarm::FraudAlarm};
+use crate::error::NodeError;
+
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Number of recent settled batches that the attester signs. It caches all these signatures, so
+/// requests cannot make it repeat work.
+const SIGNED_BATCHES: u64 = 256;
+
+type Outcome<T> = Result<T, Unattested>;
+
+/// Ensures that an attester's stored blocks were all validated by an attester, or are trusted by
+/// the operator. Any other node notes that its further blocks are not validated in that way.
+///
+/// # Errors
+/// The stored blocks are not trusted.
+pub(super) async fn check_history(
+    attester: Option<&AttesterConfig>,
+    store: &Store,
+) -> Result<(), NodeError> {
+    let history = AttesterHistory(store);
+    if let Some(attester) = attester
+        && !history.is_validated().await?
+        && let Some(tip) = store.tip().await?
+        && attester.trusted_block != Some(tip.block.header.execution_hash)
+    {
+        let (height, hash) = (tip.block.height(), tip.block.header.execution_hash);
+        return Err(NodeError::UntrustedHistory { height, hash });
+    }
+    Ok(history.set_validated(attester.is_some()).await?)
+}
+
+pub(super) struct Attester {
+    key: ValidatorKey,
+    store: Store,
+    evm: EvmReader,
+    client: L1Client,
+    l1: watch::Receiver<L1View>,
+    alarm: FraudAlarm,
+    forced_fault: watch::Receiver<Option<String>>,
+    metrics: Metrics,
+    /// The lock also limits the work of all requests to one signature at a time.
+    progress: Mutex<Progress>,
+}
+
+#[derive(Default)]
+struct Progress {
+    /// The gate's `arrivedHash` when it was last found equal to the bridge's `sentHash`.
+    deposits: B256,
+    /// The newest record that was found on this chain.
+    record: Option<(u64, B256)>,
+    signed: BTreeMap<u64, Attestation>,
+}
+
+fn unavailable(error: impl std::error::Error) -> Unattested {
+    Unattested::Unavailable(format!("the attester cannot check the batch: {}", with_causes(&error)))
+}
+
+impl Attester {
+    /// Returns `None` for a node without an attester key.
+    pub(super) fn of(
+        node: &Node,
+        chain: &ChainServices,
+        client: &L1Client,
+        alarm: FraudAlarm,
+    ) -> Option<Arc<Self>> {
+        Some(Arc::new(Self {
+            key: node.keys.attester.clone()?,
+            store: node.store.clone(),
+            evm: chain.execution.reader()?,
+            client: client.by_majority(),
+            l1: node.l1.clone(),
+            alarm,
+            forced_fault: chain.chain.forced_fault(),
+            metrics: node.metrics.clone(),
+            progress: Mutex::default(),
+        }))
+    }
+
+    /// Audits the chain continuously, so that a forgery raises the alarm without a request.
+    pub(super) async fn run(self: Arc<Self>, stop: CancellationToken) {
+        let (mut was_member, mut reported) = (None, None);
+        let work = async {
+            loop {
+                tokio::time::sleep(CHECK_INTERVAL).await;
+                self.report_membership(&mut was_member);
+                let failure = self.audit().await.err();
+                if let Some(Unattested::Unavailable(reason)) = &failure
+                    && failure != reported
+                {
+                    warn!(reason, "cannot attest the newest settled batch");
+                }
+                reported = failure;
+            }
+        };
+        stop.run_until_cancelled(work).await;
+    }
+
+    async fn audit(&self) -> Outcome<()> {
+        let newest = newest_settled_batch(&self.store).await.map_err(unavailable)?;
+        self.attest(newest.unwrap_or(0)).await?;
+        let Some(bridge) = self.l1.borrow().bridge.as_ref().map(|it| it.address) else {
+            return Ok(());
+        };
+        let mut progress = self.progress.lock().await;
+        self.check_deposits(&mut progress, bridge, self.evm.head().number).await.map(drop)
+    }
+
+    fn report_membership(&self, was_member: &mut Option<bool>) {
+        let (attester, l1) = (self.key.address(), self.l1.borrow());
+        let Some(bridge) = &l1.bridge else { return };
+        let is_member = bridge.committee().is_some_and(|(_, it)| it.keys.contains(&attester));
+        self.metrics.attester_outside_committee.set_flag(!is_member);
+        if was_member.replace(is_member) != Some(is_member) {
+            match is_member {
+                true => info!(%attester, "this attester is in the bridge's committee"),
+                false => warn!(
+                    %attester,
+                    "attester.key is not in the bridge's committee, so its signatures do not count"
+                ),
+            }
+        }
+    }
+
+    async fn attest(&self, index: u64) -> Outcome<Option<Attestation>> {
+        let mut progress = self.progress.lock().await;
+        let fault = self.forced_fault.borrow().clone();
+        if let Some(finding) = fault {
+            return Err(self.forged(&finding));
+        }
+        self.check_alarm()?;
+        let Some(bridge) = self.l1.borrow().bridge.clone() else { return Ok(None) };
+        let Some(verifier) = bridge.guard.as_ref().map(|guard| guard.verifier) else {
+            let reason = "the bridge is from v0.2.0 and needs no attestations";
+            return Err(Unattested::Rejected(reason.into()));
+        };
+        if let Some(known) = progress.signed.get(&index).filter(|it| it.verifier == verifier) {
+            return Ok(Some(*known));
+        }
+        let newest = newest_settled_batch(&self.store).await.map_err(unavailable)?;
+        let Some(newest) = newest.filter(|newest| index <= *newest) else { return Ok(None) };
+        let batch = self.store.batch_summary(index).await.map_err(unavailable)?;
+        let Some(batch) = batch.filter(|it| {
+            newest - index < SIGNED_BATCHES && it.header.start_height <= it.header.end_height
+        }) else {
+            return Err(Unattested::Rejected(format!(
+                "batch {index} is too old or has no blocks; request batch {newest}"
+            )));
+        };
+        let (header, head) = (batch.header, self.evm.head().number);
+        if batch.state != BatchState::Finalized
+            || head < header.end_height.0
+            || !self.check_deposits(&mut progress, bridge.address, head).await?
+            || !self.check_record(&mut progress, &bridge, head).await?
+        {
+            return Ok(None);
+        }
+        let Some(last) = self.block(header.end_height).await? else {
+            return Err(Unattested::Rejected(format!("the blocks of batch {index} are pruned")));
+        };
+        // The block is from an ended era, and is dropped once the node has restarted.
+        if last.header.era < self.store.era_of(header.end_height) {
+            return Ok(None);
+        }
+        let claim = own_claim(&header, &last, self.store.escaped_up_to(header.end_height))
+            .map_err(|finding| self.forged(&finding))?;
+        AttesterHistory(&self.store).note_signed(header.end_height).await.map_err(unavailable)?;
+        self.check_alarm()?;
+        let digest = claim.digest(self.client.chain_id(), verifier);
+        let signature = self.key.sign_digest(digest).map_err(unavailable)?;
+        let attestation = Attestation { claim, verifier, attester: self.key.address(), signature };
+        progress.signed.retain(|index, _| index + SIGNED_BATCHES > newest);
+        progress.signed.insert(index, attestation);
+        Ok(Some(attestation))
+    }
+
+    fn check_alarm(&self) -> Outcome<()> {
+        match self.alarm.first_finding() {
+            Some(finding) => Err(Unattested::Rejected(format!("{ATTESTER_ALARM}: {finding}"))),
+            None => Ok(()),
+        }
+    }
+
+    fn forged(&self, finding: &str) -> Unattested {
+        if self.alarm.first_finding().is_none() {
+            self.alarm.raise(finding);
+        }
+        Unattested::Rejected(format!("{ATTESTER_ALARM}: {finding}"))
+    }
+
+    /// Compares the messages that arrived up to block `head` with those that the bridge itself
+    /// sent. Both sides are hash chains, so this covers all earlier blocks. Returns `false` if the
+    /// comparison is not possible yet.
+    async fn check_deposits(
+        &self,
+        progress: &mut Progress,
+        bridge: Address,
+        head: u64,
+    ) -> Outcome<bool> {
+        let arrived = self.ask(head, AndeGate::arrivedHashCall {}).await?;
+        if arrived == progress.deposits {
+            return Ok(true);
+        }
+        // The reader stores its final L1 block before that block's queue entries. So every honest
+        // message in these blocks was sent by then, and a lagging endpoint causes no false alarm.
+        let consumed = self.block(Height(head)).await?.map(|it| it.header.forced_up_to);
+        let known = self.store.forced_end().await.map_err(unavailable)?.up_to;
+        let cursor = self.store.l1_cursor().await.map_err(unavailable)?;
+        let Some(cursor) = cursor.filter(|_| consumed.is_some_and(|it| it <= known)) else {
+            return Ok(false);
+        };
+        let count = self.ask(head, AndeGate::arrivedCall {}).await?;
+        let (call, at) = (AndeBridge::sentHashCall { count }, BlockId::hash(cursor.hash));
+        if self.client.call(bridge, &call, at).await.map_err(unavailable)? != arrived {
+            return Err(self.forged(&format!(
+                "forged deposits up to block {head}: they are not the first {count} messages that \
+                 the bridge sent"
+            )));
+        }
+        progress.deposits = arrived;
+        Ok(true)
+    }
+
+    /// Checks that this chain continues the history that the bridge has recorded, which an attester
+    /// with a new data directory cannot know otherwise. Returns `false` while the chain is shorter.
+    async fn check_record(
+        &self,
+        progress: &mut Progress,
+        bridge: &BridgeView,
+        head: u64,
+    ) -> Outcome<bool> {
+        let Some(&AndeBridge::Record { height, root, .. }) = bridge.records.first() else {
+            return Ok(true);
+        };
+        if progress.record == Some((height, root)) {
+            return Ok(true);
+        }
+        let (call, at) = (AndeBridge::exitStateCall {}, BlockId::latest());
+        if head < height {
+            return Ok(false);
+        }
+        let own = self.ask(head, AndeGate::rootInCall { height }).await?;
+        let exit = self.client.call(bridge.address, &call, at).await.map_err(unavailable)?;
+        let block = self.block(Height(exit.height)).await?;
+        let executed = block.map(|it| Payload::of_block(&it).decode_header());
+        let executed = executed.transpose().map_err(unavailable)?;
+        if own != root || executed.is_some_and(|it| it.state_root != exit.stateRoot) {
+            return Err(self.forged(&format!(
+                "the bridge's records up to block {height} belong to another history"
+            )));
+        }
+        progress.record = Some((height, root));
+        Ok(true)
+    }
+
+    async fn block(&self, height: Height) -> Outcome<Option<Block>> {
+        Ok(self.store.commit_at(height).await.map_err(unavailable)?.map(|commit| commit.block))
+    }
+
+    async fn ask<C: SolCall<Return: Send> + Send + 'static>(
+        &self,
+        at: u64,
+        call: C,
+    ) -> Outcome<C::Return> {
+        let evm = self.evm.clone();
+        let asked = tokio::task::spawn_blocking(move || evm.ask_gate(at, &call)).await;
+        asked.map_err(unavailable)?.map_err(unavailable)
+    }
+}
+
+impl AttestationSource for Attester {
+    fn attestation(&self, batch_index: u64) -> BoxFuture<'_, Outcome<Option<Attestation>>> {
+        Box::pin(self.attest(batch_index))
+    }
+}
+
+/// Returns the claim for a batch that ends with this node's block `last`, or else the finding.
+/// Escape batches have consumed `escaped` forced transactions, which later blocks must execute first.
+fn own_claim(batch: &BatchHeader, last: &Block, escaped: u64) -> Result<RootClaim, String> {
+    let (index, height) = (batch.batch_index, last.height());
+    let own = RootRecord::new(batch, last).filter(|it| it.claim.state_root == batch.state_root);
+    let own = own.ok_or_else(|| {
+        format!("forged batch: batch {index} does not end with this node's block {height}")
+    })?;
+    // The coordinator believes the header, so a quorum could clear the queue without executing it.
+    let consumed = last.header.forced_up_to;
+    if batch.forced_up_to > consumed.max(escaped) {
+        return Err(format!(
+            "forged batch: batch {index} consumes {} forced transactions, its blocks only {consumed}",
+            batch.forced_up_to
+        ));
+    }
+    Ok(own.claim)
+}
+
+#[cfg(test)]
+mod tests;

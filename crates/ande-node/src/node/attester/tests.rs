@@ -1,0 +1,66 @@
+use ande_config::KeyConfig;
+use ande_membership::test_support::{chain, identity, set};
+use ande_primitives::{Era, Term};
+
+use super::*;
+
+#[tokio::test]
+async fn blocks_that_no_attester_imported_need_the_operators_trust() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = Store::open(dir.path(), identity()).await.unwrap();
+    store.put_set(&set()).await.unwrap();
+    let start = async |trusted_block| {
+        let key = KeyConfig { file: "attester.key".into(), password: None };
+        check_history(Some(&AttesterConfig { key, trusted_block }), &store).await
+    };
+    let commits = chain(2);
+    let [first, second] = [0, 1].map(|it| commits[it].block.header.execution_hash);
+    start(None).await.unwrap();
+    store.commit(&commits[0]).await.unwrap();
+    start(None).await.unwrap();
+
+    check_history(None, &store).await.unwrap();
+    store.commit(&commits[1]).await.unwrap();
+    for trusted in [None, Some(first)] {
+        let error = start(trusted).await.unwrap_err();
+        assert!(error.to_string().contains(&format!("trusted_block = \"{second}\"")), "{error}");
+        assert_eq!(error.exit_code(), 78);
+    }
+    start(Some(second)).await.unwrap();
+    start(None).await.unwrap();
+}
+
+#[test]
+fn a_batch_must_describe_the_attesters_own_block_and_queue_position() {
+    let last = chain(2).remove(1).block;
+    let state_root = Payload::of_block(&last).decode_header().unwrap().state_root;
+    let honest = BatchHeader {
+        era: last.header.era,
+        epoch: last.header.epoch,
+        batch_index: 1,
+        start_height: Height(1),
+        end_height: Height(2),
+        term: Term(0),
+        forced_up_to: 0,
+        tx_count: 0,
+        parent_batch_hash: B256::ZERO,
+        last_block_hash: last.hash(),
+        state_root,
+        tx_root: B256::ZERO,
+        forced_acc: B256::ZERO,
+        skips_hash: B256::ZERO,
+        fee_recipient: Address::ZERO,
+    };
+    assert_eq!(own_claim(&honest, &last, 0).unwrap().batch_hash, honest.content_hash());
+    let censoring = BatchHeader { forced_up_to: 1, ..honest };
+    for forged in [
+        censoring,
+        BatchHeader { last_block_hash: B256::ZERO, ..honest },
+        BatchHeader { state_root: !state_root, ..honest },
+        BatchHeader { end_height: Height(3), ..honest },
+        BatchHeader { era: Era(9), ..honest },
+    ] {
+        assert!(own_claim(&forged, &last, 0).is_err(), "{forged:?}");
+    }
+    assert!(own_claim(&censoring, &last, 1).is_ok(), "an escape batch consumed the entry");
+}
