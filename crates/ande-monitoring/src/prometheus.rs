@@ -129,6 +129,7 @@ fn is_per_node(expr: &str) -> bool {
     ![
         "changes(ande:chain_height:max",
         "max(",
+        "max by (attester)",
         "count(",
         "sum(",
         "min(",

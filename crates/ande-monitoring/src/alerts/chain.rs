@@ -147,7 +147,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "grep -E 'WARN|ERROR' $LOG | tail -n 20",
         ],
         act: &[
-            "If the log says `the guardian must pause the bridge`, do not restart the node. See \
+            "If the log says `forgery detected`, do not restart the node. See \
              AndeBridgeForged.",
             "If the node has no peers, see AndeNodeIsolated.",
             "Otherwise restart the node. It catches up by downloading certified blocks from its \

@@ -1,5 +1,6 @@
 //! The alerts.
 
+mod attesters;
 mod bridge;
 mod chain;
 mod edge;
@@ -17,6 +18,7 @@ pub const ALERTS: &[(&str, &[Alert])] = &[
     ("forks", forks::ALERTS),
     ("settlement", settlement::ALERTS),
     ("bridge", bridge::ALERTS),
+    ("attesters", attesters::ALERTS),
     ("security", security::ALERTS),
     ("edge", edge::ALERTS),
 ];

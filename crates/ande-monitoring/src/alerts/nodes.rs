@@ -290,7 +290,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "promtool query instant $PROM 'ande_rpc_connections'",
         ],
         act: &[
-            "If the log says `the guardian must pause the bridge`, do not restart the node. See \
+            "If the log says `forgery detected`, do not restart the node. See \
              AndeBridgeForged.",
             "If the log says that the node is stopping, send SIGTERM again. The second signal \
              stops the node immediately. Acknowledged transactions are already on disk.",

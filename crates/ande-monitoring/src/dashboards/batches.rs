@@ -194,6 +194,41 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                         q("min(ande_bridge_unverified_roots)", "unverified roots"),
                     ],
                 ),
+                lines(
+                    "Attesters that sign",
+                    "none",
+                    &[
+                        q("sum(max by (attester) (ande_bridge_attester_up))", "signing"),
+                        q("max(ande_bridge_attester_threshold)", "needed"),
+                    ],
+                ),
+                lines(
+                    "Attesters with a problem",
+                    "none",
+                    &[
+                        q(
+                            "1 - max by (attester) (ande_bridge_attester_up) > 0",
+                            "{{attester}} is late",
+                        ),
+                        q(
+                            "max by (attester) (ande_bridge_attester_disagrees) > 0",
+                            "{{attester}} disagrees",
+                        ),
+                        q("ande_attester_outside_committee > 0", "{{instance}} is no member"),
+                    ],
+                ),
+                lines(
+                    "Time until the bridge can change",
+                    "s",
+                    &[
+                        q("max(ande_bridge_ends_in_seconds != 0)", "end"),
+                        q(
+                            "max(ande_bridge_verifier_change_timestamp_seconds > 0) - time()",
+                            "verifier",
+                        ),
+                        q("max(ande_bridge_successor_timestamp_seconds > 0) - time()", "successor"),
+                    ],
+                ),
             ],
         },
         Row {
