@@ -1,29 +1,95 @@
-//! What two thirds of the stake can do with their keys.
+//! What two thirds of the stake can do with their keys, without and with those of the attesters.
 
 use alloy::{
     consensus::Header,
+    eips::BlockId,
     primitives::{Address, B256, Bytes, U256, keccak256},
+    providers::Provider as _,
     signers::SignerSync as _,
-    sol_types::SolValue as _,
+    sol_types::{SolCall, SolError as _, SolValue as _},
 };
 use ande_contracts::{
-    AndeBridge, AndeConsensus, AndeSequencerCoordinator as Coordinator, da_pointer_to_sol,
+    AndeAttesters, AndeBridge, AndeConsensus, AndeSequencerCoordinator as Coordinator, Reverted,
+    da_pointer_to_sol,
 };
-use ande_devnet::L2_CHAIN_ID;
+use ande_devnet::{L2_CHAIN_ID, wait_until};
 use ande_primitives::DaPointer;
 use ande_testkit::TestCluster;
 use eyre::{Result, ensure};
+use serde_json::{Value, json};
 
-use super::bridge;
+use super::{bridge, mismatches};
 use crate::devnet::BUSY;
 
 const THIEF: Address = Address::repeat_byte(0x66);
 
-/// Has a batch accepted and recorded whose root pays a thief; returns the thief's claim.
+/// An accepted batch whose root pays a thief.
+pub(super) struct Forgery {
+    theft: AndeBridge::claimCall,
+    record: AndeBridge::recordCall,
+    claim: AndeAttesters::RootClaim,
+}
+
+/// Has a root recorded that pays a thief, and returns the thief's claim. The quorum alone fails at
+/// that, and succeeds only with the keys of the attesters.
 pub(super) async fn forge_root(
     cluster: &TestCluster,
     amount: U256,
 ) -> Result<AndeBridge::claimCall> {
+    let forgery = forge_batch(cluster, amount).await?;
+    refuse(cluster, &forgery).await?;
+    let Forgery { theft, record, claim } = forgery;
+    let bridge = bridge(cluster)?;
+    let committee = AndeAttesters::new(bridge.verifier().call().await?, bridge.provider());
+    let digest = committee.digestOf(claim.clone()).call().await?;
+    let mut signatures = Vec::new();
+    for attester in 0..cluster.cluster().attesters().len() {
+        signatures.push(cluster.attester_key(attester)?.sign_hash_sync(&digest)?.as_bytes().into());
+    }
+    ensure!(committee.attest(claim, signatures).send().await?.get_receipt().await?.status());
+    ensure!(bridge.call_builder(&record).send().await?.get_receipt().await?.status());
+    Ok(theft)
+}
+
+/// Shows that the attesters do not sign a settled forgery, that all nodes raise the alarm, and that
+/// the bridge pays nothing although nobody pauses it.
+pub(super) async fn refuse(cluster: &TestCluster, forgery: &Forgery) -> Result<()> {
+    let (bridge, index) = (bridge(cluster)?, forgery.theft.batchIndex);
+    wait_until("the forged batch is final on L1", BUSY, async || {
+        let tip = cluster.coordinator()?.tip().block(BlockId::finalized()).call().await?;
+        Ok((tip.batchIndex >= index).then_some(()))
+    })
+    .await?;
+    for attester in cluster.cluster().attesters() {
+        wait_until("the attester rejects the forged batch", BUSY, async || {
+            let said = attester.rpc()?.call::<Value>("ande_getAttestation", json!([index])).await;
+            ensure!(!said.as_ref().is_ok_and(|it| !it.is_null()), "the attester signed {said:?}");
+            Ok(format!("{said:?}").contains("forgery detected: forged batch").then_some(()))
+        })
+        .await?;
+    }
+    for node in 0..cluster.size() {
+        let found = async || Ok(mismatches(cluster, node).await.filter(|found| *found == 1));
+        wait_until("AndeBridgeForged's condition holds", BUSY, found).await?;
+    }
+    let unattested = revert_of(cluster, &forgery.record).await?;
+    ensure!(unattested.starts_with(&AndeBridge::NotAttested::SELECTOR), "{unattested}");
+    let unknown = revert_of(cluster, &forgery.theft).await?;
+    ensure!(unknown.starts_with(&AndeBridge::UnknownRoot::SELECTOR), "{unknown}");
+    ensure!(bridge.pausedUntil().call().await? == 0, "somebody has paused the bridge");
+    ensure!(bridge.provider().get_balance(THIEF).await?.is_zero());
+    cluster.say(&format!("forged batch {index}, no pause: {}", Reverted::decode(unattested)));
+    Ok(())
+}
+
+/// The revert data of a call to the bridge, which is empty if the call succeeds.
+async fn revert_of(cluster: &TestCluster, call: &impl SolCall) -> Result<Bytes> {
+    let failure = bridge(cluster)?.call_builder(call).call_raw().await.err();
+    Ok(failure.and_then(|it| it.as_revert_data()).unwrap_or_default())
+}
+
+/// Has the coordinator accept a batch whose root pays a thief.
+pub(super) async fn forge_batch(cluster: &TestCluster, amount: U256) -> Result<Forgery> {
     let message =
         AndeBridge::Message { number: 99, from: THIEF, to: THIEF, amount, payload: Bytes::new() };
     let root = keccak256((message.number, THIEF, THIEF, amount, keccak256([])).abi_encode());
@@ -57,13 +123,24 @@ pub(super) async fn forge_root(
         signatures: signatures.into(),
     };
     let batch = AndeBridge::BatchHeader::abi_decode(&header.abi_encode())?;
-    let (coordinator, bridge) = (cluster.coordinator()?, bridge(cluster)?);
+    let batch_hash = keccak256(header.abi_encode());
+    let coordinator = cluster.coordinator()?;
     let posting =
         coordinator.submitBatchWithCalldata(header, da_pointer_to_sol(&da), qc, skips, data);
     ensure!(posting.send().await?.get_receipt().await?.status());
-    let recording = bridge.record(batch, block.into(), execution.into());
-    ensure!(recording.send().await?.get_receipt().await?.status());
-    Ok(AndeBridge::claimCall { message, batchIndex: batch_index, proof: Vec::new() })
+    Ok(Forgery {
+        theft: AndeBridge::claimCall { message, batchIndex: batch_index, proof: Vec::new() },
+        record: AndeBridge::recordCall {
+            batch,
+            consensusHeader: block.into(),
+            executionHeader: execution.into(),
+        },
+        claim: AndeAttesters::RootClaim {
+            batchHash: batch_hash,
+            stateRoot: Header::default().state_root,
+            messageRoot: root,
+        },
+    })
 }
 
 /// Of a batch with one block, and its skips.

@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 use super::{
     INSIDE, OUTSIDE, addresses, arrived, bridge, deposit, gate,
     invariants::{check_rewards, check_sums, collect_all, fund_rewards},
+    invented::attester_reports,
     mismatches, random,
 };
 use crate::{
@@ -218,6 +219,7 @@ async fn forge_deposit(cluster: &mut TestCluster) -> Result<()> {
     restart_from(cluster, 1, &corrupt).await?;
     queue_as_stranger(cluster).await?;
     finds_the_forgery(cluster, 0).await?;
+    attester_reports(cluster, "forged forced transactions in block").await?;
     let last = gate(cluster)?.Received_filter().from_block(0).query().await?.pop();
     let forged = last.and_then(|(_, log)| log.block_number).wrap_err("nothing arrived")?;
     let found = json!({ "queued": made, "agree": false });

@@ -4,7 +4,7 @@ use std::io::Write as _;
 
 use alloy::{primitives::U256, providers::Provider as _, rpc::types::Log};
 use ande_contracts::{AndeRewards, AndeToken};
-use ande_devnet::{Account, BANK_KEY, cli_binary, fund, wei};
+use ande_devnet::{Account, BANK_KEY, cli_binary, fund, wait_until, wei};
 use ande_execution::{COURIER, GATE};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};
@@ -13,6 +13,7 @@ use tokio::process::Command;
 
 use super::{INSIDE, OUTSIDE, addresses, bridge, gate, mismatches};
 use crate::{
+    devnet::BUSY,
     eras::{HOUR, send},
     rebuild::wait_final,
 };
@@ -49,6 +50,8 @@ pub(super) async fn check_sums(cluster: &TestCluster) -> Result<String> {
     for node in 0..cluster.size() {
         ensure!(mismatches(cluster, node).await == Some(0), "I5, by node-{}", node + 1);
     }
+    let alarms = cluster.attester_counter(0, "ande_bridge_mismatches_total").await?;
+    ensure!(alarms == 0, "I5, by the attester");
     check_days(cluster).await?;
     Ok(format!(
         "{} deposits, {} withdrawals, {held} wei held and as many on the rollup",
@@ -57,21 +60,26 @@ pub(super) async fn check_sums(cluster: &TestCluster) -> Result<String> {
     ))
 }
 
-/// I6: a day pays a tenth of what was held at its first payment, or 10 ether.
+/// I6: a day releases a tenth of what was held at its first payment, or 10 ether. A released debt may
+/// be collected on a later day.
 async fn check_days(cluster: &TestCluster) -> Result<()> {
     let bridge = bridge(cluster)?;
     let deposits = bridge.Sent_filter().from_block(0).query().await?;
     let place = |log: &Log| (log.block_number, log.log_index);
     let (mut today, mut left, mut paid) = (0, U256::ZERO, U256::ZERO);
+    let mut owed = U256::ZERO;
     for (payment, log) in bridge.Paid_filter().from_block(0).query().await? {
         let day = log.block_timestamp.wrap_err("of no time")? / 86_400;
         if day != today {
             let before = deposits.iter().filter(|(_, sent)| place(sent) < place(&log));
             let held = before.map(|(sent, _)| sent.amount).sum::<U256>() - paid;
-            (today, left) = (day, wei(10).max(held / U256::from(10)));
+            (today, left) = (day, left.min(owed) + wei(10).max(held / U256::from(10)));
         }
         left = left.checked_sub(payment.paid).wrap_err("I6")?;
         paid += payment.paid;
+        if payment.to == OUTSIDE {
+            owed = payment.owed;
+        }
     }
     Ok(())
 }
@@ -88,7 +96,12 @@ pub(super) async fn collect_all(cluster: &TestCluster) -> Result<()> {
     claim.args(["bridge", "claim", &last.to_string(), "--wait", "--l1-rpc", &l1, "--node", &l2]);
     claim.arg("--key").arg(key.path());
     while !owed.is_zero() {
+        let backlog = bridge.backlog().call().await?;
         cluster.pass_on_l1(HOUR * 24).await?;
+        wait_until("a validator applies the new day's limit", BUSY, async || {
+            Ok((backlog.is_zero() || bridge.backlog().call().await? < backlog).then_some(()))
+        })
+        .await?;
         let claimed = claim.output().await?;
         let before = std::mem::replace(&mut owed, bridge.owed(OUTSIDE).call().await?);
         ensure!(claimed.status.code() == Some(if owed.is_zero() { 0 } else { 3 }), "{claimed:?}");

@@ -1,4 +1,6 @@
-//! A quorum delivers a deposit whose entry the queue never had.
+//! A quorum delivers a deposit that the bridge never sent.
+
+use std::path::Path;
 
 use alloy::{
     primitives::{Bytes, U64},
@@ -13,7 +15,7 @@ use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::{INSIDE, addresses, arrived, deposit, forgery::forge_root, gate, mismatches};
+use super::{INSIDE, addresses, arrived, bridge, deposit, forgery::forge_batch, gate, mismatches};
 use crate::{devnet::BUSY, eras::rewind};
 
 #[tokio::test]
@@ -24,10 +26,15 @@ async fn the_guardian_learns_the_last_block_before_an_invented_deposit() -> Resu
             deposit(cluster, 0).await?;
             arrived(cluster).await?;
             let honest = gate(cluster)?.provider().get_balance(INSIDE).await?;
+            record_again_after_a_strike(cluster).await?;
             cluster.wait_in_sync(BUSY).await?;
+            // The attester's queue has the entry too, as if a replaced coordinator had invented it.
+            cluster.stop_attester(0).await?;
+            invent_entry(cluster, cluster.attester(0)?.dir()).await?;
+            cluster.restart_attester(0)?;
             for node in 1..cluster.size() {
                 cluster.kill(node).await?;
-                invent_entry(cluster, node).await?;
+                invent_entry(cluster, cluster.node(node)?.dir()).await?;
             }
             let refused = format!("{:?}", rewind(cluster, 1, &["1"]).await);
             ensure!(refused.contains("has found no forgery"), "{refused}");
@@ -38,7 +45,8 @@ async fn the_guardian_learns_the_last_block_before_an_invented_deposit() -> Resu
             });
             let forged = forged.await?;
             cluster.wait_height(0, forged + 3, BUSY).await?;
-            forge_root(cluster, wei(1)).await?;
+            attester_reports(cluster, "not the first 2 messages that the bridge sent").await?;
+            forge_batch(cluster, wei(1)).await?;
             let finding = format!("forged deposits after block {}, up to {forged}", forged - 1);
             let log = cluster.node(0)?.dir().join("node.log");
             let said = async || Ok(std::fs::read_to_string(&log)?.contains(&finding).then_some(()));
@@ -63,8 +71,47 @@ async fn the_guardian_learns_the_last_block_before_an_invented_deposit() -> Resu
         .await
 }
 
+/// The validators record the state although no withdrawal waits, and do so again after a strike.
+async fn record_again_after_a_strike(cluster: &TestCluster) -> Result<()> {
+    let bridge = bridge(cluster)?;
+    let recorded = async |count: usize| {
+        wait_until("the validators record the state", BUSY, async || {
+            let mut records = bridge.Recorded_filter().from_block(0).query().await?;
+            Ok((records.len() >= count).then(|| records.swap_remove(count - 1).0.batchIndex))
+        })
+        .await
+    };
+    let struck = recorded(1).await?;
+    let strike = bridge.strike(struck).send().await?.get_receipt().await?;
+    ensure!(strike.status() && recorded(2).await? >= struck);
+    let newest: Value = cluster.rpc(0)?.call("ande_getBridgeRecord", json!([])).await?;
+    let attester = cluster.attester(0)?.rpc()?;
+    let signed = wait_until("the attester signs the newest settled batch", BUSY, async || {
+        attester.call::<Option<Value>>("ande_getAttestation", json!([newest["batchIndex"]])).await
+    });
+    ensure!(signed.await?["claim"] == newest["claim"], "{newest}");
+    let unsettled: Value = attester.call("ande_getAttestation", json!([u64::MAX])).await?;
+    ensure!(unsettled.is_null(), "{unsettled}");
+    Ok(())
+}
+
+/// Waits until the attester rejects requests with a finding, and a validator's metrics show that.
+pub(super) async fn attester_reports(cluster: &TestCluster, finding: &str) -> Result<()> {
+    let (attester, address) = (cluster.attester(0)?.rpc()?, cluster.attester_key(0)?.address());
+    wait_until(&format!("the attester reports: {finding}"), BUSY, async || {
+        let said = attester.call::<Value>("ande_getAttestation", json!([1])).await;
+        Ok(format!("{said:?}").contains(finding).then_some(()))
+    })
+    .await?;
+    let disagrees = format!("ande_bridge_attester_disagrees{{attester=\"{address}\"}}");
+    wait_until("AndeAttesterDisagrees's condition holds", BUSY, async || {
+        Ok(cluster.counter(0, &disagrees).await.ok().filter(|flag| *flag == 1).map(drop))
+    })
+    .await
+}
+
 /// Adds an entry of the bridge to the queue of a stopped node.
-async fn invent_entry(cluster: &TestCluster, node: usize) -> Result<()> {
+async fn invent_entry(cluster: &TestCluster, node: &Path) -> Result<()> {
     let contracts = cluster.cluster().contracts();
     let identity = ChainIdentity {
         l1_chain_id: gate(cluster)?.otherChainId().call().await?,
@@ -73,7 +120,7 @@ async fn invent_entry(cluster: &TestCluster, node: usize) -> Result<()> {
         l2_chain_id: L2_CHAIN_ID,
         genesis_hash: cluster.rpc(0)?.block(0).await?.wrap_err("no genesis")?.hash,
     };
-    let store = Store::open(&cluster.node(node)?.dir().join("data"), identity).await?;
+    let store = Store::open(&node.join("data"), identity).await?;
     let last = store.forced(0, usize::MAX).await?.pop().wrap_err("the deposit is not stored")?;
     let message = AndeGate::Message { number: 1, to: INSIDE, amount: wei(1), ..Default::default() };
     let raw = Bytes::from(AndeGate::deliverCall { message }.abi_encode());
