@@ -1,10 +1,7 @@
-//! Amounts of the stake token, which has 18 decimals.
+//! Parses and formats amounts. Ether and the stake token have 18 decimals.
 
-use alloy::primitives::{
-    U256,
-    utils::{ParseUnits, format_ether, parse_ether},
-};
-use eyre::{Result, bail};
+use alloy::primitives::{U256, utils::parse_ether};
+use eyre::{Result, bail, ensure, eyre};
 
 /// Parses whole tokens, such as `1000` or `0.5`, into token wei.
 pub(crate) fn parse_tokens(text: &str) -> Result<U256> {
@@ -19,10 +16,34 @@ pub(crate) fn parse_tokens(text: &str) -> Result<U256> {
     }
 }
 
+/// Parses whole tokens into the smallest unit of a token with these decimals, without rounding.
+pub(crate) fn parse_units(text: &str, decimals: u8) -> Result<U256> {
+    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
+    let (whole, fraction) = (whole.replace('_', ""), fraction.trim_end_matches('0'));
+    ensure!(
+        text.starts_with(|c: char| c.is_ascii_digit() || c == '.')
+            && whole.chars().chain(fraction.chars()).all(|c| c.is_ascii_digit()),
+        "{text:?} is not a token amount such as 1000 or 0.5"
+    );
+    let width = usize::from(decimals);
+    ensure!(fraction.len() <= width, "{text} has more than the token's {decimals} decimals");
+    let amount = U256::from_str_radix(&format!("0{whole}{fraction:0<width$}"), 10)
+        .map_err(|_| eyre!("the amount is too large"))?;
+    ensure!(!amount.is_zero(), "the amount is zero");
+    Ok(amount)
+}
+
 /// Token wei as whole tokens, without trailing zeros.
 pub(crate) fn format_tokens(amount: U256) -> String {
-    let text = format_ether(ParseUnits::U256(amount).get_absolute());
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+    format_units(amount, 18)
+}
+
+/// Formats an amount of a token with these decimals as whole tokens, without trailing zeros.
+pub(crate) fn format_units(amount: U256, decimals: u8) -> String {
+    let decimals = usize::from(decimals);
+    let digits = format!("{:0>width$}", amount.to_string(), width = decimals + 1);
+    let (whole, fraction) = digits.split_at(digits.len() - decimals);
+    format!("{whole}.{}", fraction.trim_end_matches('0')).trim_end_matches('.').to_owned()
 }
 
 #[cfg(test)]
@@ -42,6 +63,21 @@ mod tests {
         for text in ["", "0", "-1", "+1", "1e18", "ten", "0.0000000000000000001"].iter().chain(&odd)
         {
             assert!(parse_tokens(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn amounts_follow_the_decimals_and_are_never_rounded() {
+        for (text, decimals, units) in [("1.5", 6, 1_500_000), ("100", 0, 100), ("0.01", 2, 1)] {
+            assert_eq!(parse_units(text, decimals).unwrap(), U256::from(units));
+            assert_eq!(format_units(U256::from(units), decimals), text);
+        }
+        assert_eq!(parse_units("1_000.00", 0).unwrap(), U256::from(1000));
+        assert_eq!(format_units(U256::ZERO, 6), "0");
+        let error = parse_units("1.0000001", 6).unwrap_err().to_string();
+        assert!(error.contains("6 decimals"), "{error}");
+        for text in ["", ".", "0.0", "-1", "_1", "1e3", "0x10", "1.2.3", "1.0_1", &"9".repeat(75)] {
+            assert!(parse_units(text, 6).is_err(), "{text}");
         }
     }
 }

@@ -4,23 +4,22 @@ use std::time::Instant;
 
 use alloy::{
     contract::RawCallBuilder,
-    primitives::{Address, Bytes, U256},
+    primitives::{Address, Bytes},
     rpc::types::TransactionReceipt,
     signers::local::PrivateKeySigner,
     sol_types::SolCall as _,
 };
 use ande_contracts::AndeBridge;
 use clap::Args;
-use eyre::{ContextCompat as _, Result, bail, ensure};
+use eyre::{Context as _, Result, bail, ensure};
 
 use super::{
-    client::{BridgeClient, OwedTokens, State, Withdrawal, claimed_ether},
-    sender::{Done, Sender, poll_again},
+    client::BridgeClient,
+    debt::Debt,
+    sender::{Done, Sender, cast_raw, poll_again},
+    withdrawal_status::{State, Withdrawal, claimed},
 };
-use crate::{
-    output::{Output, note},
-    send::{Step, quoted, send_for_receipt},
-};
+use crate::output::{Output, note};
 
 #[derive(Debug, Args)]
 pub(super) struct ClaimArgs {
@@ -47,83 +46,91 @@ impl Sender {
         (number, mut found): (u64, Withdrawal),
         done: &mut Done,
     ) -> Result<()> {
-        let (mut said, since) = (None, Instant::now());
-        while self.wait && found.state < State::Ready {
-            if said.replace(found.state) != Some(found.state) {
-                note(&format!("withdrawal {number} {}", found.words()));
-                if found.state == State::Posted {
-                    note(&format!(
-                        "validators will record its root; to record it at your own cost, run \
-                         `ande bridge claim {number}` without --wait"
-                    ));
-                }
+        done.number = Some(number).filter(|_| !self.dry_run);
+        if self.wait && found.state < State::Ready {
+            found = wait_until_ready(client, number, found).await?;
+            if found.state == State::Claimed && !found.debt().is_some_and(Debt::can_collect) {
+                // Another account has claimed on behalf of the recipient.
+                (done.state, done.is_short) = (found.words(), found.debt().is_some());
+                return Ok(());
             }
-            let has_moved = client.bridge.hasMoved().call().await.is_ok_and(|moved| moved);
-            ensure!(
-                !has_moved,
-                "the bridge has handed over to its successor and pays no withdrawals; see `ande \
-                 bridge status`"
-            );
-            found = poll_again(since, async || client.withdrawal(number).await).await?;
         }
-        if said.is_some() && found.state == State::Claimed && found.owed.is_zero() {
-            // Another account has claimed on behalf of the recipient.
-            (done.number, done.state) = (Some(number), found.words());
-            done.is_short = found.owed_tokens.is_some();
+        ensure!(!found.needs_exit(), "withdrawal {number} {}", found.words());
+        if found.state == State::Posted {
+            let input =
+                found.record.clone().filter(|it| it.starts_with(&AndeBridge::recordCall::SELECTOR));
+            let Some(input) = input else { bail!("withdrawal {number} {}", found.words()) };
+            let cast = cast_raw(*client.bridge.address(), &input, &self.endpoints.l1_rpc);
+            let call = RawCallBuilder::new_raw(client.bridge.provider(), input);
+            self.step(call.to(*client.bridge.address()), key, cast, &mut done.steps).await?;
+            done.state = "its root is recorded; claim again after the delay".to_owned();
             return Ok(());
         }
-        let (bridge, input) = (*client.bridge.address(), next_input(client, number, &found).await?);
-        let cast = format!(
-            "cast send {bridge} {input} --rpc-url {}",
-            quoted(self.endpoints.l1_rpc.as_str())
-        );
-        let Some(key) = key.filter(|_| !self.dry_run) else {
-            done.steps.push(Step::planned(cast));
+        let bridge = *client.bridge.address();
+        let (contract, input) = next_call(bridge, number, &found)?;
+        let cast = cast_raw(contract, &input, &self.endpoints.l1_rpc);
+        let call = RawCallBuilder::new_raw(client.bridge.provider(), input).to(contract);
+        let Some(receipt) = self.step(call, key, cast, &mut done.steps).await? else {
             return Ok(());
         };
-        let call = RawCallBuilder::new_raw(client.bridge.provider(), input).to(bridge);
-        let receipt = send_for_receipt(call, key).await?;
-        done.steps.push(Step::done(&cast, &receipt));
-        done.number = Some(number);
-        let held_back = held_back(&receipt, bridge);
-        done.is_short = self.wait && held_back.is_some();
-        done.state = match found.state {
-            State::Posted => "its root is recorded; claim again after the delay".to_owned(),
-            _ => held_back.unwrap_or_else(|| claimed_ether(U256::ZERO)),
+        let debt = match found.message.payment(bridge).filter(|it| leaves_debt(&receipt, *it)) {
+            Some((by, to)) => client.debt(by, to).await.wrap_err_with(|| {
+                format!("withdrawal {number} is claimed, but the amount still owed is unknown")
+            })?,
+            None => None,
         };
+        (done.state, done.is_short) = (claimed(debt.as_ref()), self.wait && debt.is_some());
         Ok(())
     }
 }
 
-/// Describes the amount that a daily limit withheld from a claim, and how to collect it. Each token
-/// bridge has its own limit.
-fn held_back(receipt: &TransactionReceipt, bridge: Address) -> Option<String> {
-    let payments =
-        receipt.logs().iter().filter_map(|log| log.log_decode::<AndeBridge::Paid>().ok());
-    let short = payments.map(|log| log.inner).find(|paid| !paid.owed.is_zero())?;
-    let (payer, AndeBridge::Paid { to, owed, .. }) = (short.address, short.data);
-    Some(match payer == bridge {
-        true => claimed_ether(owed),
-        false => OwedTokens { by: payer, to, amount: owed }.words(),
-    })
+/// Waits until a withdrawal is ready or claimed, or the bridge has ended.
+async fn wait_until_ready(
+    client: &BridgeClient,
+    number: u64,
+    mut found: Withdrawal,
+) -> Result<Withdrawal> {
+    let (mut said, since) = (None, Instant::now());
+    while found.state < State::Ready && !found.needs_exit() {
+        let before = said.replace(found.state);
+        if before != Some(found.state) {
+            if before == Some(State::Recorded) {
+                note(&format!("the record of withdrawal {number} was struck or reorged out"));
+            }
+            note(&format!("withdrawal {number} {}", found.words()));
+            if found.state == State::Posted {
+                note(&format!(
+                    "validators will record its root; to record it at your own cost, run `ande \
+                     bridge claim {number}` without --wait"
+                ));
+            }
+        }
+        let has_moved = client.bridge.hasMoved().call().await.is_ok_and(|moved| moved);
+        ensure!(
+            !has_moved,
+            "the bridge has handed over to its successor and pays no withdrawals; see `ande \
+             bridge status`"
+        );
+        found = poll_again(since, async || client.withdrawal(number).await).await?;
+    }
+    Ok(found)
 }
 
-/// Returns the calldata of the next step. Calldata from the node is used only if it has the
-/// expected selector.
-async fn next_input(client: &BridgeClient, number: u64, found: &Withdrawal) -> Result<Bytes> {
-    let given = |input: &Option<Bytes>, selector: [u8; 4]| {
-        input.clone().filter(|it| it.starts_with(&selector))
-    };
-    let input = match found.state {
-        State::Posted => given(&found.record, AndeBridge::recordCall::SELECTOR),
-        State::Ready => given(&found.claim, AndeBridge::claimCall::SELECTOR),
-        State::Claimed if found.owed.min(client.bridge.leftToday().call().await?).is_zero() => {
-            bail!("withdrawal {number} is {}", found.words())
+/// Returns the contract and calldata that claim a withdrawal or collect its debt.
+fn next_call(bridge: Address, number: u64, found: &Withdrawal) -> Result<(Address, Bytes)> {
+    match (found.state, &found.claim, found.debt()) {
+        (State::Ready, Some(claim), _) => Ok((bridge, claim.clone())),
+        (State::Claimed, _, Some(debt)) if debt.can_collect() => {
+            Ok((debt.by, AndeBridge::collectCall { to: debt.to }.abi_encode().into()))
         }
-        State::Claimed => Some(client.bridge.collect(found.message.to).calldata().clone()),
-        State::Sent | State::Recorded => None,
-    };
-    input.wrap_err_with(|| {
-        format!("withdrawal {number} {}; try again later, or add --wait", found.words())
-    })
+        (State::Claimed, ..) => bail!("withdrawal {number} is {}", found.words()),
+        _ => bail!("withdrawal {number} {}; try again later, or add --wait", found.words()),
+    }
+}
+
+/// Returns whether a transaction left the contract `by` owing something to the account `to`.
+fn leaves_debt(receipt: &TransactionReceipt, (by, to): (Address, Address)) -> bool {
+    let logs = receipt.logs().iter().filter(|log| log.address() == by);
+    logs.filter_map(|log| log.log_decode::<AndeBridge::Paid>().ok())
+        .any(|paid| paid.inner.to == to && !paid.inner.owed.is_zero())
 }

@@ -1,17 +1,31 @@
-//! `ande bridge`: moves ether between L1 and the rollup.
+//! `ande bridge`: moves ether and tokens between L1 and the rollup.
 
 mod claim;
 mod client;
-mod deposit_withdraw;
+mod debt;
+mod deposit;
+mod deposit_status;
 mod genesis;
+mod outlook;
+mod pairs;
 mod sender;
 mod status;
+#[cfg(test)]
+mod test_support;
+mod token;
+mod transfer;
+mod withdraw;
+mod withdrawal_status;
 
 use clap::{Args, Subcommand};
 use eyre::Result;
 
 use self::{
-    claim::ClaimArgs, deposit_withdraw::TransferArgs, genesis::GenesisArgs, status::StatusArgs,
+    claim::ClaimArgs,
+    genesis::GenesisArgs,
+    pairs::{AddTokenArgs, TokensArgs},
+    status::StatusArgs,
+    transfer::TransferArgs,
 };
 use crate::output::Output;
 
@@ -29,20 +43,32 @@ pub(crate) struct BridgeArgs {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Show the bridge's balance and limits, or the status of one deposit or withdrawal
-    #[command(
-        after_help = "Examples:\n  ande bridge status\n  ande bridge status --withdrawal 0 --json"
-    )]
+    #[command(after_help = "Examples:\n  ande bridge status\n  \
+        ande bridge status --deposit 0x5c50...\n  \
+        ande bridge status --withdrawal 0 --json")]
     Status(StatusArgs),
-    /// Deposit ether from L1 to the rollup; the forced inclusion fee is added to the amount
-    #[command(after_help = "Examples:\n  ande bridge deposit 1.5 --key my.key --wait")]
+    /// Deposit ether or a token from L1 to the rollup; you also pay the forced inclusion fee
+    #[command(after_help = "Examples:\n  ande bridge deposit 1.5 --key my.key --wait\n  \
+        ande bridge deposit 100 --token 0xdAC1... --key my.key")]
     Deposit(TransferArgs),
-    /// Withdraw ether to L1, where it can be claimed after the withdrawal delay
-    #[command(after_help = "Examples:\n  ande bridge withdraw 0.5 --key my.key --dry-run")]
+    /// Withdraw ether or a token to L1, where it can be claimed after the withdrawal delay
+    #[command(after_help = "Examples:\n  ande bridge withdraw 0.5 --key my.key --dry-run\n  \
+        ande bridge withdraw 40 --token 0xdAC1... --key my.key --wait")]
     Withdraw(TransferArgs),
     /// Perform a withdrawal's next step on L1: record its root, claim it, or collect the amount
     /// that a daily limit withheld
     #[command(after_help = "Examples:\n  ande bridge claim 0 --key my.key --wait")]
     Claim(ClaimArgs),
+    /// Create a token's pair of contracts on L1 and the rollup, or finish an incomplete pair
+    #[command(
+        after_help = "Examples:\n  ande bridge add-token 0xdAC1... --key my.key",
+        mut_arg("wait", |wait| wait.hide(true))
+    )]
+    AddToken(AddTokenArgs),
+    /// List the tokens that have a pair, with their balances
+    #[command(after_help = "Examples:\n  ande bridge tokens\n  \
+        ande bridge tokens --token 0xdAC1... --account 0x7099... --json")]
+    Tokens(TokensArgs),
     /// Add the bridge's gate contract to the genesis file of a new chain
     #[command(after_help = "Examples:\n  \
         ande bridge genesis plain.json --bridge 0xDc64... --l1-chain-id 1 --out genesis.json")]
@@ -56,6 +82,8 @@ impl BridgeArgs {
             Command::Deposit(args) => args.deposit(output).await,
             Command::Withdraw(args) => args.withdraw(output).await,
             Command::Claim(args) => args.run(output).await,
+            Command::AddToken(args) => args.run(output).await,
+            Command::Tokens(args) => args.run(output).await,
             Command::Genesis(args) => args.run(output),
         }
     }

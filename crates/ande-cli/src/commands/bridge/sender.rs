@@ -1,4 +1,4 @@
-//! Shared by `deposit`, `withdraw` and `claim`: the paying account, the result, and polling.
+//! Shared by the commands that send transactions: the paying account, the result, and polling.
 
 use std::{
     path::PathBuf,
@@ -6,19 +6,23 @@ use std::{
 };
 
 use alloy::{
-    contract::RawCallBuilder, providers::DynProvider, signers::local::PrivateKeySigner,
-    sol_types::SolEvent,
+    contract::RawCallBuilder,
+    primitives::{Address, Bytes},
+    providers::DynProvider,
+    rpc::types::TransactionReceipt,
+    signers::local::PrivateKeySigner,
 };
 use clap::Args;
 use eyre::{Result, bail};
 use serde::Serialize;
+use url::Url;
 
 use super::client::{BridgeClient, Endpoints};
 use crate::{
     deployment::signer,
     output::{BadNews, Output},
     password::Password,
-    send::{Step, describe, send_for_receipt},
+    send::{Step, describe, quoted, send_for_receipt},
 };
 
 /// The polling interval is the time waited so far divided by this, within the bounds below.
@@ -39,7 +43,7 @@ pub(super) struct Sender {
     keystore: Option<PathBuf>,
     #[command(flatten)]
     password: Password,
-    /// Print the transaction as a `cast` command instead of sending it
+    /// Print the transactions as `cast` commands instead of sending them
     #[arg(long)]
     pub(super) dry_run: bool,
     /// Wait until the funds arrive on the other chain; exit with code 3 if not all of them do
@@ -61,21 +65,27 @@ impl Sender {
         Ok((self.endpoints.open().await?, key.as_ref().map(signer)))
     }
 
-    /// Sends a bridge message and reads its number from the emitted event.
-    pub(super) async fn message<E: SolEvent>(
+    /// Sends a call and appends it to `steps`. A dry run only appends it, and has no receipt.
+    pub(super) async fn step(
         &self,
         call: RawCallBuilder<&DynProvider>,
         key: Option<&PrivateKeySigner>,
         cast: String,
-        number: fn(E) -> u64,
-    ) -> Result<Done> {
+        steps: &mut Vec<Step>,
+    ) -> Result<Option<TransactionReceipt>> {
         let Some(key) = key.filter(|_| !self.dry_run) else {
-            return Ok(Done { steps: vec![Step::planned(cast)], ..Done::default() });
+            steps.push(Step::planned(cast));
+            return Ok(None);
         };
         let receipt = send_for_receipt(call, key).await?;
-        let number = receipt.decoded_log::<E>().map(|event| number(event.data));
-        Ok(Done { steps: vec![Step::done(&cast, &receipt)], number, ..Done::default() })
+        steps.push(Step::done(&cast, &receipt));
+        Ok(Some(receipt))
     }
+}
+
+/// Formats the `cast send` command for encoded calldata.
+pub(super) fn cast_raw(to: Address, input: &Bytes, url: &Url) -> String {
+    format!("cast send {to} {input} --rpc-url {}", quoted(url.as_str()))
 }
 
 /// The transactions sent and the status of the message.

@@ -1,0 +1,209 @@
+//! `ande bridge add-token` and `tokens`.
+
+use alloy::{
+    contract::RawCallBuilder,
+    primitives::{Address, U256},
+    providers::{DynProvider, Provider as _},
+    signers::local::PrivateKeySigner,
+};
+use ande_devnet::CREATE2_FACTORY;
+use clap::Args;
+use eyre::{Context as _, Result, ensure};
+use serde::Serialize;
+
+use super::{
+    client::{BridgeClient, Endpoints, unless_failed},
+    sender::{Sender, cast_raw},
+    token::{Factory, MAX_DECIMALS, Pair, Unit, erc20},
+};
+use crate::{
+    address::parse_address,
+    output::{Output, note, table},
+    send::{Step, cast_line, describe},
+};
+
+/// Maximum number of pairs in one listing. Anyone can create pairs, and each costs several requests.
+const PAGE: u64 = 50;
+
+#[derive(Debug, Args)]
+pub(super) struct AddTokenArgs {
+    /// Address of the ERC-20 token on L1
+    #[arg(value_name = "L1_ADDRESS", value_parser = parse_address)]
+    token: Address,
+    #[command(flatten)]
+    sender: Sender,
+}
+
+#[derive(Debug, Serialize)]
+struct Added {
+    steps: Vec<Step>,
+    /// `None` in a dry run for a token without a pair.
+    pair: Option<Pair>,
+}
+
+impl AddTokenArgs {
+    pub(super) async fn run(self, output: Output) -> Result<()> {
+        let (client, key) = self.sender.open().await?;
+        let (factory, mut steps) = (client.factory().await?, Vec::new());
+        ensure!(
+            !client.gate.provider().get_code_at(CREATE2_FACTORY).await?.is_empty(),
+            "the rollup lacks the deterministic deployer {CREATE2_FACTORY}, which deploys the \
+             token's rollup contract; ask the chain's owner"
+        );
+        let mut pair = factory.pair(self.token).await?;
+        if pair.is_none() {
+            let sent = self.create_pair(&factory, key.as_ref(), &mut steps).await;
+            // Another account may have been faster, which serves equally well.
+            pair = factory.pair(self.token).await?;
+            if pair.is_none() {
+                sent?;
+                ensure!(self.sender.dry_run, "L1 does not show the new pair yet; run this again");
+                note("after that transaction, run this again to get the rollup's transaction");
+            }
+        }
+        if pair.as_ref().is_some_and(|pair| !pair.is_deployed) {
+            let sent = self.deploy_gate(&client, &factory, key.as_ref(), &mut steps).await;
+            pair = factory.pair(self.token).await?;
+            if pair.as_ref().is_none_or(|pair| !pair.is_deployed) {
+                sent.wrap_err(
+                    "the pair exists on L1, but its rollup contract is not deployed; run this \
+                     again to finish it",
+                )?;
+                ensure!(self.sender.dry_run, "the rollup lacks the contract still; run this again");
+            }
+        }
+        output.show(&Added { steps, pair }, |added| {
+            let ready = added.pair.as_ref().filter(|pair| pair.is_deployed);
+            let ready = ready.map(|Pair { token, token_gate, unit, .. }| {
+                format!("{:?} ({token}) is {token_gate} on the rollup\n", unit.symbol)
+            });
+            describe(&added.steps) + &ready.unwrap_or_default()
+        })
+    }
+
+    async fn create_pair(
+        &self,
+        Factory { contract, .. }: &Factory<'_>,
+        key: Option<&PrivateKeySigner>,
+        steps: &mut Vec<Step>,
+    ) -> Result<()> {
+        let (token, l1) = (self.token, &self.sender.endpoints.l1_rpc);
+        let unit = Unit::read(token, contract.provider()).await?;
+        ensure!(
+            unit.decimals.is_some_and(|decimals| decimals <= MAX_DECIMALS),
+            "{token} is not an ERC-20 token on L1 with at most {MAX_DECIMALS} decimals; check the \
+             address"
+        );
+        self.progress(&format!("creating the pair of {:?} on L1", unit.symbol));
+        let cast = cast_line(*contract.address(), "createPair(address)", &[token.to_string()], l1);
+        let input = contract.createPair(token).calldata().clone();
+        let call = RawCallBuilder::new_raw(*contract.provider(), input).to(*contract.address());
+        self.sender.step(call, key, cast, steps).await.map(drop)
+    }
+
+    async fn deploy_gate(
+        &self,
+        client: &BridgeClient,
+        factory: &Factory<'_>,
+        key: Option<&PrivateKeySigner>,
+        steps: &mut Vec<Step>,
+    ) -> Result<()> {
+        let rollup = client.gate.provider();
+        if let Some(payer) = key.filter(|_| !self.sender.dry_run).map(PrivateKeySigner::address) {
+            ensure!(
+                !rollup.get_balance(payer).await?.is_zero(),
+                "{payer} has no ether on the rollup for gas; get some with `ande bridge deposit`"
+            );
+        }
+        let input = factory.contract.gateDeployment(self.token).call().await?.input;
+        self.progress("deploying the token's contract on the rollup");
+        let cast = cast_raw(CREATE2_FACTORY, &input, &self.sender.endpoints.node);
+        let call = RawCallBuilder::new_raw(rollup, input).to(CREATE2_FACTORY);
+        self.sender.step(call, key, cast, steps).await.map(drop)
+    }
+
+    fn progress(&self, text: &str) {
+        if !self.sender.dry_run {
+            note(text);
+        }
+    }
+}
+
+#[derive(Debug, Args)]
+pub(super) struct TokensArgs {
+    /// Show only this token
+    #[arg(long, value_name = "L1_ADDRESS", value_parser = parse_address)]
+    token: Option<Address>,
+    /// Also show this account's balances on both chains
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
+    account: Option<Address>,
+    /// Skip this many pairs; a listing has at most 50, oldest first
+    #[arg(long, value_name = "COUNT", default_value_t = 0, conflicts_with = "token")]
+    skip: u64,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+/// A pair with its balances in the token's smallest unit. A balance is `None` if the token does not
+/// report it, or if no account was given.
+#[derive(Debug, Serialize)]
+struct Listed {
+    #[serde(flatten)]
+    pair: Pair,
+    locked: Option<U256>,
+    rollup_supply: Option<U256>,
+    l1_balance: Option<U256>,
+    rollup_balance: Option<U256>,
+}
+
+impl TokensArgs {
+    pub(super) async fn run(self, output: Output) -> Result<()> {
+        let client = self.endpoints.open().await?;
+        let (factory, mut listed) = (client.factory().await?, Vec::new());
+        if let Some(token) = self.token {
+            listed.push(self.balances(&client, factory.existing_pair(token).await?).await?);
+        } else {
+            let count = factory.count().await?;
+            let end = self.skip.saturating_add(PAGE).min(count);
+            for index in self.skip..end {
+                listed.push(self.balances(&client, factory.pair_at(index).await?).await?);
+            }
+            if count == 0 {
+                note("no token has a pair yet; create one with `ande bridge add-token`");
+            } else if end < count {
+                note(&format!("there are {count} pairs; list the next ones with --skip {end}"));
+            }
+        }
+        output.show(&listed, |listed| self.lines(listed))
+    }
+
+    async fn balances(&self, client: &BridgeClient, pair: Pair) -> Result<Listed> {
+        let (l1, rollup) = (client.bridge.provider(), client.gate.provider());
+        let balance = async |token, chain: &DynProvider, account: Option<Address>| match account {
+            Some(account) => unless_failed(erc20(token, chain).balanceOf(account).call().await),
+            None => Ok(None),
+        };
+        let supply = erc20(pair.token_gate, rollup).totalSupply().call().await;
+        Ok(Listed {
+            locked: balance(pair.token, l1, Some(pair.token_bridge)).await?,
+            rollup_supply: unless_failed(supply)?,
+            l1_balance: balance(pair.token, l1, self.account).await?,
+            rollup_balance: balance(pair.token_gate, rollup, self.account).await?,
+            pair,
+        })
+    }
+
+    fn lines(&self, listed: &[Listed]) -> String {
+        let head =
+            ["L1 TOKEN", "ROLLUP TOKEN", "LOCKED", "ON ROLLUP", "ACCOUNT L1", "ACCOUNT ROLLUP"];
+        let columns = if self.account.is_some() { head.len() } else { head.len() - 2 };
+        let row = |it: &Listed| {
+            let Pair { token, token_gate, is_deployed, unit, .. } = &it.pair;
+            let gate = if *is_deployed { token_gate.to_string() } else { "not deployed".into() };
+            let amounts = [it.locked, it.rollup_supply, it.l1_balance, it.rollup_balance]
+                .map(|amount| amount.map_or("-".into(), |amount| unit.format(amount)));
+            [token.to_string(), gate].into_iter().chain(amounts).take(columns).collect()
+        };
+        table(&head[..columns], &listed.iter().map(row).collect::<Vec<_>>())
+    }
+}

@@ -1,0 +1,163 @@
+//! The arguments and checks that `ande bridge deposit` and `withdraw` share.
+
+use alloy::{
+    primitives::{Address, Bytes, U256},
+    providers::{DynProvider, Provider as _},
+    rpc::types::TransactionRequest,
+    signers::local::PrivateKeySigner,
+};
+use clap::Args;
+use eyre::{ContextCompat as _, Result, ensure};
+
+use super::{
+    client::BridgeClient,
+    sender::Sender,
+    token::{MAX_DECIMALS, Pair, erc20},
+};
+use crate::{address::parse_address, amount::parse_units, nodes::NodeStatus};
+
+#[derive(Debug, Args)]
+pub(super) struct TransferArgs {
+    /// Amount of ether or of whole tokens, such as 0.5
+    #[arg(value_parser = check_amount)]
+    pub(super) amount: String,
+    /// Transfer this ERC-20 token instead of ether; pass its L1 address in both directions
+    #[arg(long, value_name = "L1_ADDRESS", value_parser = parse_address)]
+    pub(super) token: Option<Address>,
+    /// Recipient on the other chain [default: the sending account]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
+    to: Option<Address>,
+    /// Send even though the funds may be lost: the recipient cannot use them, a successor or
+    /// another verifier is pending, the bridge can be ended within 7 days, the rollup has left its
+    /// L1 contracts, or the node is not ready
+    #[arg(long)]
+    pub(super) force: bool,
+    #[command(flatten)]
+    pub(super) sender: Sender,
+}
+
+/// Checks the syntax of an amount. Its value depends on the token's decimals.
+fn check_amount(text: &str) -> Result<String> {
+    parse_units(text, MAX_DECIMALS).map(|_| text.to_owned())
+}
+
+impl TransferArgs {
+    /// Returns the recipient after checking that it can use the funds. A multisig on one chain
+    /// usually does not exist on the other.
+    pub(super) async fn recipient(
+        &self,
+        key: Option<&PrivateKeySigner>,
+        here: &DynProvider,
+        there: &DynProvider,
+    ) -> Result<Address> {
+        let to = self.to.or(key.map(PrivateKeySigner::address));
+        let to = to.wrap_err("no recipient: pass --to")?;
+        ensure!(
+            self.force || !to.is_zero(),
+            "funds sent to the zero address are lost; --force sends it anyway"
+        );
+        // Code that starts with 0xef is an EIP-7702 delegation, and that account has a key.
+        let is_contract = |code: Bytes| code.first().is_some_and(|first| *first != 0xef);
+        let is_lost =
+            is_contract(here.get_code_at(to).await?) && there.get_code_at(to).await?.is_empty();
+        ensure!(
+            self.force || !is_lost,
+            "{to} is a contract on this chain only, so the funds may be lost on the other chain; \
+             --force sends it anyway"
+        );
+        Ok(to)
+    }
+
+    /// Checks that the recipient accepts ether from the bridge's contract on the other chain.
+    pub(super) async fn check_accepts_ether(
+        &self,
+        (there, payer): (&DynProvider, Address),
+        to: Address,
+        amount: U256,
+    ) -> Result<()> {
+        let payment = TransactionRequest::default().from(payer).to(to).value(amount);
+        let is_refused = there.call(payment).await.is_err_and(|error| {
+            error.as_error_resp().is_some_and(|error| error.message.contains("revert"))
+        });
+        ensure!(
+            self.force || !is_refused,
+            "{to} rejects ether on the other chain, so the ether would be lost; --force sends it \
+             anyway"
+        );
+        Ok(())
+    }
+
+    /// Returns a token's complete pair and the amount in the token's smallest unit.
+    pub(super) async fn tokens(
+        &self,
+        client: &BridgeClient,
+        token: Address,
+        to: Address,
+    ) -> Result<(Pair, U256)> {
+        let pair = client.factory().await?.existing_pair(token).await?;
+        ensure!(
+            pair.is_deployed,
+            "the rollup contract of {token} is not deployed; run `ande bridge add-token {token}`"
+        );
+        let (bridge, gate) = (*client.bridge.address(), *client.gate.address());
+        ensure!(
+            self.force || ![token, pair.token_bridge, pair.token_gate, bridge, gate].contains(&to),
+            "{to} is a contract of the token or the bridge, so the tokens would be lost; --force \
+             sends it anyway"
+        );
+        let decimals =
+            pair.unit.decimals.wrap_err("the node did not return the token's decimals")?;
+        Ok((pair, parse_units(&self.amount, decimals)?))
+    }
+
+    /// Checks that the rollup still settles on L1. A node that does not serve its status passes.
+    pub(super) async fn check_rollup(&self, rollup: &DynProvider) -> Result<()> {
+        let status = rollup.client().request_noparams::<NodeStatus>("ande_status").await;
+        match status {
+            Ok(status) if !self.force => check_settles(&status),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Checks that the sender holds the amount of a pair's token on one chain.
+pub(super) async fn check_balance(
+    (token, chain): (Address, &DynProvider),
+    owner: Address,
+    (pair, amount): (&Pair, U256),
+) -> Result<()> {
+    let held = erc20(token, chain).balanceOf(owner).call().await?;
+    let place = if token == pair.token { "L1" } else { "the rollup" };
+    ensure!(amount <= held, "{owner} has only {} on {place}", pair.unit.format(held));
+    Ok(())
+}
+
+fn check_settles(status: &NodeStatus) -> Result<()> {
+    ensure!(
+        status.l1.is_some(),
+        "the rollup does not settle on L1, as after a fallback, so the funds would never arrive; \
+         --force sends it anyway"
+    );
+    ensure!(
+        status.ready || status.draining,
+        "the rollup node is not ready and may have outdated state: pass another one with --node; \
+         --force sends it anyway"
+    );
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::nodes::test_support::status;
+
+    #[test]
+    fn ether_moves_only_through_a_ready_node_of_a_rollup_that_settles() {
+        let refusal = |change| check_settles(&status(1, change)).unwrap_err().to_string();
+        assert!(refusal(json!({ "l1": null })).contains("never arrive"));
+        assert!(refusal(json!({ "l1": { "up": true }, "ready": false })).contains("not ready"));
+        check_settles(&status(1, json!({ "l1": { "up": true } }))).unwrap();
+    }
+}

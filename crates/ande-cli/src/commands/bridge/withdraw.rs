@@ -1,0 +1,136 @@
+//! `ande bridge withdraw`.
+
+use std::time::Instant;
+
+use alloy::{
+    contract::RawCallBuilder,
+    primitives::{Address, B256, Bytes, U256},
+    providers::Provider as _,
+    signers::local::PrivateKeySigner,
+};
+use ande_contracts::{AndeGate, AndeTokenGate};
+use eyre::{Context as _, ContextCompat as _, Result, ensure};
+
+use super::{
+    client::{BridgeClient, unless_failed},
+    outlook::Outlook,
+    sender::{Done, poll_again},
+    token::erc20,
+    transfer::{TransferArgs, check_balance},
+    withdrawal_status::{State, Withdrawal},
+};
+use crate::{
+    amount::parse_tokens,
+    output::{Output, note},
+    send::cast_line,
+};
+
+/// Gas limit that suffices for any withdrawal number. An estimate would hold only for the next
+/// number, which another transaction may take first.
+const WITHDRAWAL_GAS: u64 = 1_000_000;
+
+/// The rollup transaction that starts a withdrawal.
+struct Call {
+    contract: Address,
+    input: Bytes,
+    value: U256,
+    cast: String,
+}
+
+impl TransferArgs {
+    pub(super) async fn withdraw(self, output: Output) -> Result<()> {
+        let ((client, key), mut done) = (self.sender.open().await?, Done::default());
+        let (l1, rollup, key) = (client.bridge.provider(), client.gate.provider(), key.as_ref());
+        Outlook::read(&client).await?.check_withdrawal(self.force)?;
+        self.check_rollup(rollup).await?;
+        let to = self.recipient(key, rollup, l1).await?;
+        let Call { contract, input, value, cast } = match self.token {
+            Some(token) => self.token_withdrawal(&client, key, token, to).await?,
+            None => self.ether_withdrawal(&client, to).await?,
+        };
+        let call = RawCallBuilder::new_raw(rollup, input).to(contract).value(value);
+        let receipt =
+            self.sender.step(call.gas(WITHDRAWAL_GAS), key, cast, &mut done.steps).await?;
+        let Some(receipt) = receipt else { return done.show("withdrawal", output) };
+        let hash = receipt.transaction_hash;
+        let sent = receipt.decoded_log::<AndeGate::Sent>();
+        let number = sent.wrap_err_with(|| format!("{hash} sent no withdrawal"))?.number;
+        done.number = Some(number);
+        done.state = format!("sent; after the delay, run: ande bridge claim {number}");
+        if self.sender.wait {
+            note(&format!("withdrawal {number} was sent and waits for a batch"));
+            let sent = |number| {
+                format!(
+                    "withdrawal {number} was sent as {hash}: do not send it again, continue with \
+                     `ande bridge claim`"
+                )
+            };
+            let (number, found) = posted(&client, hash).await.wrap_err_with(|| sent(number))?;
+            let claimed = self.sender.claim((&client, key), (number, found), &mut done);
+            claimed.await.wrap_err_with(|| sent(number))?;
+        }
+        done.show("withdrawal", output)
+    }
+
+    async fn ether_withdrawal(&self, client: &BridgeClient, to: Address) -> Result<Call> {
+        let (BridgeClient { bridge, gate }, value) = (client, parse_tokens(&self.amount)?);
+        self.check_accepts_ether((bridge.provider(), *bridge.address()), to, value).await?;
+        let held = bridge.provider().get_balance(*bridge.address()).await?;
+        ensure!(
+            value <= held,
+            "the bridge holds only {held} wei, and cannot pay out more than was deposited"
+        );
+        let (contract, input) = (*gate.address(), gate.withdraw(to).calldata().clone());
+        let words = [to.to_string(), "--value".to_owned(), value.to_string()];
+        Ok(Call { contract, input, value, cast: self.cast(contract, "withdraw(address)", &words) })
+    }
+
+    async fn token_withdrawal(
+        &self,
+        client: &BridgeClient,
+        key: Option<&PrivateKeySigner>,
+        token: Address,
+        to: Address,
+    ) -> Result<Call> {
+        let (pair, amount) = self.tokens(client, token, to).await?;
+        let (contract, rollup) = (pair.token_gate, client.gate.provider());
+        if let Some(key) = key {
+            check_balance((contract, rollup), key.address(), (&pair, amount)).await?;
+        }
+        // The rollup burns the tokens at once, so simulate the payment on L1 first.
+        let on_l1 = erc20(token, client.bridge.provider());
+        let paid = on_l1.transfer(to, amount).from(pair.token_bridge).call_raw().await;
+        // Some tokens return nothing, and some return false instead of reverting.
+        let is_paid = unless_failed(paid)?
+            .is_some_and(|returned| returned.is_empty() || returned.iter().any(|byte| *byte != 0));
+        ensure!(
+            self.force || is_paid,
+            "the token rejects a transfer of this amount from the bridge to {to} on L1, so the \
+             tokens would stay locked; --force sends it anyway"
+        );
+        let input = AndeTokenGate::new(contract, rollup).withdraw(to, amount).calldata().clone();
+        let words = [to.to_string(), amount.to_string()];
+        let cast = self.cast(contract, "withdraw(address,uint256)", &words);
+        Ok(Call { contract, input, value: U256::ZERO, cast })
+    }
+
+    fn cast(&self, contract: Address, signature: &str, words: &[String]) -> String {
+        let limit = ["--gas-limit".to_owned(), WITHDRAWAL_GAS.to_string()];
+        cast_line(contract, signature, &[words, &limit].concat(), &self.sender.endpoints.node)
+    }
+}
+
+/// Waits until a transaction's withdrawal is in a batch, after which its number is fixed.
+async fn posted(client: &BridgeClient, transaction: B256) -> Result<(u64, Withdrawal)> {
+    let look = async || {
+        let number = client.number_of(transaction).await?;
+        Ok((number, client.withdrawal(number).await?))
+    };
+    let since = Instant::now();
+    loop {
+        let (number, found) = poll_again(since, &look).await?;
+        if found.state > State::Sent || found.needs_exit() {
+            return Ok((number, found));
+        }
+    }
+}
