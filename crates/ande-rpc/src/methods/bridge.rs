@@ -26,7 +26,13 @@ pub(crate) async fn get_deposit(
     context: Arc<Context>,
     args: Args,
 ) -> Result<Option<DepositView>, RpcError> {
-    let number = args.index(0)?;
+    // The forced queue has no transaction hashes, and resolving one would let any client spend
+    // the L1 request quota on which the node depends.
+    let number = args.index(0).map_err(|error| {
+        RpcError::InvalidParams(format!(
+            "{error}; to look up an L1 transaction hash, run `ande bridge status --deposit HASH`"
+        ))
+    })?;
     if number < context.services.store.forced_start().await?.deposits {
         return Err(forced::not_kept(&format!("deposit {number}")));
     }
