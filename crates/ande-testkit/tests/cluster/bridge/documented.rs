@@ -3,8 +3,7 @@
 use std::{collections::BTreeMap, fs, path::PathBuf, time::Instant};
 
 use alloy::{
-    eips::eip4788::BEACON_ROOTS_ADDRESS,
-    primitives::{Address, U256, utils::parse_ether},
+    primitives::{Address, U256},
     providers::Provider as _,
     signers::local::PrivateKeySigner,
 };
@@ -13,7 +12,7 @@ use ande_devnet::{Account, BANK_KEY, Executor, L2_CHAIN_ID, fund, wait_until, we
 use ande_testkit::{Monitoring, TestCluster};
 use eyre::{Result, ensure};
 
-use super::{addresses, bridge, forgery::forge_root, gate, mismatches, start};
+use super::{addresses, bridge, forgery::forge_root, gate, mismatches, start, tutorial};
 use crate::{
     devnet::BUSY,
     documents::{can_run, contracts, fenced, path, read, run},
@@ -23,10 +22,10 @@ use crate::{
 const TIPS: Address = Address::repeat_byte(0x71);
 
 /// Somebody with ether and tokens on the settlement chain, and nothing on the rollup.
-struct Reader {
-    address: Address,
-    dir: PathBuf,
-    variables: BTreeMap<String, String>,
+pub(super) struct Reader {
+    pub(super) address: Address,
+    pub(super) dir: PathBuf,
+    pub(super) variables: BTreeMap<String, String>,
 }
 
 impl Reader {
@@ -59,13 +58,13 @@ impl Reader {
         Ok(Self { address: key.address(), dir, variables })
     }
 
-    async fn run(&self, block: &str) -> Result<String> {
+    pub(super) async fn run(&self, block: &str) -> Result<String> {
         run(block, &self.variables, &self.dir).await
     }
 }
 
 /// All blocks of a document.
-fn blocks<const N: usize>(document: &str) -> Result<[String; N]> {
+pub(super) fn blocks<const N: usize>(document: &str) -> Result<[String; N]> {
     let blocks: Vec<String> = fenced(&read(document)?).into_iter().map(str::to_owned).collect();
     blocks.try_into().map_err(|_| eyre::eyre!("{document} has other blocks than the {N} that run"))
 }
@@ -86,71 +85,17 @@ async fn value_goes_both_ways_and_a_forged_root_takes_none_of_it() -> Result<()>
             let [funding, claiming] = blocks("docs/validators/rewards.md")?;
             reader.run(&funding).await?;
             let load = cluster.load(4).await?;
-            both_ways(cluster, &reader).await?;
+            tutorial::both_ways(cluster, &mut reader).await?;
+            // `documents::pages` covers the other blocks of this page.
+            let [.., deploying] = blocks::<6>("docs/chain-owners/deploy-contracts.md")?;
+            reader.run(&deploying).await?;
             let report = load.finish().await?;
             paid(cluster, &mut reader, &claiming).await?;
             cluster.check_invariants(&report.acknowledged).await?;
-            bridge_incident(cluster, &mut reader, monitoring).await
+            bridge_incident(cluster, &mut reader, monitoring).await?;
+            tutorial::collect_tokens(cluster, &reader).await
         })
         .await
-}
-
-async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
-    let [with_ande, with_cast, tokens] = blocks("docs/tutorials/bridge.md")?;
-    // `documents::pages` covers the other blocks of this page.
-    let [.., deploying] = blocks::<6>("docs/chain-owners/deploy-contracts.md")?;
-    let held = async || {
-        Ok::<_, eyre::Report>(cluster.l1()?.get_balance(addresses(cluster)?.bridge).await?)
-    };
-    cluster.say(&reader.run(&with_ande).await?);
-    ensure!(held().await? == parse_ether("1.5")?);
-    reader.run(&with_cast).await?;
-    ensure!(held().await? == wei(2));
-    let token = AndeToken::new(cluster.cluster().contracts().token, cluster.l1()?);
-    let before = token.balanceOf(reader.address).call().await?;
-    let said = reader.run(&tokens).await?;
-    ensure!(before - token.balanceOf(reader.address).call().await? == wei(60), "{said}");
-    ensure!(said.contains(&wei(60).to_string()), "not on the rollup: {said}");
-    // A pair of which a day pays a tenth: 10 of the 40.
-    let said = reader
-        .run(
-            &tokens
-                .replace(" 1000ether", " 1ether")
-                .replace("--l1-rpc $L1", "--l1-rpc $L1 || echo exit code $?"),
-        )
-        .await?;
-    ensure!(
-        said.contains(&format!("{} smallest units", wei(30))) && said.contains("exit code 3"),
-        "{said}"
-    );
-    reader.run(&deploying).await?;
-    cluster.say("with cast: 1 ether in and 0.5 out, 100 tokens in and 40 out");
-
-    let ande_bridge = async |command: &str| {
-        let line = format!("ande bridge {command} --node $L2 --l1-rpc $L1 || echo exit code $?");
-        reader.run(&line).await
-    };
-    for (command, words) in [
-        ("claim 0 --key my.key", "is claimed"),
-        ("status --withdrawal 2", "claimed\n"),
-        ("status --withdrawal 3", "exceed the token's daily limit"),
-        ("claim 99 --key my.key", "no withdrawal 99"),
-        ("deposit 1 --to $CONSENSUS --key my.key", "a contract on this chain only"),
-        ("deposit 1", "no paying account"),
-        ("withdraw 1 --to $ME --dry-run", "'withdraw(address)'"),
-        ("withdraw 1 --to $ME --dry-run", "--gas-limit 1000000"),
-        ("status --deposit 1 --json", r#""delivered": true"#),
-    ] {
-        let said = ande_bridge(command).await?;
-        ensure!(said.contains(words), "{command}: {said}");
-    }
-    // That contract of the rollup refuses a call without data.
-    let refused = format!("deposit 0.1 --to {BEACON_ROOTS_ADDRESS} --key my.key --wait");
-    let said = ande_bridge(&refused).await?;
-    ensure!(said.contains("rejects ether") && said.contains("exit code 1"), "{said}");
-    let said = ande_bridge(&format!("{refused} --force")).await?;
-    ensure!(said.contains("its recipient rejected it") && said.contains("exit code 3"), "{said}");
-    Ok(())
 }
 
 async fn paid(cluster: &TestCluster, reader: &mut Reader, claiming: &str) -> Result<()> {

@@ -7,6 +7,7 @@ mod history;
 mod invariants;
 mod invented;
 pub(crate) mod round_trip;
+mod tutorial;
 mod without_gate;
 
 use alloy::{
