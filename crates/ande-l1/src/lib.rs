@@ -86,6 +86,7 @@ mod transport;
 mod tx;
 mod validators;
 mod view;
+mod withdrawal_log;
 mod withdrawal_roots;
 
 pub use attestations::{
@@ -124,4 +125,5 @@ pub use tx::{
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};
 pub use view::{ForcedView, L1View};
+pub use withdrawal_log::{store_withdrawal, stored_withdrawal};
 pub use withdrawal_roots::{BridgeGuard, BridgeView};

@@ -18,7 +18,12 @@ use ande_txpool::{AccountSource, UnknownAccounts};
 use tokio::sync::watch;
 use tracing::warn;
 
-use crate::{data_dir::state_dir, error::SyncError, forks::Forks};
+use crate::{
+    data_dir::state_dir,
+    error::SyncError,
+    exit::{ExitRetention, kept_height},
+    forks::Forks,
+};
 
 /// An open executor, with the handles through which other services read its state.
 pub struct Execution {
@@ -41,12 +46,9 @@ impl fmt::Debug for Execution {
 }
 
 impl Execution {
-    /// Allows the states before a finalized block to be pruned, as far as the configured retention
-    /// permits.
-    pub(crate) fn keep_from(&self, settled: Height) {
-        if let Some(reader) = self.reader() {
-            reader.keep_from(settled.0);
-        }
+    /// Returns the handle that releases old states for pruning, or `None` with the executor `none`.
+    pub fn retention(&self, config: &NodeConfig, store: &Store) -> Option<ExitRetention> {
+        self.reader().map(|evm| ExitRetention::new(config, store.clone(), evm))
     }
 
     /// Returns a reader of the EVM state, or `None` with the executor `none`.
@@ -176,9 +178,10 @@ pub async fn open(
             warn!(missing, "the chain lacks something that external execution clients need");
         }
     }
-    // A new era can reorg back to the last finalized block, so protect its state before any block
-    // is executed.
-    reader.keep_from(store.heads().borrow().finalized.0);
+    // A new era can reorg back to the last finalized block, and holders may exit at an older one.
+    // Protect both states before any block is executed.
+    let exit = kept_height(store, &reader, config.settles()).await?;
+    reader.keep_from(store.heads().borrow().finalized.min(exit).0);
     let (executor, client): (Arc<dyn Executor>, _) = match client {
         None => (Arc::new(evm.clone()), None),
         Some(Client { client, timeouts }) => {

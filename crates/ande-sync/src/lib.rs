@@ -9,6 +9,7 @@
 //! | Rebuild the state | [`rebuild_state()`] | the node's own blocks |
 //! | Reorg in a new era | [`open_store`] | the node's own state history |
 //! | Rewind after bridge fraud | [`rewind()`], [`FraudLog`] | the node's own state history |
+//! | Exit from an ended bridge | [`ExitState`], [`rebuild_up_to`] | the node's own state history, or L1 |
 //! | Pruning | [`pruner::run`] | |
 //!
 //! Most of these execute blocks, so the crate also opens the executor ([`execution::open`]) with
@@ -28,7 +29,8 @@
 //! * A rewind rolls back the state and removes the consensus WAL before it drops blocks, so an
 //!   interrupted rewind can be repeated.
 //! * Pruning keeps every state since the last finalized block, because a new era can reorg the
-//!   chain back to that block.
+//!   chain back to that block. On a chain with a bridge it also keeps every state since the last
+//!   ready record, and every withdrawal ([`ExitRetention`]).
 //! * Nothing in this crate touches the slashing protection file.
 
 mod attester_history;
@@ -38,6 +40,7 @@ mod draft_dir;
 mod eras;
 mod error;
 pub mod execution;
+mod exit;
 mod forks;
 mod fraud_log;
 mod last_failure;
@@ -55,11 +58,12 @@ pub use deposit_audit::{DepositCheck, Deposits};
 pub use draft_dir::DataDirError;
 pub use eras::open_store;
 pub use error::{FormatError, Refusal, SnapshotError, SyncError};
+pub use exit::{ExitRetention, ExitState, ExitStateError};
 pub use forks::Forks;
 pub use fraud_log::{FraudLog, is_held};
 pub use last_failure::LastFailure;
 pub use rebuild_state::rebuild_state;
-pub use restore::{Progress, Rebuilt, Restored, rebuild, restore};
+pub use restore::{Progress, Rebuilt, Restored, rebuild, rebuild_up_to, restore};
 pub use rewind::rewind;
 #[cfg(feature = "fuzzing")]
 pub use snapshot::fuzzing;

@@ -1,15 +1,16 @@
 //! The pruning service, which removes old blocks and lets old states expire as the chain grows.
 //!
 //! This module decides when to prune. [`Store::prune`] deletes the blocks, and the state writer of
-//! `ande-execution` deletes the history that [`EvmReader::keep_from`] has released.
+//! `ande-execution` deletes the history that [`ExitRetention`] has released.
 
 use std::time::Duration;
 
-use ande_execution::EvmReader;
 use ande_primitives::{Height, with_causes};
 use ande_store::Store;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
+
+use crate::exit::ExitRetention;
 
 /// Number of new blocks between two pruning runs.
 const PRUNE_EVERY_BLOCKS: u64 = 64;
@@ -17,15 +18,28 @@ const PRUNE_EVERY_BLOCKS: u64 = 64;
 const STEP_DELAY: Duration = Duration::from_millis(20);
 
 /// Prunes until `stop`. Keeps all states since the last finalized block, because a new era can
-/// reorg back to it. If `blocks` is set, also prunes the blocks that are more than that many behind
-/// the head.
-pub async fn run(store: Store, evm: EvmReader, blocks: Option<u64>, stop: CancellationToken) {
+/// reorg back to it, and since the bridge's exit state. If `blocks` is set, also prunes the older
+/// blocks that are more than that many behind the head.
+pub async fn run(
+    store: Store,
+    mut retention: ExitRetention,
+    blocks: Option<u64>,
+    stop: CancellationToken,
+) {
     let mut heads = store.heads();
     loop {
         let now = *heads.borrow_and_update();
-        evm.keep_from(now.finalized.0);
-        if let Some(blocks) = blocks {
-            remove_below(&store, Height(now.latest.0.saturating_sub(blocks)), &stop).await;
+        let Some(kept) = stop.run_until_cancelled(retention.advance(now.finalized)).await else {
+            return;
+        };
+        match (kept, blocks) {
+            (Ok(kept), Some(blocks)) => {
+                let below = Height(now.latest.0.saturating_sub(blocks)).min(kept);
+                remove_below(&store, below, &stop).await;
+            }
+            (Ok(_), None) => {}
+            // The next run tries again.
+            (Err(error), _) => warn!(error = with_causes(&error), "pruning of old states failed"),
         }
         let more = heads.wait_for(|heads| heads.latest.0 >= now.latest.0 + PRUNE_EVERY_BLOCKS);
         if !matches!(stop.run_until_cancelled(more).await, Some(Ok(_))) {

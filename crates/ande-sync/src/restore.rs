@@ -109,7 +109,7 @@ pub async fn restore(
         }
     };
     let (rebuilt, reader, store) =
-        fill(&NodeConfig { data_dir: draft.clone(), ..config }, from, on_progress).await?;
+        fill(&NodeConfig { data_dir: draft.clone(), ..config }, from, None, on_progress).await?;
     // The node needs the validator sets before its first vote. A halted chain has no set for the
     // next height.
     let stored = store_sets(reader, &store).await;
@@ -136,11 +136,28 @@ pub async fn rebuild(
     mut on_progress: impl FnMut(Progress),
 ) -> Result<(Rebuilt, Option<DepositCheck>), SyncError> {
     let config = NodeConfig { data_dir: dir.to_path_buf(), ..config.clone() };
-    let (rebuilt, reader, store) = fill(&config, from, &mut on_progress).await?;
+    let (rebuilt, reader, store) = fill(&config, from, None, &mut on_progress).await?;
     let on_progress = |done, all| on_progress(Progress::Entries { done, all });
     let deposits = check_deposits(&config, &reader, &store, on_progress).await;
     store.close().await;
     Ok((rebuilt, deposits?))
+}
+
+/// Like [`rebuild`], but stops after the batch that contains block `last` and audits no deposits.
+/// Later batches are not read, so they may be invalid or unavailable. A node cannot run on the
+/// resulting directory.
+///
+/// # Errors
+/// As [`rebuild`].
+pub async fn rebuild_up_to(
+    config: &NodeConfig,
+    from: u64,
+    last: Height,
+    on_progress: impl FnMut(Progress),
+) -> Result<(), SyncError> {
+    let (_, _, store) = fill(config, from, Some(last), on_progress).await?;
+    store.close().await;
+    Ok(())
 }
 
 /// Returns the sources from which the batches of a configuration are read.
@@ -164,11 +181,12 @@ pub(crate) fn derivation_source(
     })
 }
 
-/// Executes the final batches into the data directory. Also returns the L1 reader and the open
-/// store.
+/// Executes the final batches into the data directory, or only those up to block `last`. Also
+/// returns the L1 reader and the open store.
 async fn fill(
     config: &NodeConfig,
     from: u64,
+    last: Option<Height>,
     mut on_progress: impl FnMut(Progress),
 ) -> Result<(Rebuilt, L1Reader, Store), SyncError> {
     if !config.settles() {
@@ -190,11 +208,16 @@ async fn fill(
     let mut derivation = L1Derivation::open(source, store.clone(), from, until).await?;
     let execution =
         execution::open(genesis, None, config, &store, Arc::new(SenderCache::new())).await?;
-    // Every block that is read here is final, so no old state must be kept for a reorg.
-    execution.keep_from(Height(u64::MAX));
+    let mut retention = execution.retention(config, &store);
     let mut replay = Replay::of_stored(&store, &*execution.executor).await?;
     let mut rebuilt = Rebuilt { l1_block: until.number, ..Rebuilt::default() };
-    while let Some(batch) = derivation.next().await? {
+    while last.is_none_or(|last| replay.height() < last)
+        && let Some(batch) = derivation.next().await?
+    {
+        if let Some(retention) = &mut retention {
+            // Every block that is read here is final, so no old state must be kept for a reorg.
+            retention.advance(Height(u64::MAX)).await?;
+        }
         // An interrupted call may have stored only a part of this batch.
         let stored = replay.height();
         match &batch.blocks {
@@ -223,7 +246,9 @@ async fn fill(
         on_progress(Progress::Batches { done, all: derivation.batches(), height });
     }
     rebuilt.batches = derivation.batches();
-    derivation.finish().await?;
+    if last.is_none() {
+        derivation.finish().await?;
+    }
     if let Some(last) = store.tip().await? {
         (rebuilt.height, rebuilt.block_hash) = (last.block.height().0, last.block.hash());
     }

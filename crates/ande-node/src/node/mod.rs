@@ -199,10 +199,10 @@ fn start_steady(
     let observed = Observed::of(node, chain, view);
     services.spawn_steady("observer", observe(observed, stop.clone()));
     services.spawn_steady("forks", ForkWatch::of(node, chain).run(stop.clone()));
-    if let (Some(evm), ExecutorConfig::Evm { blocks, .. }) =
-        (chain.execution.reader(), &node.config.chain.executor)
+    if let (Some(retention), ExecutorConfig::Evm { blocks, .. }) =
+        (chain.execution.retention(&node.config, &node.store), &node.config.chain.executor)
     {
-        let pruning = pruner::run(node.store.clone(), evm, *blocks, stop.clone());
+        let pruning = pruner::run(node.store.clone(), retention, *blocks, stop.clone());
         services.spawn_steady("pruner", pruning);
     }
     let directory = node.directory.clone();

@@ -6,7 +6,7 @@ use alloy::sol_types::{SolCall as _, SolEvent as _};
 use alloy_primitives::{Address, Bytes, U256};
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::{EvmReader, GATE};
-use ande_l1::{Attestation, L1View, RootRecord, newest_settled_batch};
+use ande_l1::{Attestation, L1View, RootRecord, newest_settled_batch, stored_withdrawal};
 use ande_store::{Store, StoreError};
 
 use super::{ande::MAX_STORED, args::Args, forced};
@@ -86,7 +86,8 @@ pub(crate) async fn get_message_proof(
     }
     let l1 = context.services.l1.borrow().clone();
     let records = l1.bridge.clone().unwrap_or_default().records;
-    let found = context.read_heavy(move |evm| prove(evm, number, &records)).await?;
+    let stored = stored_withdrawal(&context.services.store, number).await?;
+    let found = context.read_heavy(move |evm| prove(evm, number, stored, &records)).await?;
     let Some(mut proof) = found else { return Ok(None) };
     match (proof.ready_at, l1.tip) {
         (Some(time), _) if time <= l1.latest_time => proof.state = MessageState::Ready,
@@ -141,10 +142,24 @@ pub(crate) async fn get_attestation(
     Ok(attester.attestation(index).await?)
 }
 
-/// The message, proven against the oldest of `records` that has it and is of this chain.
+/// Reads a message from the receipts of its block.
+fn sent_in(evm: &EvmReader, block: u64, number: u64) -> Result<AndeGate::Message, RpcError> {
+    let receipts = receipts_of(evm, block)?;
+    let logs = receipts.receipts.iter().flat_map(|one| &one.receipt.logs);
+    let AndeGate::Sent { from, to, amount, payload, .. } = logs
+        .filter(|log| log.address == GATE)
+        .filter_map(|log| AndeGate::Sent::decode_log_data(log).ok())
+        .find(|event| event.number == number)
+        .ok_or(RpcError::Internal("the block has no such message"))?;
+    Ok(AndeGate::Message { number, from, to, amount, payload })
+}
+
+/// The message, proven against the oldest of `records` that has it and is of this chain. `stored` is
+/// the copy of the message that outlives its receipt.
 fn prove(
     evm: &EvmReader,
     number: u64,
+    stored: Option<AndeGate::Message>,
     records: &[AndeBridge::Record],
 ) -> Result<Option<MessageProof>, RpcError> {
     let head = evm.head().number;
@@ -152,14 +167,8 @@ fn prove(
         return Ok(None);
     }
     let block_number = evm.ask_gate(head, &AndeGate::sentInCall(U256::from(number)))?;
-    let receipts = receipts_of(evm, block_number)?;
-    let logs = receipts.receipts.iter().flat_map(|one| &one.receipt.logs);
-    let mut events = logs
-        .filter(|log| log.address == GATE)
-        .filter_map(|log| AndeGate::Sent::decode_log_data(log).ok());
-    let AndeGate::Sent { from, to, amount, payload, .. } = events
-        .find(|event| event.number == number)
-        .ok_or(RpcError::Internal("the block has no such message"))?;
+    let AndeGate::Message { from, to, amount, payload, .. } =
+        stored.map_or_else(|| sent_in(evm, block_number, number), Ok)?;
     let mut found = MessageProof {
         message: MessageView { number, from, to, amount, payload: payload.clone() },
         block_number,

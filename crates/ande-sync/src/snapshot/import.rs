@@ -5,6 +5,7 @@ use std::{
     io::{BufRead, BufReader},
     path::Path,
     sync::Arc,
+    time::Duration,
 };
 
 use ande_config::{Genesis, NodeConfig};
@@ -20,6 +21,7 @@ use crate::{
     draft_dir::{check_vacant, draft_of, publish},
     error::{Refusal, SnapshotError, SyncError},
     execution,
+    exit::ExitRetention,
     links::Links,
     snapshot::{
         format::SnapshotReader,
@@ -32,6 +34,8 @@ use crate::{
 
 /// Suffix of the incomplete data directory.
 const DRAFT: &str = "importing";
+/// Interval at which an import releases old states for pruning.
+const RELEASE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Creates the data directory of a configuration from a snapshot file.
 ///
@@ -98,14 +102,32 @@ async fn import_chain(
         let members = members(config, &store).await?;
         let senders = Arc::new(SenderCache::new());
         let execution = execution::open(genesis, None, config, &store, senders).await?;
-        execution.keep_from(settlement.map_or(Height(u64::MAX), |it| it.settled));
-        let imported = fill(&store, &*execution.executor, members, snapshot, on_progress).await;
+        let settled = settlement.map_or(Height(u64::MAX), |it| it.settled);
+        let imported = tokio::select! {
+            biased;
+            Err(error) = release_states(execution.retention(config, &store), settled) => {
+                Err(error.into())
+            }
+            imported = fill(&store, &*execution.executor, members, snapshot, on_progress) => imported,
+        };
         execution.close().await;
         imported
     };
     let made = made.await;
     store.close().await;
     made
+}
+
+/// Lets the states before block `settled` be pruned while an import runs.
+async fn release_states(
+    retention: Option<ExitRetention>,
+    settled: Height,
+) -> Result<(), SyncError> {
+    let Some(mut retention) = retention else { return Ok(()) };
+    loop {
+        retention.advance(settled).await?;
+        tokio::time::sleep(RELEASE_INTERVAL).await;
+    }
 }
 
 /// Fills the data directory from a state snapshot.

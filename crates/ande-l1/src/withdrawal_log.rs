@@ -1,0 +1,26 @@
+//! The rollup's messages to L1, stored apart from their receipts. A withdrawal can stay unclaimed
+//! for any length of time, and its claim needs the message, which the gate's storage lacks.
+
+use alloy::sol_types::SolValue as _;
+use ande_contracts::AndeGate::Message;
+use ande_store::{Store, StoreError};
+
+fn key(number: u64) -> String {
+    format!("withdrawal/{number}")
+}
+
+/// Stores a message of a settled block.
+///
+/// # Errors
+/// The database cannot be written.
+pub async fn store_withdrawal(store: &Store, message: &Message) -> Result<(), StoreError> {
+    store.put_meta(&key(message.number), &message.abi_encode()).await
+}
+
+/// Returns a message that [`store_withdrawal`] has stored.
+///
+/// # Errors
+/// The database cannot be read.
+pub async fn stored_withdrawal(store: &Store, number: u64) -> Result<Option<Message>, StoreError> {
+    Ok(store.meta(&key(number)).await?.and_then(|bytes| Message::abi_decode(&bytes).ok()))
+}

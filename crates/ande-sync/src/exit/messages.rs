@@ -1,0 +1,64 @@
+//! Reads the gate's outgoing messages from receipts, and stores them before the receipts are pruned.
+
+use alloy::sol_types::SolEvent as _;
+use alloy_primitives::U256;
+use ande_contracts::AndeGate::{self, Message};
+use ande_execution::{CallError, EvmReader, ExecutionError, GATE, ReadError};
+use ande_l1::store_withdrawal;
+use ande_store::Store;
+
+use crate::error::SyncError;
+
+/// Returns the block that sent a message, or `None` if the message has not been sent.
+pub(super) fn block_of(evm: &EvmReader, number: u64) -> Result<Option<u64>, CallError> {
+    let head = evm.head().number;
+    if number >= evm.ask_gate(head, &AndeGate::sentCall {})? {
+        return Ok(None);
+    }
+    evm.ask_gate(head, &AndeGate::sentInCall(U256::from(number))).map(Some)
+}
+
+/// Returns a message of a block, or `None` if the node lacks that block's receipts.
+pub(super) fn read(evm: &EvmReader, block: u64, number: u64) -> Result<Option<Message>, CallError> {
+    let receipts = match evm.receipts(block) {
+        Err(ReadError::NoRecord { .. }) => None,
+        receipts => receipts?,
+    };
+    let logs = receipts.iter().flat_map(|all| &all.receipts).flat_map(|one| &one.receipt.logs);
+    let sent = logs
+        .filter(|log| log.address == GATE)
+        .filter_map(|log| AndeGate::Sent::decode_log_data(log).ok())
+        .find(|event| event.number == number);
+    Ok(sent.map(|it| Message {
+        number,
+        from: it.from,
+        to: it.to,
+        amount: it.amount,
+        payload: it.payload,
+    }))
+}
+
+/// Stores the messages from number `next` on that were sent before block `below`. Returns the
+/// number of the first message that was sent later.
+pub(super) async fn store_before(
+    store: &Store,
+    evm: &EvmReader,
+    mut next: u64,
+    below: u64,
+) -> Result<u64, SyncError> {
+    loop {
+        let evm = evm.clone();
+        let found = tokio::task::spawn_blocking(move || {
+            let block = block_of(&evm, next)?.filter(|block| *block < below);
+            block.map(|block| read(&evm, block, next)).transpose()
+        });
+        let found = found.await.map_err(|_| SyncError::Task("reading a withdrawal"))?;
+        match found.map_err(|error| ExecutionError::State(error.to_string()))? {
+            None => return Ok(next),
+            Some(Some(message)) => store_withdrawal(store, &message).await?,
+            // The node began with state sync after this message.
+            Some(None) => {}
+        }
+        next += 1;
+    }
+}
