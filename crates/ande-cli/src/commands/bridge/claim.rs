@@ -59,11 +59,21 @@ impl Sender {
         if found.state == State::Posted {
             let input =
                 found.record.clone().filter(|it| it.starts_with(&AndeBridge::recordCall::SELECTOR));
-            let Some(input) = input else { bail!("withdrawal {number} {}", found.words()) };
+            done.state = "its root is recorded; claim again after the delay".to_owned();
+            let Some(input) = input else {
+                let waits = || format!("withdrawal {number} {}", found.words());
+                let newest = client.root_record(None).await.wrap_err_with(waits)?;
+                ensure!(
+                    newest.height > found.block_number,
+                    "{}: its batch is not settled yet",
+                    waits()
+                );
+                done.steps.extend(self.record(client, key, newest).await.wrap_err_with(waits)?);
+                return Ok(());
+            };
             let cast = cast_raw(*client.bridge.address(), &input, &self.endpoints.l1_rpc);
             let call = RawCallBuilder::new_raw(client.bridge.provider(), input);
             self.step(call.to(*client.bridge.address()), key, cast, &mut done.steps).await?;
-            done.state = "its root is recorded; claim again after the delay".to_owned();
             return Ok(());
         }
         let bridge = *client.bridge.address();

@@ -5,9 +5,14 @@ mod client;
 mod debt;
 mod deposit;
 mod deposit_status;
+mod end;
+mod exit;
 mod genesis;
+mod l1_bridge;
 mod outlook;
 mod pairs;
+mod payer;
+mod record;
 mod sender;
 mod status;
 #[cfg(test)]
@@ -22,8 +27,11 @@ use eyre::Result;
 
 use self::{
     claim::ClaimArgs,
+    end::EndArgs,
+    exit::ExitArgs,
     genesis::GenesisArgs,
     pairs::{AddTokenArgs, TokensArgs},
+    record::RecordArgs,
     status::StatusArgs,
     transfer::TransferArgs,
 };
@@ -69,6 +77,13 @@ enum Command {
     #[command(after_help = "Examples:\n  ande bridge tokens\n  \
         ande bridge tokens --token 0xdAC1... --account 0x7099... --json")]
     Tokens(TokensArgs),
+    /// Record a settled batch's roots on L1, if the validators do not
+    #[command(mut_arg("wait", |wait| wait.hide(true)))]
+    Record(RecordArgs),
+    /// End the bridge of a dead chain permanently, so that holders can exit
+    End(EndArgs),
+    /// Withdraw all funds of an account from an ended bridge, by Merkle proof
+    Exit(ExitArgs),
     /// Add the bridge's gate contract to the genesis file of a new chain
     #[command(after_help = "Examples:\n  \
         ande bridge genesis plain.json --bridge 0xDc64... --l1-chain-id 1 --out genesis.json")]
@@ -84,6 +99,9 @@ impl BridgeArgs {
             Command::Claim(args) => args.run(output).await,
             Command::AddToken(args) => args.run(output).await,
             Command::Tokens(args) => args.run(output).await,
+            Command::Record(args) => args.run(output).await,
+            Command::End(args) => args.run(output).await,
+            Command::Exit(args) => args.run(output).await,
             Command::Genesis(args) => args.run(output),
         }
     }

@@ -1,9 +1,6 @@
 //! Shared by the commands that send transactions: the paying account, the result, and polling.
 
-use std::{
-    path::PathBuf,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use alloy::{
     contract::RawCallBuilder,
@@ -13,15 +10,16 @@ use alloy::{
     signers::local::PrivateKeySigner,
 };
 use clap::Args;
-use eyre::{Result, bail};
+use eyre::Result;
 use serde::Serialize;
 use url::Url;
 
-use super::client::{BridgeClient, Endpoints};
+use super::{
+    client::{BridgeClient, Endpoints},
+    payer::Payer,
+};
 use crate::{
-    deployment::signer,
     output::{BadNews, Output},
-    password::Password,
     send::{Step, describe, quoted, send_for_receipt},
 };
 
@@ -35,14 +33,8 @@ const MAX_FAILED_POLLS: usize = 30;
 /// The paying account and the endpoints to send to.
 #[derive(Debug, Args)]
 pub(super) struct Sender {
-    /// Key file of the paying account
-    #[arg(long, value_name = "FILE")]
-    key: Option<PathBuf>,
-    /// Keystore of the paying account, as written by `ande keys` or a wallet
-    #[arg(long, value_name = "FILE", conflicts_with = "key")]
-    keystore: Option<PathBuf>,
     #[command(flatten)]
-    password: Password,
+    payer: Payer,
     /// Print the transactions as `cast` commands instead of sending them
     #[arg(long)]
     pub(super) dry_run: bool,
@@ -56,13 +48,8 @@ pub(super) struct Sender {
 impl Sender {
     /// Connects to both chains and reads the paying key.
     pub(super) async fn open(&self) -> Result<(BridgeClient, Option<PrivateKeySigner>)> {
-        let key = match (&self.key, &self.keystore) {
-            (Some(file), _) => Some(ande_keys::read_validator_key(file)?),
-            (None, Some(keystore)) => Some(self.password.open(keystore)?),
-            (None, None) if self.dry_run => None,
-            (None, None) => bail!("no paying account: pass --key or --keystore"),
-        };
-        Ok((self.endpoints.open().await?, key.as_ref().map(signer)))
+        let key = self.payer.key(self.dry_run)?;
+        Ok((self.endpoints.open().await?, key))
     }
 
     /// Sends a call and appends it to `steps`. A dry run only appends it, and has no receipt.

@@ -5,7 +5,7 @@ use alloy::{
     providers::Provider as _,
     sol_types::{SolCall as _, SolValue as _},
 };
-use ande_contracts::{AndeBridge, AndeGate};
+use ande_contracts::{AndeBridge, AndeExit, AndeGate};
 use ande_forks::date;
 use eyre::{ContextCompat as _, Result, bail};
 use serde::{Deserialize, Serialize};
@@ -43,18 +43,24 @@ pub(super) struct Withdrawal {
     bridge_ended: Option<bool>,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Message {
-    number: u64,
-    from: Address,
-    to: Address,
-    amount: U256,
-    payload: Bytes,
+    pub(super) number: u64,
+    pub(super) from: Address,
+    pub(super) to: Address,
+    pub(super) amount: U256,
+    pub(super) payload: Bytes,
+}
+
+impl From<Message> for AndeExit::Message {
+    fn from(Message { number, from, to, amount, payload }: Message) -> Self {
+        Self { number, from, to, amount, payload }
+    }
 }
 
 impl Message {
     /// Equals `leaf` in `Message.sol`.
-    fn leaf(&self) -> B256 {
+    pub(super) fn leaf(&self) -> B256 {
         let Self { number, from, to, amount, payload } = self;
         keccak256((*number, *from, *to, *amount, keccak256(payload)).abi_encode())
     }

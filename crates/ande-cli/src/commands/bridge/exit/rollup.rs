@@ -1,0 +1,203 @@
+//! Reads the exit state from a node, from a data directory, or from a chain rebuilt from L1.
+
+use std::{path::Path, time::Duration};
+
+use alloy::{
+    eips::BlockNumberOrTag,
+    primitives::{Address, B256, Bytes, U256, keccak256},
+    providers::{DynProvider, Provider as _},
+    rpc::types::EIP1186AccountProofResponse as Proof,
+    sol_types::SolCall,
+    transports::{TransportError, TransportResult},
+};
+use ande_config::NodeConfig;
+use ande_contracts::AndeGate;
+use ande_execution::GATE;
+use ande_membership::present;
+use ande_primitives::Height;
+use ande_sync::{ExitState, ExitStateError, rebuild_up_to};
+use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use url::Url;
+
+use super::super::{
+    client::PRUNED,
+    l1_bridge::Ending,
+    withdrawal_status::{Message, Withdrawal},
+};
+use crate::{commands::restore::reporter, deployment::provider, output::note};
+
+/// The remedy that works whatever the nodes have kept.
+pub(super) const FROM_L1: &str = "rebuild the chain from L1 with `--config node.toml --from-l1 DIR` \
+    (docs/users/exit.md)";
+/// Attempts of a request that the node rate limits, and the delay between them.
+const ATTEMPTS: usize = 20;
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+
+/// The proof of a contract's account, and the proof of one of its slots.
+pub(super) type SlotProof = (Vec<Bytes>, Vec<Bytes>);
+
+/// The exit state.
+pub(super) enum Rollup {
+    /// No record has become ready, so the exit contract treats the state as empty.
+    Empty,
+    Node {
+        node: DynProvider,
+        at: BlockNumberOrTag,
+    },
+    Stored {
+        state: Box<ExitState>,
+        height: u64,
+    },
+}
+
+impl Rollup {
+    pub(super) fn node(url: &Url, height: u64) -> Result<Self> {
+        Ok(Self::Node { node: provider(url)?, at: height.into() })
+    }
+
+    /// Opens the data directory of a stopped node.
+    pub(super) async fn stored(config: NodeConfig, height: u64) -> Result<Self> {
+        let on_copy = |dir: &Path| {
+            note(&format!(
+                "rolling a copy of the state back to block {height}; delete {} after the exit",
+                dir.display()
+            ));
+        };
+        match ExitState::open(&present(config).await?, Height(height), on_copy).await {
+            Ok(state) => Ok(Self::Stored { state: Box::new(state), height }),
+            Err(ExitStateError::Sync(error)) => Err(error)
+                .wrap_err(format!("cannot open the data directory. Stop its node, or {FROM_L1}")),
+            Err(error) => bail!("the exit needs block {height}, but {error}: {FROM_L1}"),
+        }
+    }
+
+    /// Executes the batches on L1 up to the exit block, and opens the result.
+    pub(super) async fn rebuilt(
+        config: NodeConfig,
+        dir: &Path,
+        from: u64,
+        height: u64,
+    ) -> Result<Self> {
+        ensure!(
+            config.later_contract.is_none(),
+            "the first blocks of this chain were never posted to L1. Run `ande snapshot import` \
+             and `ande restore`, then exit without --from-l1"
+        );
+        // A subdirectory, so that a node's own data directory is never written to by mistake.
+        let config = NodeConfig { data_dir: dir.join("exit-chain"), ..config };
+        note(&format!("rebuilding the chain from L1 up to block {height}"));
+        let rebuilt = rebuild_up_to(&config, from, Height(height), reporter()).await;
+        rebuilt.wrap_err("cannot rebuild the chain from L1")?;
+        Self::stored(config, height).await
+    }
+
+    pub(super) async fn close(self) {
+        if let Self::Stored { state, .. } = self {
+            state.close().await;
+        }
+    }
+
+    /// Proves an account, and checks that the proof leads to the bridge's state root.
+    pub(super) async fn verified_account(
+        &self,
+        account: Address,
+        ending: &Ending,
+    ) -> Result<Proof> {
+        let proof = self.proof(account, &[]).await?;
+        let root = proof.account_proof.first().map_or(B256::ZERO, keccak256);
+        ensure!(
+            root == ending.state_root,
+            "block {} has the state root {root} here, but {} in the bridge. Use another node, or {FROM_L1}",
+            ending.height,
+            ending.state_root
+        );
+        Ok(proof)
+    }
+
+    async fn proof(&self, address: Address, slots: &[B256]) -> Result<Proof> {
+        match self {
+            Self::Empty => Ok(Proof::default()),
+            Self::Node { node, at } => {
+                request(node, "eth_getProof", json!([address, slots, at])).await.wrap_err(format!(
+                    "the node cannot prove the exit block. If it is your node, stop it and pass \
+                     --config, which has no limit on the block's age. Otherwise {FROM_L1}"
+                ))
+            }
+            Self::Stored { state, height } => Ok(state.evm().proof(*height, address, slots)?),
+        }
+    }
+
+    /// Proves one storage slot.
+    pub(super) async fn slot_proof(&self, address: Address, slot: B256) -> Result<SlotProof> {
+        let proof = self.proof(address, &[slot]).await?;
+        let slot = proof.storage_proof.into_iter().next().map(|slot| slot.proof);
+        Ok((proof.account_proof, slot.unwrap_or_default()))
+    }
+
+    pub(super) async fn storage(&self, address: Address, slot: B256) -> Result<U256> {
+        let value: B256 = match self {
+            Self::Empty => B256::ZERO,
+            Self::Node { node, at } => {
+                request(node, "eth_getStorageAt", json!([address, slot, at])).await?
+            }
+            Self::Stored { state, height } => state.evm().storage(*height, address, slot.into())?,
+        };
+        Ok(value.into())
+    }
+
+    /// Calls a view function of the gate.
+    pub(super) async fn ask_gate<C: SolCall>(&self, call: &C) -> Result<C::Return> {
+        match self {
+            Self::Empty => bail!("the empty state has no gate"),
+            Self::Node { node, at } => {
+                let call = json!({ "to": GATE, "input": Bytes::from(call.abi_encode()) });
+                let output: Bytes = request(node, "eth_call", json!([call, at])).await?;
+                Ok(C::abi_decode_returns(&output)?)
+            }
+            Self::Stored { state, height } => Ok(state.evm().ask_gate(*height, call)?),
+        }
+    }
+
+    /// Returns a message to L1, or `None` if the source lacks its receipt.
+    pub(super) async fn withdrawal(&self, number: u64) -> Result<Option<Message>> {
+        let node = match self {
+            Self::Empty => return Ok(None),
+            Self::Node { node, .. } => node,
+            Self::Stored { state, .. } => {
+                let found = state.withdrawal(number).await?;
+                return Ok(found.map(|AndeGate::Message { number, from, to, amount, payload }| {
+                    Message { number, from, to, amount, payload }
+                }));
+            }
+        };
+        let found: Option<Withdrawal> =
+            match request(node, "ande_getMessageProof", json!([number])).await {
+                Err(error) if error.as_error_resp().is_some_and(|it| it.code == PRUNED) => {
+                    return Ok(None);
+                }
+                found => found?,
+            };
+        Ok(Some(found.wrap_err_with(|| format!("the node has no withdrawal {number}"))?.message))
+    }
+}
+
+/// Sends a request to a node, and waits while the node rate limits it.
+async fn request<T>(node: &DynProvider, method: &'static str, params: Value) -> TransportResult<T>
+where
+    T: DeserializeOwned + std::fmt::Debug + Send + Sync + Unpin + 'static,
+{
+    for _ in 1..ATTEMPTS {
+        match node.client().request(method, params.clone()).await {
+            Err(error) if is_rate_limit(&error) => tokio::time::sleep(RETRY_DELAY).await,
+            response => return response,
+        }
+    }
+    node.client().request(method, params).await
+}
+
+fn is_rate_limit(error: &TransportError) -> bool {
+    error.as_error_resp().is_some_and(|it| it.is_retry_err())
+        || error.as_transport_err().is_some_and(|it| it.is_retry_err())
+}

@@ -1,0 +1,222 @@
+//! Connects to the bridge on L1 for the commands that must work without a running rollup.
+
+use std::{path::PathBuf, time::Duration};
+
+use alloy::{
+    contract::RawCallBuilder,
+    eips::BlockId,
+    primitives::{Address, B256, Bytes},
+    providers::{DynProvider, Provider as _},
+    rpc::types::TransactionReceipt,
+    signers::local::PrivateKeySigner,
+    sol_types::SolCall,
+};
+use ande_config::{Genesis, NodeConfig, Overrides};
+use ande_contracts::AndeBridge;
+use ande_forks::date;
+use ande_l1::L1Client;
+use clap::Args;
+use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
+use url::Url;
+
+use super::{client::Endpoints, sender::cast_raw};
+use crate::{
+    address::parse_address,
+    deployment::provider,
+    send::{Step, send_for_receipt},
+};
+
+/// Timeout for one L1 request.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Selects the bridge and the source of the rollup's state.
+#[derive(Debug, Args)]
+pub(super) struct Target {
+    /// JSON-RPC endpoint of a rollup node
+    #[arg(long, value_name = "URL", required_unless_present_any = ["config", "bridge"])]
+    pub(super) node: Option<Url>,
+    /// Configuration file of a stopped or restored node, instead of --node
+    #[arg(long, short, value_name = "FILE", conflicts_with = "node")]
+    config: Option<PathBuf>,
+    /// Address of the bridge on L1 [default: the address in the rollup's genesis]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
+    bridge: Option<Address>,
+    /// L1 JSON-RPC endpoint [default: l1.rpc_urls of --config]
+    #[arg(
+        long,
+        value_name = "URL",
+        env = "CONSENSUS_RPC_URL",
+        hide_env_values = true,
+        required_unless_present = "config"
+    )]
+    l1_rpc: Option<Url>,
+}
+
+impl Target {
+    /// Loads `--config`, with `--l1-rpc` in place of its endpoints.
+    pub(super) fn config(&self) -> Result<Option<NodeConfig>> {
+        let Some(file) = &self.config else { return Ok(None) };
+        let mut config = ande_config::load(file, &Overrides::default())?;
+        if let Some(url) = &self.l1_rpc {
+            config.l1.rpc_urls = vec![url.clone()];
+        }
+        Ok(Some(config))
+    }
+
+    /// Finds the bridge and connects to it.
+    pub(super) async fn open(&self) -> Result<L1Bridge> {
+        let config = self.config()?;
+        let l1 = config.as_ref().and_then(NodeConfig::contracts);
+        let url = self.l1_rpc.as_ref().or(l1.and_then(|l1| l1.rpc_urls.first()));
+        let url = url.wrap_err("the configuration has no L1 endpoint: pass --l1-rpc")?.clone();
+        let address = match (self.bridge, &config, &self.node) {
+            (Some(address), ..) => address,
+            (_, Some(config), _) => {
+                Genesis::read(config)?.bridge().wrap_err("the chain's genesis has no bridge")?
+            }
+            (_, _, Some(node)) => {
+                let endpoints = Endpoints { node: node.clone(), l1_rpc: url.clone() };
+                *endpoints.open().await?.bridge.address()
+            }
+            _ => bail!("no chain given: pass --node, --config or --bridge"),
+        };
+        let bridge = L1Bridge::connect(url, address).await?;
+        // A deployer gets the same addresses on every chain, so check the chain ID.
+        let got = bridge.client.chain_id();
+        if let Some(wanted) = l1.map(|l1| l1.chain_id).filter(|wanted| *wanted != got) {
+            bail!("l1.chain_id is {wanted}, but the L1 endpoint serves chain {got}");
+        }
+        Ok(bridge)
+    }
+}
+
+/// A connection to L1 and the address of the bridge.
+pub(super) struct L1Bridge {
+    pub(super) address: Address,
+    pub(super) client: L1Client,
+    pub(super) provider: DynProvider,
+    url: Url,
+}
+
+/// The bridge's progress towards its end.
+pub(super) struct Ending {
+    pub(super) has_ended: bool,
+    /// The time from which anyone can end the bridge; 0 if it has never had a deposit.
+    pub(super) ends_at: u64,
+    /// The exit block; 0 if no record is ready.
+    pub(super) height: u64,
+    /// The state root of the exit block; zero if no record is ready.
+    pub(super) state_root: B256,
+}
+
+/// A transaction to be sent on L1.
+pub(super) struct Call {
+    pub(super) to: Address,
+    pub(super) input: Bytes,
+}
+
+impl Call {
+    pub(super) fn new(to: Address, call: &impl SolCall) -> Self {
+        Self { to, input: call.abi_encode().into() }
+    }
+}
+
+impl L1Bridge {
+    pub(super) async fn connect(url: Url, address: Address) -> Result<Self> {
+        let provider = provider(&url)?;
+        let chain_id = provider.get_chain_id().await;
+        let chain_id =
+            chain_id.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?;
+        let client = L1Client::new(std::slice::from_ref(&url), chain_id, TIMEOUT)?;
+        client.wait_out_rate_limits();
+        let bridge = Self { address, client, provider, url };
+        let state = bridge.ask(&AndeBridge::stateCall {}).await;
+        state.wrap_err_with(|| format!("L1 has no bridge at {address}"))?;
+        Ok(bridge)
+    }
+
+    /// Calls a view function of the bridge.
+    pub(super) async fn ask<C: SolCall>(&self, call: &C) -> Result<C::Return> {
+        self.read(self.address, call).await
+    }
+
+    /// Calls a view function of any contract.
+    pub(super) async fn read<C: SolCall>(&self, to: Address, call: &C) -> Result<C::Return> {
+        Ok(self.client.call(to, call, BlockId::latest()).await?)
+    }
+
+    /// Reads the bridge's progress towards its end.
+    ///
+    /// # Errors
+    /// The bridge has no exit, because it is of v0.2.0 or has a successor.
+    pub(super) async fn ending(&self) -> Result<Ending> {
+        // Endpoints word a revert in different ways, so the code decides.
+        let code = self.client.code(self.address).await?;
+        ensure!(
+            code.windows(4).any(|bytes| bytes == AndeBridge::exitStateCall::SELECTOR),
+            "the bridge at {} is of v0.2.0 and has no exit: it cannot be ended. Only `ande bridge \
+             claim` for a recorded withdrawal, or a successor that the chain's owner names, \
+             releases its funds",
+            self.address
+        );
+        if self.ask(&AndeBridge::hasMovedCall {}).await? {
+            let successor = self.ask(&AndeBridge::successorCall {}).await?;
+            bail!("the bridge has handed its funds over to {successor} and has no exit any more");
+        }
+        // The exit state is read second, because it is fixed only once the bridge has ended.
+        let has_ended = self.ask(&AndeBridge::hasEndedCall {}).await?;
+        let state = self.ask(&AndeBridge::exitStateCall {}).await?;
+        let ends_at = self.ask(&AndeBridge::endsAtCall {}).await?.saturating_to();
+        Ok(Ending { has_ended, ends_at, height: state.height, state_root: state.stateRoot })
+    }
+
+    /// Formats the `cast` command that sends a transaction.
+    pub(super) fn cast(&self, call: &Call) -> String {
+        cast_raw(call.to, &call.input, &self.url)
+    }
+
+    /// Simulates a transaction, sends it and waits for its receipt.
+    pub(super) async fn send(
+        &self,
+        call: &Call,
+        key: &PrivateKeySigner,
+    ) -> Result<TransactionReceipt> {
+        send_for_receipt(
+            RawCallBuilder::new_raw(&self.provider, call.input.clone()).to(call.to),
+            key,
+        )
+        .await
+    }
+
+    /// Sends a transaction, or only describes it if there is no key.
+    pub(super) async fn step(&self, call: &Call, key: Option<&PrivateKeySigner>) -> Result<Step> {
+        Ok(match key {
+            Some(key) => Step::done(&self.cast(call), &self.send(call, key).await?),
+            None => Step::planned(self.cast(call)),
+        })
+    }
+}
+
+impl Ending {
+    /// Describes the exit state.
+    pub(super) fn state_words(&self) -> String {
+        match self.state_root.is_zero() {
+            true => {
+                "none, because no record has become ready: every deposit goes back to its sender"
+                    .to_owned()
+            }
+            false => format!("block {}, state root {}", self.height, self.state_root),
+        }
+    }
+
+    /// Says when the bridge can be ended.
+    pub(super) fn time_words(&self) -> String {
+        match self.ends_at {
+            0 => "the bridge has never had a deposit, so it cannot be ended".to_owned(),
+            time => format!(
+                "anyone can run `ande bridge end` from {} on, unless a newer record becomes ready",
+                date(time)
+            ),
+        }
+    }
+}

@@ -1,0 +1,35 @@
+//! The account that pays for a command's transactions.
+
+use std::path::PathBuf;
+
+use alloy::signers::local::PrivateKeySigner;
+use clap::Args;
+use eyre::{Result, bail};
+
+use crate::{deployment::signer, password::Password};
+
+/// The paying account.
+#[derive(Debug, Args)]
+pub(super) struct Payer {
+    /// Key file of the paying account
+    #[arg(long, value_name = "FILE")]
+    key: Option<PathBuf>,
+    /// Keystore of the paying account, as written by `ande keys` or a wallet
+    #[arg(long, value_name = "FILE", conflicts_with = "key")]
+    keystore: Option<PathBuf>,
+    #[command(flatten)]
+    password: Password,
+}
+
+impl Payer {
+    /// Reads the key. Only a dry run may have none.
+    pub(super) fn key(&self, dry_run: bool) -> Result<Option<PrivateKeySigner>> {
+        let key = match (&self.key, &self.keystore) {
+            (Some(file), _) => Some(ande_keys::read_validator_key(file)?),
+            (None, Some(keystore)) => Some(self.password.open(keystore)?),
+            (None, None) if dry_run => None,
+            (None, None) => bail!("no paying account: pass --key or --keystore"),
+        };
+        Ok(key.as_ref().map(signer))
+    }
+}
