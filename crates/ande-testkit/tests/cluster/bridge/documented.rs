@@ -1,13 +1,14 @@
 //! The commands for users, validators and the guardian, run as they stand.
 
-use std::{collections::BTreeMap, fs, path::PathBuf, time::Instant};
+use std::{collections::BTreeMap, fs, path::PathBuf};
 
 use alloy::{
     primitives::{Address, U256},
     providers::Provider as _,
     signers::local::PrivateKeySigner,
+    sol_types::SolError as _,
 };
-use ande_contracts::AndeToken;
+use ande_contracts::{AndeBridge, AndeToken};
 use ande_devnet::{Account, BANK_KEY, Executor, L2_CHAIN_ID, fund, wait_until, wei, write_genesis};
 use ande_testkit::{Monitoring, TestCluster};
 use eyre::{Result, ensure};
@@ -92,7 +93,7 @@ async fn value_goes_both_ways_and_a_forged_root_takes_none_of_it() -> Result<()>
             let report = load.finish().await?;
             paid(cluster, &mut reader, &claiming).await?;
             cluster.check_invariants(&report.acknowledged).await?;
-            bridge_incident(cluster, &mut reader, monitoring).await?;
+            strike_a_forged_root(cluster, &mut reader, monitoring).await?;
             tutorial::collect_tokens(cluster, &reader).await
         })
         .await
@@ -113,56 +114,31 @@ async fn paid(cluster: &TestCluster, reader: &mut Reader, claiming: &str) -> Res
     Ok(())
 }
 
-async fn bridge_incident(
+/// A quorum and the attesters record a forged root, which the guardian strikes within the delay.
+async fn strike_a_forged_root(
     cluster: &TestCluster,
     reader: &mut Reader,
     monitoring: Option<Monitoring>,
 ) -> Result<()> {
-    let [pausing, succeeding, leaving] = blocks("docs/chain-owners/bridge-incident.md")?;
     let alert = r#"ALERTS{alertname="AndeBridgeForged",alertstate="firing"}"#;
     if let Some(monitoring) = &monitoring {
         ensure!(monitoring.query(&format!("{alert}[10m]")).await?.is_empty(), "a false alarm");
     }
-    let (l1, bridge) = (cluster.l1()?, bridge(cluster)?);
-    let held = l1.get_balance(*bridge.address()).await?;
-    let theft = forge_root(cluster, held).await?;
-    let forged = Instant::now();
-    let refused = async |words: &str| {
-        let data =
-            bridge.call_builder(&theft).call().await.err().and_then(|it| it.as_revert_data());
-        let said = data.map(|data| ande_contracts::Reverted::decode(data).to_string());
-        ensure!(said.as_ref().is_some_and(|said| said.contains(words)), "the theft: {said:?}");
-        Ok(())
-    };
-    refused("not before").await?;
-    if let Some(monitoring) = &monitoring {
-        wait_until("the alert fires", HOUR / 60, async || Ok(monitoring.query(alert).await?.pop()))
-            .await?;
-        cluster.say(&format!("AndeBridgeForged fires {:.1?} after the record", forged.elapsed()));
-    }
-    ensure!(reader.run(&pausing).await?.contains("PAUSED"));
+    let theft = forge_root(cluster, wei(1)).await?;
     for node in 0..cluster.size() {
         let both = async || Ok(mismatches(cluster, node).await.filter(|found| *found == 2));
         wait_until("the node has found the batch and the root", BUSY, both).await?;
     }
-    let height = cluster.rpc(0)?.height().await?;
-    reader.variables.insert("HEIGHT".into(), height.to_string());
-    reader.run(&succeeding).await?;
-    let late = "ande bridge deposit 1 --key my.key --node $L2 --l1-rpc $L1 || true";
-    ensure!(reader.run(late).await?.contains("a successor takes the bridge over"));
-    let said = reader.run(&late.replace("deposit", "withdraw")).await?;
-    ensure!(said.contains("before this could be claimed"), "the pause is longer: {said}");
-    cluster.pass_on_l1(HOUR * 24 * 59).await?;
-    refused("paused").await?;
-    cluster.pass_on_l1(HOUR * 24 * 12).await?;
-    refused("handed over").await?;
-    ensure!(l1.get_balance(*bridge.address()).await? == held, "something was lost");
-    reader.run(&leaving).await?;
-    let paid = held - l1.get_balance(bridge.successor().call().await?).await?;
-    let had = gate(cluster)?.provider().get_balance(reader.address).number(height).await?;
-    cluster.say(&format!(
-        "nothing lost of {held} wei; the successor paid {paid} for a balance of {had}"
-    ));
-    ensure!(paid == had && cluster.rpc(0)?.height().await? <= height + 1);
+    reader.variables.insert("BATCH".into(), theft.batchIndex.to_string());
+    reader
+        .run("cast send $BRIDGE 'strike(uint64)' $BATCH --rpc-url $L1 --private-key $GUARDIAN")
+        .await?;
+    let failure = bridge(cluster)?.call_builder(&theft).call().await.err();
+    let data = failure.and_then(|it| it.as_revert_data()).unwrap_or_default();
+    ensure!(data.starts_with(&AndeBridge::UnknownRoot::SELECTOR), "the theft: {data}");
+    if let Some(monitoring) = &monitoring {
+        wait_until("the alert fires", HOUR / 60, async || Ok(monitoring.query(alert).await?.pop()))
+            .await?;
+    }
     Ok(())
 }

@@ -2,6 +2,7 @@
 
 mod arrival;
 mod documented;
+mod exit;
 mod forgery;
 mod history;
 mod invariants;

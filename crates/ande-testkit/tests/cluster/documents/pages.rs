@@ -25,11 +25,13 @@ const RUN: [&str; 7] = [
     "docs/chain-owners/deploy-contracts.md",
 ];
 /// Documents whose commands other tests run, or that are written by `cargo xtask gen`.
-const ELSEWHERE: [&str; 14] = [
+const ELSEWHERE: [&str; 15] = [
     // `bridge::documented`
     "docs/tutorials/bridge.md",
     "docs/chain-owners/bridge-incident.md",
     "docs/validators/rewards.md",
+    // `bridge::exit`
+    "docs/users/exit.md",
     // `documents::guide`
     "docs/tutorials/validator.md",
     "docs/validators/slashing-protection.md",
