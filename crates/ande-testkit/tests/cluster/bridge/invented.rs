@@ -87,7 +87,9 @@ async fn record_again_after_a_strike(cluster: &TestCluster) -> Result<()> {
     let newest: Value = cluster.rpc(0)?.call("ande_getBridgeRecord", json!([])).await?;
     let attester = cluster.attester(0)?.rpc()?;
     let signed = wait_until("the attester signs the newest settled batch", BUSY, async || {
-        attester.call::<Option<Value>>("ande_getAttestation", json!([newest["batchIndex"]])).await
+        Ok(attester
+            .call::<Option<Value>>("ande_getAttestation", json!([newest["batchIndex"]]))
+            .await?)
     });
     ensure!(signed.await?["claim"] == newest["claim"], "{newest}");
     let unsettled: Value = attester.call("ande_getAttestation", json!([u64::MAX])).await?;
