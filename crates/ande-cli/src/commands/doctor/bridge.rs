@@ -14,9 +14,8 @@ use super::{
 use crate::{nodes::call_node, output::plain};
 
 const DAY: u64 = 86_400;
-/// Remaining time at which the end of the bridge is near. A new record may need seven days to
-/// become ready, and only a ready record postpones the end.
-const END_IS_NEAR: u64 = 14 * DAY;
+/// Remaining time at which the end of the bridge is near, as in the alert `AndeBridgeEndsSoon`.
+const END_IS_NEAR: u64 = 20 * DAY;
 
 /// Checks the chain's bridge, if it has one. `attester` is this node's attester key.
 pub(super) async fn check(
@@ -178,7 +177,7 @@ mod tests {
     #[test]
     fn the_end_is_reported_only_when_it_is_near() {
         let at = |ends_at| found(|findings| end(ends_at, 100 * DAY, findings));
-        assert_eq!((at(0), at(115 * DAY)), (String::new(), String::new()));
+        assert_eq!((at(0), at(121 * DAY)), (String::new(), String::new()));
         assert!(at(103 * DAY + 7_200).contains("in 3 days and 2 hours"));
         assert!(at(99 * DAY).contains("permanently now"));
     }
