@@ -44,6 +44,8 @@ impl Reader {
             ("KEY", key.to_bytes().to_string()),
             ("ME", key.address().to_string()),
             ("DEPLOYER", deployer.to_bytes().to_string()),
+            ("ATTESTERS", cluster.attester(0)?.address().to_string()),
+            ("ATTESTER_URLS", cluster.attester(0)?.rpc_url()),
             ("GUARDIAN", BANK_KEY.into()),
             ("OWNER", BANK_KEY.into()),
             ("TOKEN", deployed.token.to_string()),
