@@ -97,7 +97,11 @@ impl BridgeClient {
 
 #[cfg(test)]
 mod tests {
-    use alloy::{primitives::Bloom, sol_types::SolEvent as _};
+    use alloy::{
+        primitives::{self, Bloom},
+        rpc::types::Log,
+        sol_types::SolEvent as _,
+    };
     use serde_json::{Value, json};
 
     use super::{
@@ -110,12 +114,13 @@ mod tests {
         let log = |&(address, number): &(Address, u64)| {
             let (from, to, amount) = (Address::ZERO, Address::ZERO, U256::ONE);
             let log = AndeBridge::Sent { number, from, to, amount, entry: 0 }.encode_log_data();
-            json!({ "address": address, "topics": log.topics(), "data": log.data })
+            Log { inner: primitives::Log { address, data: log }, ..Log::default() }
         };
         json!({
             "type": "0x2", "status": status, "cumulativeGasUsed": "0x1", "gasUsed": "0x1",
             "effectiveGasPrice": "0x1", "logsBloom": Bloom::ZERO, "transactionHash": B256::ZERO,
-            "from": Address::ZERO, "to": BRIDGE, "logs": Vec::from_iter(events.iter().map(log)),
+            "from": Address::ZERO, "to": BRIDGE, "contractAddress": null,
+            "logs": Vec::from_iter(events.iter().map(log)),
         })
     }
 
