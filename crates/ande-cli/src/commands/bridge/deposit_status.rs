@@ -97,11 +97,7 @@ impl BridgeClient {
 
 #[cfg(test)]
 mod tests {
-    use alloy::{
-        primitives::{self, Bloom},
-        rpc::types::Log,
-        sol_types::SolEvent as _,
-    };
+    use alloy::{primitives::Bloom, sol_types::SolEvent as _};
     use serde_json::{Value, json};
 
     use super::{
@@ -114,7 +110,10 @@ mod tests {
         let log = |&(address, number): &(Address, u64)| {
             let (from, to, amount) = (Address::ZERO, Address::ZERO, U256::ONE);
             let log = AndeBridge::Sent { number, from, to, amount, entry: 0 }.encode_log_data();
-            Log { inner: primitives::Log { address, data: log }, ..Log::default() }
+            json!({
+                "address": address, "topics": log.topics(), "data": log.data,
+                "blockNumber": null, "transactionIndex": null, "logIndex": null,
+            })
         };
         json!({
             "type": "0x2", "status": status, "cumulativeGasUsed": "0x1", "gasUsed": "0x1",
