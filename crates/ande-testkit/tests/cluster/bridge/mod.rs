@@ -2,10 +2,13 @@
 
 mod arrival;
 mod documented;
+mod exit;
 mod forgery;
 mod history;
 mod invariants;
 mod invented;
+pub(crate) mod round_trip;
+mod tutorial;
 mod without_gate;
 
 use alloy::{
