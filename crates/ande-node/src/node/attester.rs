@@ -15,7 +15,7 @@ use ande_l1::{
     ATTESTER_ALARM, Attestation, BridgeView, L1Client, L1View, RootClaim, RootRecord,
     newest_settled_batch,
 };
-use ande_primitives::{BatchHeader, Block, Height, ValidatorKey, with_causes};
+use ande_primitives::{BatchHeader, Block, Era, Height, ValidatorKey, with_causes};
 use ande_rpc::{AttestationSource, Unattested};
 use ande_store::{BatchState, Store};
 use ande_sync::AttesterHistory;
@@ -59,6 +59,7 @@ pub(super) async fn check_history(
 pub(super) struct Attester {
     key: ValidatorKey,
     store: Store,
+    era: Era,
     evm: EvmReader,
     client: L1Client,
     l1: watch::Receiver<L1View>,
@@ -93,6 +94,7 @@ impl Attester {
         Some(Arc::new(Self {
             key: node.keys.attester.clone()?,
             store: node.store.clone(),
+            era: node.era,
             evm: chain.execution.reader()?,
             client: client.by_majority(),
             l1: node.l1.clone(),
@@ -190,6 +192,10 @@ impl Attester {
         }
         let claim = own_claim(&header, &last, self.store.escaped_up_to(header.end_height))
             .map_err(|finding| self.forged(&finding))?;
+        let Some(claim) = claim else {
+            let reason = format!("batch {index} has not executed all of an escape batch");
+            return Err(Unattested::Rejected(reason));
+        };
         AttesterHistory(&self.store).note_signed(header.end_height).await.map_err(unavailable)?;
         self.check_alarm()?;
         let digest = claim.digest(self.client.chain_id(), verifier);
@@ -248,23 +254,23 @@ impl Attester {
     }
 
     /// Checks that this chain continues the history that the bridge has recorded, which an attester
-    /// with a new data directory cannot know otherwise. Returns `false` while the chain is shorter.
+    /// with a new data directory cannot know otherwise. Returns `false` while the chain is behind.
     async fn check_record(
         &self,
         progress: &mut Progress,
         bridge: &BridgeView,
         head: u64,
     ) -> Outcome<bool> {
-        let Some(&AndeBridge::Record { height, root, .. }) = bridge.records.first() else {
+        let Some(&AndeBridge::Record { height, root, era, .. }) = bridge.records.first() else {
             return Ok(true);
         };
         if progress.record == Some((height, root)) {
             return Ok(true);
         }
-        let (call, at) = (AndeBridge::exitStateCall {}, BlockId::latest());
-        if head < height {
+        if head < height || self.era.0 < era {
             return Ok(false);
         }
+        let (call, at) = (AndeBridge::exitStateCall {}, BlockId::latest());
         let own = self.ask(head, AndeGate::rootInCall { height }).await?;
         let exit = self.client.call(bridge.address, &call, at).await.map_err(unavailable)?;
         let block = self.block(Height(exit.height)).await?;
@@ -301,8 +307,9 @@ impl AttestationSource for Attester {
 }
 
 /// Returns the claim for a batch that ends with this node's block `last`, or else the finding.
-/// Escape batches have consumed `escaped` forced transactions, which later blocks must execute first.
-fn own_claim(batch: &BatchHeader, last: &Block, escaped: u64) -> Result<RootClaim, String> {
+/// Returns `None` while the blocks have not executed all `escaped` forced transactions, which escape
+/// batches consumed.
+fn own_claim(batch: &BatchHeader, last: &Block, escaped: u64) -> Result<Option<RootClaim>, String> {
     let (index, height) = (batch.batch_index, last.height());
     let own = RootRecord::new(batch, last).filter(|it| it.claim.state_root == batch.state_root);
     let own = own.ok_or_else(|| {
@@ -316,7 +323,7 @@ fn own_claim(batch: &BatchHeader, last: &Block, escaped: u64) -> Result<RootClai
             batch.forced_up_to
         ));
     }
-    Ok(own.claim)
+    Ok((consumed >= escaped).then_some(own.claim))
 }
 
 #[cfg(test)]

@@ -138,7 +138,7 @@ impl Chain {
     /// This node can check only the part of the queue that it has read from L1. It can neither
     /// verify an unread transaction nor notice its omission. The node keeps reading, so a block
     /// that it cannot check yet is `Unknown`, never `Invalid`, and is validated again in a later
-    /// round. A certified block may omit a due transaction, which then stays in the queue.
+    /// round. A certified block may omit transactions, as long as it does not consume them.
     pub(super) async fn validate_forced(
         &self,
         before: ForcedPosition,
@@ -156,7 +156,10 @@ impl Chain {
         }
         let count = usize::try_from(header.forced_up_to.saturating_sub(from)).unwrap_or(usize::MAX);
         // In an era that an escape batch began, every validator knows what that batch consumed.
-        let owed = self.parts.store.escaped_up_to(header.height).saturating_sub(from) as usize;
+        let owed = match stage {
+            Stage::Candidate => self.parts.store.escaped_up_to(header.height).saturating_sub(from),
+            Stage::Certified => 0,
+        } as usize;
         let entries = self
             .parts
             .store

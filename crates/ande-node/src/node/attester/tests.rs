@@ -51,7 +51,7 @@ fn a_batch_must_describe_the_attesters_own_block_and_queue_position() {
         skips_hash: B256::ZERO,
         fee_recipient: Address::ZERO,
     };
-    assert_eq!(own_claim(&honest, &last, 0).unwrap().batch_hash, honest.content_hash());
+    assert_eq!(own_claim(&honest, &last, 0).unwrap().unwrap().batch_hash, honest.content_hash());
     let censoring = BatchHeader { forced_up_to: 1, ..honest };
     for forged in [
         censoring,
@@ -62,5 +62,5 @@ fn a_batch_must_describe_the_attesters_own_block_and_queue_position() {
     ] {
         assert!(own_claim(&forged, &last, 0).is_err(), "{forged:?}");
     }
-    assert!(own_claim(&censoring, &last, 1).is_ok(), "an escape batch consumed the entry");
+    assert_eq!(own_claim(&censoring, &last, 1), Ok(None), "an escape batch consumed the entry");
 }
