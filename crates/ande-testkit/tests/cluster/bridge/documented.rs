@@ -132,9 +132,8 @@ async fn strike_a_forged_root(
         wait_until("the node has found the batch and the root", BUSY, both).await?;
     }
     reader.variables.insert("BATCH".into(), theft.batchIndex.to_string());
-    reader
-        .run("cast send $BRIDGE 'strike(uint64)' $BATCH --rpc-url $L1 --private-key $GUARDIAN")
-        .await?;
+    let [striking] = blocks("docs/chain-owners/bridge-incident.md")?;
+    reader.run(&striking).await?;
     let failure = bridge(cluster)?.call_builder(&theft).call().await.err();
     let data = failure.and_then(|it| it.as_revert_data()).unwrap_or_default();
     ensure!(data.starts_with(&AndeBridge::UnknownRoot::SELECTOR), "the theft: {data}");

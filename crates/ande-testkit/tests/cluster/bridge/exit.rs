@@ -128,7 +128,7 @@ async fn users_get_everything_back_after_all_nodes_vanish() -> Result<()> {
 }
 
 async fn leave(cluster: &mut TestCluster) -> Result<()> {
-    let [describing, previewing, ending, exiting] = blocks("docs/users/exit.md")?;
+    let [describing, previewing, ending, exiting] = blocks("docs/tutorials/bridge-exit.md")?;
     let (mut alice, mut bob) =
         (User::new(cluster, "alice").await?, User::new(cluster, "bob").await?);
     let (l1, address) = (cluster.l1()?, addresses(cluster)?.bridge);

@@ -31,7 +31,7 @@ const ELSEWHERE: [&str; 15] = [
     "docs/chain-owners/bridge-incident.md",
     "docs/validators/rewards.md",
     // `bridge::exit`
-    "docs/users/exit.md",
+    "docs/tutorials/bridge-exit.md",
     // `documents::guide`
     "docs/tutorials/validator.md",
     "docs/validators/slashing-protection.md",

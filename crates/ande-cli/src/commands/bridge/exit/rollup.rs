@@ -30,7 +30,7 @@ use crate::{commands::restore::reporter, deployment::provider, output::note};
 
 /// The remedy that works whatever the nodes have kept.
 pub(super) const FROM_L1: &str = "rebuild the chain from L1 with `--config node.toml --from-l1 DIR` \
-    (docs/users/exit.md)";
+    (docs/tutorials/bridge-exit.md)";
 /// Attempts of a request that the node rate limits, and the delay between them.
 const ATTEMPTS: usize = 20;
 const RETRY_DELAY: Duration = Duration::from_secs(1);
