@@ -75,8 +75,8 @@ pub enum KeyFileError {
     },
     /// The file is a keystore, and no password is configured.
     #[error(
-        "{path} is a keystore; set keys.validator_password or keys.poster_password to the file \
-         that contains its password"
+        "{path} is a keystore; set keys.validator_password, keys.poster_password or \
+         attester.key_password to the file that contains its password"
     )]
     NoPassword {
         /// The file.

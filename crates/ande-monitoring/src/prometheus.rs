@@ -71,8 +71,13 @@ pub(crate) fn targets() -> Vec<(&'static str, String)> {
         ("node-3", "127.0.0.1:9092"),
         ("node-4", "127.0.0.1:9094"),
     ];
+    let attesters =
+        (1..=3).map(|it| follower_target(&format!("attester-{it}"), &format!("127.0.0.1:921{it}")));
     vec![
-        ("sequencer.yml", file("Ops listeners of the nodes", &nodes)),
+        (
+            "sequencer.yml",
+            file("Ops listeners of the nodes", &nodes) + &attesters.collect::<String>(),
+        ),
         ("haproxy.yml", file("Statistics listener of HAProxy", &[("lb", "127.0.0.1:8404")])),
         ("prometheus.yml", file("Prometheus itself", &[("prometheus", "127.0.0.1:9093")])),
         ("alertmanager.yml", file("Alertmanager", &[("alertmanager", "127.0.0.1:9095")])),

@@ -1,5 +1,5 @@
-//! What an attester remembers about its chain across restarts: that it validated every block, and
-//! how far it has signed.
+//! What an attester remembers about its chain across restarts: that it validated every block, how
+//! far it has signed, and since when it has been waiting for a deposit.
 
 use ande_primitives::Height;
 use ande_store::{Store, StoreError};
@@ -8,6 +8,8 @@ use ande_store::{Store, StoreError};
 const VALIDATED: &str = "attester/validated";
 /// Metadata key of the highest block that the attester has signed.
 const SIGNED: &str = "attester/signed";
+/// Metadata key of a number of bridge messages, and of the L1 time by which they had been sent.
+const AWAITED: &str = "attester/awaited";
 
 /// An attester's entries in the metadata of a store.
 #[derive(Clone, Copy, Debug)]
@@ -51,5 +53,31 @@ impl AttesterHistory<'_> {
             return Ok(());
         }
         self.0.put_meta(SIGNED, &height.0.to_be_bytes()).await
+    }
+
+    /// Returns for how many seconds at least one of the bridge's `sent` messages has been missing
+    /// from the `arrived` ones, at L1 time `now`. A steady flow of messages that all arrive does
+    /// not add up, because the wait restarts once the messages of its start have arrived.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn wait_for_messages(
+        self,
+        sent: u64,
+        arrived: u64,
+        now: u64,
+    ) -> Result<u64, StoreError> {
+        let bytes = self.0.meta(AWAITED).await?.and_then(|bytes| bytes.try_into().ok());
+        let stored = bytes.map_or(0, u128::from_be_bytes);
+        let (count, since) = ((stored >> 64) as u64, stored as u64);
+        // An L1 reorg can remove messages that were counted.
+        if arrived < count.min(sent) {
+            return Ok(now.saturating_sub(since));
+        }
+        if count != sent {
+            let awaited = u128::from(sent) << 64 | u128::from(now);
+            self.0.put_meta(AWAITED, &awaited.to_be_bytes()).await?;
+        }
+        Ok(0)
     }
 }

@@ -32,6 +32,9 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of recent settled batches that the attester signs. It caches all these signatures, so
 /// requests cannot make it repeat work.
 const SIGNED_BATCHES: u64 = 256;
+/// Seconds that a message of the bridge may take to arrive. The standard coordinator enforces a much
+/// shorter deadline, but a replacement could drop the message and keep its deposit locked.
+const MAX_ARRIVAL_TIME: u64 = 7 * 86_400;
 
 type Outcome<T> = Result<T, Unattested>;
 
@@ -183,6 +186,7 @@ impl Attester {
         {
             return Ok(None);
         }
+        self.check_arrival(bridge.address, head).await?;
         let Some(last) = self.block(header.end_height).await? else {
             return Err(Unattested::Rejected(format!("the blocks of batch {index} are pruned")));
         };
@@ -251,6 +255,21 @@ impl Attester {
         }
         progress.deposits = arrived;
         Ok(true)
+    }
+
+    /// Rejects requests while a message is overdue. If it never arrives, the bridge can be ended, and
+    /// the depositor is paid back.
+    async fn check_arrival(&self, bridge: Address, head: u64) -> Outcome<()> {
+        let arrived = self.ask(head, AndeGate::arrivedCall {}).await?;
+        let (call, now) = (AndeBridge::sentCall {}, self.l1.borrow().latest_time);
+        let sent = self.client.call(bridge, &call, BlockId::latest()).await.map_err(unavailable)?;
+        let waited = AttesterHistory(&self.store).wait_for_messages(sent, arrived, now).await;
+        if waited.map_err(unavailable)? > MAX_ARRIVAL_TIME {
+            return Err(Unattested::Rejected(format!(
+                "the bridge's message {arrived} has not arrived on the rollup within 7 days"
+            )));
+        }
+        Ok(())
     }
 
     /// Checks that this chain continues the history that the bridge has recorded, which an attester

@@ -30,6 +30,25 @@ async fn blocks_that_no_attester_imported_need_the_operators_trust() {
     start(None).await.unwrap();
 }
 
+#[tokio::test]
+async fn the_wait_for_a_message_survives_a_restart_and_ends_when_it_arrives() {
+    let dir = tempfile::tempdir().unwrap();
+    let steps = [
+        ((2, 2, 100), 0, "nothing is missing"),
+        ((4, 2, 200), 0, "two messages are new"),
+        ((9, 3, 500), 300, "one of them is still missing"),
+        ((9, 4, 600), 0, "both have arrived"),
+        ((9, 4, 700), 100, "the later ones count from then"),
+        ((4, 4, 900), 0, "an L1 reorg has removed the later ones"),
+    ];
+    for ((sent, arrived, now), expected, case) in steps {
+        let store = Store::open(dir.path(), identity()).await.unwrap();
+        let waited = AttesterHistory(&store).wait_for_messages(sent, arrived, now).await.unwrap();
+        assert_eq!(waited, expected, "{case}");
+        store.close().await;
+    }
+}
+
 #[test]
 fn a_batch_must_describe_the_attesters_own_block_and_queue_position() {
     let last = chain(2).remove(1).block;

@@ -134,7 +134,33 @@ async fn withdraw_without_attesters(cluster: &mut TestCluster, reader: &Reader) 
     .await?;
     says(reader, &status, "waits for attesters").await?;
     says(reader, &format!("claim {LIMITED} --key my.key"), "exit code 1").await?;
-    cluster.restart_attester(0)
+    record_at_own_cost(cluster, reader).await
+}
+
+/// Restarts the attester while the validators have no ether, so that only `claim` can record.
+async fn record_at_own_cost(cluster: &mut TestCluster, reader: &Reader) -> Result<()> {
+    let (l1, mut balances) = (cluster.l1()?, Vec::new());
+    let set_balance = async |account: Address, wei: U256| {
+        l1.client().request::<_, Value>("anvil_setBalance", (account, wei)).await
+    };
+    for node in 0..cluster.size() {
+        let validator = cluster.node(node)?.address();
+        balances.push((validator, l1.get_balance(validator).await?));
+        set_balance(validator, U256::ZERO).await?;
+    }
+    cluster.restart_attester(0)?;
+    let claim = format!("claim {LIMITED} --key my.key");
+    let done = wait_until("the attester signs", BUSY, async || Ok(json(reader, &claim).await.ok()))
+        .await?;
+    cluster.say(&format!(
+        "`claim` attested and recorded with {} and {} gas",
+        done["steps"][0]["gas"], done["steps"][1]["gas"]
+    ));
+    ensure!(done["steps"].as_array().map(Vec::len) == Some(2), "{done}");
+    for (validator, balance) in balances {
+        set_balance(validator, balance).await?;
+    }
+    Ok(())
 }
 
 async fn rejections(reader: &Reader) -> Result<()> {
