@@ -1,6 +1,7 @@
 //! Relays the transactions of this node's clients to validators.
 
 use std::{
+    cmp::Reverse,
     collections::{HashMap, HashSet},
     sync::{
         Arc,
@@ -11,7 +12,7 @@ use std::{
 
 use alloy_primitives::{Address, B256, keccak256};
 use ande_consensus_api::{ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress};
-use ande_peer::{EndpointPolicy, PeerError, PeerTarget};
+use ande_peer::{EndpointPolicy, MemberWeights, PeerError, PeerTarget};
 use ande_primitives::NodeId;
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -45,6 +46,7 @@ const REJECTION_CODES: [i64; 2] = [-32_000, -32_602];
 pub struct Relay {
     http: reqwest::Client,
     validators: watch::Receiver<Vec<PeerTarget>>,
+    weights: watch::Receiver<MemberWeights>,
     /// Index of the validator to try first: the last one that accepted a transaction. This avoids
     /// waiting for an unresponsive validator again.
     first: AtomicUsize,
@@ -89,7 +91,7 @@ impl Drop for InFlight<'_> {
 
 /// Why no validator accepted a transaction.
 enum RelayFailure {
-    /// A validator rejected the transaction permanently, for this reason.
+    /// More stake than may be Byzantine rejected the transaction permanently, for this reason.
     Rejected(String),
     /// A validator responded and may accept the transaction later.
     Unavailable,
@@ -105,6 +107,7 @@ impl Relay {
     /// The HTTP client cannot be set up.
     pub fn new(
         validators: watch::Receiver<Vec<PeerTarget>>,
+        weights: watch::Receiver<MemberWeights>,
         pool: Arc<dyn TransactionIngress>,
         me: NodeId,
         is_needed: watch::Receiver<bool>,
@@ -114,6 +117,7 @@ impl Relay {
         Ok(Self {
             http,
             validators,
+            weights,
             first: AtomicUsize::new(0),
             draining: Mutex::default(),
             in_flight: watch::Sender::default(),
@@ -206,13 +210,19 @@ impl Relay {
     }
 
     /// Tries the validators, starting at index `first`. A validator that rejects the transaction
-    /// may be behind or Byzantine, so the next validator that accepts or rejects it decides.
+    /// may be behind, so another one is always asked. It may also be Byzantine, so rejections count
+    /// by stake, and the heaviest validator gives the reason.
     async fn pass_on(&self, raw: &Bytes, first: usize) -> Result<B256, RelayFailure> {
         let hash = keccak256(raw);
         let _in_flight = self.begin_relay(hash).await?;
         let params = [alloy_primitives::hex::encode_prefixed(raw)];
         let request = json!({ "jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction", "params": params });
         let validators = self.validators.borrow().clone();
+        let weights = self.weights.borrow().clone();
+        let mut rejections: Vec<(u64, String)> = Vec::new();
+        let is_rejected = |rejections: &[(u64, String)]| {
+            weights.includes_honest(rejections.iter().map(|(weight, _)| weight).sum())
+        };
         let mut outcome = RelayFailure::NoResponse;
         for index in self.order(&validators, first) {
             let validator = &validators[index].url;
@@ -224,17 +234,16 @@ impl Relay {
                 Ok(RpcResponse { error: Some(error), .. })
                     if REJECTION_CODES.contains(&error.code) =>
                 {
-                    if matches!(outcome, RelayFailure::Rejected(_)) {
+                    outcome = RelayFailure::Unavailable;
+                    rejections.push((weights.of(&validators[index]), error.message));
+                    if rejections.len() > 1 && is_rejected(&rejections) {
                         break;
                     }
-                    outcome = RelayFailure::Rejected(error.message);
                 }
                 Ok(RpcResponse { error, .. }) => {
                     let reason = error.map(|error| error.message);
                     debug!(%validator, ?reason, "the validator did not accept the transaction");
-                    if matches!(outcome, RelayFailure::NoResponse) {
-                        outcome = RelayFailure::Unavailable;
-                    }
+                    outcome = RelayFailure::Unavailable;
                 }
                 Err(error) => {
                     debug!(%validator, %error, "the validator does not respond");
@@ -249,7 +258,11 @@ impl Relay {
                 }
             }
         }
-        Err(outcome)
+        let heaviest = rejections.iter().min_by_key(|(weight, _)| Reverse(*weight));
+        Err(match heaviest {
+            Some((_, reason)) if is_rejected(&rejections) => RelayFailure::Rejected(reason.clone()),
+            _ => outcome,
+        })
     }
 }
 
@@ -302,6 +315,9 @@ impl TransactionIngress for Relay {
 
 #[cfg(test)]
 mod tests {
+    use ande_primitives::{
+        Committee, Epoch, EpochSet, Era, Member, QuorumFraction, ScheduleMode, ScheduleRules,
+    };
     use axum::{Json, Router, routing::post};
     use serde_json::Value;
     use tokio::sync::mpsc;
@@ -341,7 +357,7 @@ mod tests {
     }
 
     /// Returns a relay to mock validators with fixed responses, and a channel of the requests that
-    /// they receive, each with the validator's index.
+    /// they receive, each with the validator's index. A response may name its validator's `weight`.
     async fn relay(answers: &[&Value]) -> (Relay, mpsc::UnboundedReceiver<(usize, String)>) {
         let (note, asked) = mpsc::unbounded_channel();
         let id = ande_primitives::NodeKey::from_seed(&[1; 32]).id();
@@ -358,9 +374,30 @@ mod tests {
             });
             tokio::spawn(axum::serve(listener, Router::new().route("/", answer)).into_future());
         }
+        let member = |(id, answer): (u8, &&Value)| Member {
+            signer: Address::with_last_byte(id + 1),
+            weight: answer["weight"].as_u64().unwrap_or(1),
+            id: id.into(),
+        };
+        let committee = Committee::new((0..).zip(answers).map(member).collect()).unwrap();
+        let set = EpochSet {
+            era: Era(0),
+            epoch: Epoch(0),
+            set_id: 1,
+            seed: B256::ZERO,
+            rules: ScheduleRules::new(ScheduleMode::RoundRobin, 10, 10, 10).unwrap(),
+            quorum: QuorumFraction::TWO_THIRDS,
+            committee,
+            l1_block: 1,
+        };
+        let weights = MemberWeights::new(&set, |member| targets.get(member.id as usize).cloned());
+        let weights = watch::channel(weights).1;
         let (targets, pool) = (watch::channel(targets).1, Arc::new(Pool::default()));
         let is_needed = watch::channel(true).1;
-        (Relay::new(targets, pool, id, is_needed, &EndpointPolicy::default()).unwrap(), asked)
+        (
+            Relay::new(targets, weights, pool, id, is_needed, &EndpointPolicy::default()).unwrap(),
+            asked,
+        )
     }
 
     #[tokio::test]
@@ -442,6 +479,23 @@ mod tests {
             relay.submit(RAW).await.unwrap_err();
             assert_eq!([(); 2].map(|()| asked.try_recv().unwrap().0), indices);
         }
+    }
+
+    #[tokio::test]
+    async fn a_rejection_needs_more_than_a_third_of_the_stake() {
+        let yes = json!({ "result": keccak256(&RAW), "weight": 4 });
+        let no = |weight: u64| json!({ "error": { "code": -32_000, "message": weight.to_string() }, "weight": weight });
+        let busy = json!({ "error": not_now()["error"], "weight": 4 });
+        let submit = async |answers: &[&Value]| {
+            let (relay, asked) = relay(answers).await;
+            (relay.submit(RAW).await, asked.len())
+        };
+        assert_eq!(submit(&[&no(1), &no(1), &yes]).await, (Ok(keccak256(&RAW)), 3));
+        let undecided = submit(&[&no(1), &no(1), &busy]).await.0;
+        assert!(matches!(undecided, Err(SubmitError::Unavailable(_))), "{undecided:?}");
+        let rejected = || Err(SubmitError::Rejected("3".into()));
+        assert_eq!(submit(&[&no(1), &no(1), &no(3), &yes]).await, (rejected(), 3));
+        assert_eq!(submit(&[&no(3), &busy]).await, (rejected(), 2));
     }
 
     #[tokio::test]

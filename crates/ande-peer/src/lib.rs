@@ -27,6 +27,7 @@ mod endpoint_policy;
 mod error;
 mod limits;
 mod member_claims;
+mod member_weights;
 mod messages;
 mod replay;
 mod resolver;
@@ -39,6 +40,7 @@ pub use endpoint_policy::EndpointPolicy;
 pub use error::{PeerError, PeerRefusal};
 pub use limits::PeerLimits;
 pub use member_claims::MemberClaims;
+pub use member_weights::MemberWeights;
 pub use messages::{
     CheckpointRequest, Hello, MAX_TRANSACTIONS_PER_MESSAGE, TransactionList, is_plain_name,
 };

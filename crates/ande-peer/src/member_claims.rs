@@ -9,6 +9,11 @@ use ande_primitives::{EpochSet, Height, Member};
 
 use crate::Hello;
 
+/// The maximum weight of the members that may be Byzantine.
+pub(crate) fn byzantine_weight(set: &EpochSet) -> u64 {
+    if set.quorum.is_majority() { 0 } else { set.committee.total_weight() / 3 }
+}
+
 /// The greetings of the members of one validator set.
 #[derive(Debug)]
 pub struct MemberClaims<'a> {
@@ -24,9 +29,7 @@ impl<'a> MemberClaims<'a> {
         let mut claims: Vec<_> =
             members.filter_map(|member| Some((greeting_of(member)?, member.weight))).collect();
         claims.sort_unstable_by_key(|(hello, _)| Reverse(hello.height));
-        let byzantine_weight =
-            if set.quorum.is_majority() { 0 } else { set.committee.total_weight() / 3 };
-        Self { claims, byzantine_weight }
+        Self { claims, byzantine_weight: byzantine_weight(set) }
     }
 
     /// The highest height that at least one honest member has.

@@ -26,8 +26,14 @@ pub(super) fn ingress(
         None => watch::channel(true).1,
     };
     let (pool, policy) = (chain.ingress.clone(), peer_client.policy());
-    let relay =
-        Relay::new(directory.targets(), pool.clone(), keys.node.id(), relays.clone(), policy);
+    let relay = Relay::new(
+        directory.targets(),
+        directory.weights(),
+        pool.clone(),
+        keys.node.id(),
+        relays.clone(),
+        policy,
+    );
     let relay = Arc::new(relay?);
     let (passing, block_time, stop) =
         (relay.clone(), node.config.chain.block_time, node.stop.clone());

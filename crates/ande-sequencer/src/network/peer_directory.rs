@@ -27,7 +27,7 @@ use std::{
 use alloy_primitives::Address;
 use ande_consensus_api::PeerAddress;
 use ande_l1::{L1View, ValidatorInfo};
-use ande_peer::{Hello, MemberClaims, PeerClient, PeerTarget};
+use ande_peer::{Hello, MemberClaims, MemberWeights, PeerClient, PeerTarget};
 use ande_primitives::{Height, NodeId};
 use ande_store::Store;
 use futures::future::join_all;
@@ -36,7 +36,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
-use self::roster::{Registration, Roster};
+use self::roster::{Registration, Roster, current_set};
 
 /// Pause between questions to nodes whose address is unknown.
 const ASK_INTERVAL: Duration = Duration::from_secs(1);
@@ -64,6 +64,7 @@ pub struct PeerDirectory {
     /// The last known consensus address of each node.
     known: Mutex<HashMap<NodeId, String>>,
     targets: watch::Sender<Vec<PeerTarget>>,
+    weights: watch::Sender<MemberWeights>,
     addresses: watch::Sender<Vec<PeerAddress>>,
     book: watch::Sender<BTreeMap<NodeId, Hello>>,
     allowed: watch::Sender<Arc<HashSet<NodeId>>>,
@@ -85,6 +86,7 @@ impl PeerDirectory {
             store,
             known: Mutex::default(),
             targets: watch::Sender::default(),
+            weights: watch::Sender::default(),
             addresses: watch::Sender::default(),
             book: watch::Sender::default(),
             allowed: watch::Sender::default(),
@@ -96,6 +98,12 @@ impl PeerDirectory {
     #[must_use]
     pub fn targets(&self) -> watch::Receiver<Vec<PeerTarget>> {
         self.targets.subscribe()
+    }
+
+    /// The weights of the members' endpoints.
+    #[must_use]
+    pub fn weights(&self) -> watch::Receiver<MemberWeights> {
+        self.weights.subscribe()
     }
 
     /// Consensus addresses of the peers that answered once, with or without a seat.
@@ -156,10 +164,7 @@ impl PeerDirectory {
         evaluate: impl FnOnce(MemberClaims<'_>, Height) -> T,
     ) -> Option<T> {
         let latest = self.store.latest();
-        let set = match self.store.set_at(latest.next()).await.ok()? {
-            Some(set) => set,
-            None => self.store.last_set().await.ok()??,
-        };
+        let set = current_set(&self.store).await.ok()??;
         let (l1, book) = (l1.borrow(), self.book.borrow());
         let claims = MemberClaims::new(&set, |member| book.get(&l1.endpoint_of(member)?.node_id));
         Some(evaluate(claims, latest))
@@ -311,6 +316,7 @@ impl PeerDirectory {
         let targets = believed.iter().map(|it| &it.target).filter(|target| {
             members.contains(&target.node_id) && self.client.policy().check(&target.url).is_ok()
         });
+        publish(&self.weights, roster.weights.clone());
         publish(&self.targets, targets.cloned().collect());
         if !roster.registrations.is_empty() {
             let peers: HashSet<_> = believed.iter().map(|it| it.target.node_id).collect();

@@ -6,7 +6,8 @@ use alloy_primitives::{Address, Bytes, U256};
 use ande_consensus_api::PeerAddress;
 use ande_l1::{L1View, ValidatorInfo, ValidatorStatus};
 use ande_peer::{
-    CheckpointRequest, Hello, PeerAuth, PeerClient, PeerHandler, PeerRefusal, PeerTimeouts, router,
+    CheckpointRequest, Hello, PeerAuth, PeerClient, PeerHandler, PeerRefusal, PeerTarget,
+    PeerTimeouts, router,
 };
 use ande_primitives::{Committee, EpochSet, Height, Member, NodeId, NodeKey, Signature};
 use ande_sequencer::PeerDirectory;
@@ -147,6 +148,26 @@ async fn members_get_everything_candidates_catch_up_and_former_validators_get_no
     l1.send_modify(|_| {});
     wait(directory.unseated(), |unseated| *unseated).await;
     expect(&[1, 8], &[1, 2, 4, 5, 8]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_endpoint_has_only_the_weight_of_the_member_that_registered_it() {
+    let other = NodeKey::from_seed(&[2; 32]);
+    let endpoints = [greeter(&other).await, greeter(&other).await, greeter(&other).await];
+    let validators = (1..).zip(&endpoints).map(|(id, url)| registered(id, other.id(), url));
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::open(dir.path()).await;
+    let member = |(id, weight): (u8, u64)| Member {
+        signer: Address::with_last_byte(id),
+        weight,
+        id: id.into(),
+    };
+    let committee = Committee::new([(1, 1), (2, 8)].map(member).into()).unwrap();
+    node.store.put_set(&EpochSet { committee, ..set(0) }).await.unwrap();
+    let weights = directory_of(validators.collect(), &node).await.weights().borrow().clone();
+    let of = |url: String| weights.of(&PeerTarget::new(other.id(), &url).unwrap());
+    assert_eq!(endpoints.map(of), [1, 8, 0]);
+    assert_eq!([3, 4].map(|weight| weights.includes_honest(weight)), [false, true]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,11 +1,11 @@
 //! Sorts the registered validators into peer classes.
 
-use std::collections::HashSet;
+use std::{collections::HashSet, sync::Arc};
 
 use alloy_primitives::{Address, U256};
-use ande_l1::{ValidatorInfo, ValidatorStatus};
-use ande_peer::PeerTarget;
-use ande_primitives::{Epoch, NodeId};
+use ande_l1::{L1View, ValidatorInfo, ValidatorStatus};
+use ande_peer::{MemberWeights, PeerTarget};
+use ande_primitives::{Epoch, EpochSet, NodeId};
 use ande_store::{Store, StoreError};
 use tracing::debug;
 
@@ -31,6 +31,8 @@ pub(super) struct Roster {
     pub(super) registrations: Vec<Registration>,
     /// Whether this node is registered and has no seat.
     pub(super) is_unseated: bool,
+    /// The weights in the [current set](current_set).
+    pub(super) weights: MemberWeights,
 }
 
 impl Roster {
@@ -57,7 +59,12 @@ impl Roster {
         };
         let peers = validators.iter().filter(|it| is_member(it) || !has_left(it));
         let own = || validators.iter().filter(|validator| validator.node_id == me);
+        let view = L1View { validators: validators.to_vec(), ..L1View::default() };
+        let weights = current_set(store).await?.map(|set| {
+            MemberWeights::new(&set, |member| Some(registration(view.endpoint_of(member)?)?.target))
+        });
         Ok(Self {
+            weights: weights.unwrap_or_default(),
             registrations: peers.filter_map(registration).collect(),
             is_unseated: own().next().is_some() && !own().any(is_member),
         })
@@ -66,6 +73,14 @@ impl Roster {
     /// The registrations that have a seat.
     pub(super) fn members(&self) -> impl Iterator<Item = &Registration> {
         self.registrations.iter().filter(|registration| registration.is_member)
+    }
+}
+
+/// The validator set that decides the next height, or else the newest one.
+pub(super) async fn current_set(store: &Store) -> Result<Option<Arc<EpochSet>>, StoreError> {
+    match store.set_at(store.latest().next()).await? {
+        None => store.last_set().await,
+        set => Ok(set),
     }
 }
 
