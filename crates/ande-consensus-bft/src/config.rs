@@ -3,6 +3,7 @@
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
 use ande_consensus_api::{EngineError, Transfer};
+use ande_peer::EndpointPolicy;
 use ande_primitives::NodeKey;
 use ande_telemetry::Metrics;
 use malachitebft_config::ValueSyncConfig;
@@ -48,6 +49,8 @@ pub struct BftConfig {
     pub transfer: Transfer,
     /// Where the engine counts rejected messages and banned peers.
     pub metrics: Metrics,
+    /// Decides which of the addresses that peers advertise may be dialled.
+    pub endpoints: EndpointPolicy,
 }
 
 impl BftConfig {
@@ -77,6 +80,7 @@ impl BftConfig {
             start_delay: Duration::from_secs(2),
             transfer: Transfer::default(),
             metrics: Metrics::new(),
+            endpoints: EndpointPolicy::default(),
         }
     }
 

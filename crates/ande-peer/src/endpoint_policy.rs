@@ -1,4 +1,4 @@
-//! Protection against server-side request forgery through registered endpoints.
+//! Protection against server-side request forgery through registered endpoints and consensus addresses.
 //!
 //! Anyone can register an endpoint that points into another operator's network. Requests to private, loopback and
 //! link-local addresses are therefore allowed only when the chain itself runs on a private network.
@@ -18,7 +18,7 @@ use futures::future::join_all;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use url::{Host, Url};
 
-use crate::{PeerError, Resolver};
+use crate::{PeerError, resolver::Resolver};
 
 /// Timeout of a DNS lookup that only classifies an endpoint.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -69,6 +69,16 @@ impl EndpointPolicy {
     /// [`PeerError::PrivateEndpoint`] when it has only forbidden addresses.
     pub async fn addresses(&self, url: &Url) -> Result<Vec<SocketAddr>, PeerError> {
         self.filter(url.host_str().unwrap_or_default(), self.look_up(url).await)
+    }
+
+    /// The allowed addresses of a host name or an IP address, with port 0. The caller must connect to
+    /// exactly these addresses.
+    ///
+    /// # Errors
+    /// The name does not resolve, or has only forbidden addresses.
+    pub async fn resolve_host(self, host: String) -> Result<Vec<SocketAddr>, String> {
+        let found = self.resolver.clone().look_up(host.clone()).await?;
+        self.filter(&host, found).map_err(|error| error.to_string())
     }
 
     /// An HTTP client for node endpoints that resolves names to allowed addresses only. `connect` is the connect timeout.

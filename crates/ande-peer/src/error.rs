@@ -43,7 +43,7 @@ pub enum PeerError {
     Endpoint(String),
     /// The [`EndpointPolicy`](crate::EndpointPolicy) forbids this host.
     #[error(
-        "{0} is a private address and is skipped; its validator must register a public endpoint"
+        "{0} is a private address and is skipped; its validator must register a public endpoint and set p2p.advertise to a public address"
     )]
     PrivateEndpoint(String),
     /// The HTTP client could not be set up.

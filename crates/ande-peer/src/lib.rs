@@ -44,7 +44,6 @@ pub use member_weights::MemberWeights;
 pub use messages::{
     CheckpointRequest, Hello, MAX_TRANSACTIONS_PER_MESSAGE, TransactionList, is_plain_name,
 };
-pub use resolver::Resolver;
 pub use server::{AllowedPeers, PeerAuth, PeerHandler, router};
 pub use wire::{
     CLOCK_WINDOW_MS, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER, HEADER_SIGNATURE, HEADER_TIME,

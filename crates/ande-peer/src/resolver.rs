@@ -20,14 +20,14 @@ struct Lookup {
 
 /// Runs one lookup of a name at a time, and keeps the last answer.
 #[derive(Clone, Debug, Default)]
-pub struct Resolver(Arc<Mutex<HashMap<String, watch::Sender<Lookup>>>>);
+pub(crate) struct Resolver(Arc<Mutex<HashMap<String, watch::Sender<Lookup>>>>);
 
 impl Resolver {
     /// The addresses of a name, with port 0.
     ///
     /// # Errors
     /// Why none was ever found.
-    pub async fn look_up(self, name: String) -> Result<Vec<SocketAddr>, String> {
+    pub(crate) async fn look_up(self, name: String) -> Result<Vec<SocketAddr>, String> {
         let host = (name.clone(), 0);
         self.addresses(name, async { Ok(tokio::net::lookup_host(host).await?.collect()) }).await
     }

@@ -68,8 +68,16 @@ impl Network {
         let admission = Box::new(Admission::new(verifier, rates));
         let policy = Policy { admission, progress, legacy, rates, metrics: engine.metrics.clone() };
         let (config, delay) = (config::config(engine), config::forwarding_delay(engine));
-        let handle = traffic::start(config, delay, identity, peers, policy, registry)
-            .map_err(SpawnErr::StartupFailed)?;
+        let handle = traffic::start(
+            config,
+            delay,
+            identity,
+            peers,
+            engine.endpoints.clone(),
+            policy,
+            registry,
+        )
+        .map_err(SpawnErr::StartupFailed)?;
         let network = Self(library::Network::new(Codec, tracing::Span::current()));
         Ok(Actor::spawn(None, network, handle).await?.0)
     }

@@ -7,7 +7,7 @@ use std::{
 };
 
 use ande_consensus_api::PeerAddress;
-use ande_peer::Resolver;
+use ande_peer::EndpointPolicy;
 use futures::{StreamExt as _, future::BoxFuture, stream::FuturesUnordered};
 use libp2p::{PeerId, swarm::dial_opts::DialOpts};
 use malachitebft_network::PeerIdExt as _;
@@ -47,7 +47,8 @@ pub(super) struct Peers {
     list: watch::Receiver<Vec<PeerAddress>>,
     /// All listed peers except this node.
     listed: HashMap<PeerId, Listed>,
-    resolver: Resolver,
+    /// A peer chooses its own address, which may point into this node's network.
+    endpoints: EndpointPolicy,
     lookups: FuturesUnordered<BoxFuture<'static, Due>>,
     /// The peers of these lookups.
     looked_up: HashSet<PeerId>,
@@ -58,13 +59,17 @@ pub(super) struct Peers {
 }
 
 impl Peers {
-    pub(super) fn new(list: watch::Receiver<Vec<PeerAddress>>, swarm: &mut Swarm) -> Self {
+    pub(super) fn new(
+        list: watch::Receiver<Vec<PeerAddress>>,
+        endpoints: EndpointPolicy,
+        swarm: &mut Swarm,
+    ) -> Self {
         let mut ticks = tokio::time::interval_at(Instant::now() + DIAL_INTERVAL, DIAL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut peers = Self {
             list,
             listed: HashMap::new(),
-            resolver: Resolver::default(),
+            endpoints,
             lookups: FuturesUnordered::new(),
             looked_up: HashSet::new(),
             ticks,
@@ -161,7 +166,7 @@ impl Peers {
                 && !self.bans.is_banned(&peer)
                 && self.looked_up.insert(peer)
             {
-                let found = self.resolver.clone().look_up(listed.host.clone());
+                let found = self.endpoints.clone().resolve_host(listed.host.clone());
                 self.lookups.push(Box::pin(async move { Due::Dial(peer, found.await) }));
             }
         }

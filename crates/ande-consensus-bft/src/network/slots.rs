@@ -145,6 +145,21 @@ impl NetworkBehaviour for Slots {
         Ok(dummy::ConnectionHandler)
     }
 
+    /// Rejects the dials that protocols start without an address, such as for a sync request to a
+    /// disconnected peer. Those would use the unchecked addresses from the peer's identify message.
+    fn handle_pending_outbound_connection(
+        &mut self,
+        _id: ConnectionId,
+        _peer: Option<PeerId>,
+        addresses: &[Multiaddr],
+        _role: Endpoint,
+    ) -> Result<Vec<Multiaddr>, ConnectionDenied> {
+        if addresses.is_empty() {
+            return Err(ConnectionDenied::new("the peer is dialled only at its listed address"));
+        }
+        Ok(Vec::new())
+    }
+
     fn handle_established_outbound_connection(
         &mut self,
         _id: ConnectionId,

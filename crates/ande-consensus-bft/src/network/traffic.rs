@@ -7,6 +7,7 @@ use std::{
 
 use alloy_primitives::Address;
 use ande_consensus_api::PeerAddress;
+use ande_peer::EndpointPolicy;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use libp2p::{
@@ -48,6 +49,7 @@ pub(super) fn start(
     forwarding_delay: Duration,
     identity: &NetworkIdentity,
     peers: watch::Receiver<Vec<PeerAddress>>,
+    endpoints: EndpointPolicy,
     policy: Policy,
     registry: &SharedRegistry,
 ) -> Result<Handle, BoxError> {
@@ -55,7 +57,7 @@ pub(super) fn start(
         .with_prefix(METRICS_PREFIX, |it| swarm::listen(&config, policy.rates, identity, it))?;
     let me = engine_id(swarm.local_peer_id());
     let mut traffic = Traffic {
-        peers: Peers::new(peers, &mut swarm),
+        peers: Peers::new(peers, endpoints, &mut swarm),
         swarm,
         peer_metrics: PeerMetrics::new(&config, identity, registry),
         config,

@@ -101,6 +101,7 @@ fn bft_config(node: &Node) -> BftConfig {
         vote_delta: config.timeouts.vote / 2,
         transfer: node.transfer.clone(),
         metrics: node.metrics.clone(),
+        endpoints: node.peer_client.policy().clone(),
         ..BftConfig::new(
             config.data_dir.join(ENGINE_DIR),
             config.p2p.listen,

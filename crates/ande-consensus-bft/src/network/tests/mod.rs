@@ -120,8 +120,16 @@ impl Node {
             rates: self.rates(),
             metrics: self.0.metrics.clone(),
         };
-        traffic::start(config, delay, &self.identity(), peers.subscribe(), policy, &self.registry())
-            .unwrap()
+        traffic::start(
+            config,
+            delay,
+            &self.identity(),
+            peers.subscribe(),
+            self.0.endpoints.clone(),
+            policy,
+            &self.registry(),
+        )
+        .unwrap()
     }
 
     /// With peers of these seeds. Only it dials, so it has one connection to each.
@@ -428,6 +436,39 @@ async fn a_status_request_right_after_another_is_not_lost() {
     is_asked(&mut others[0].0).await;
     drop(twin);
     is_asked(&mut others[0].0).await;
+}
+
+#[tokio::test]
+async fn a_node_on_a_public_network_dials_no_private_address() {
+    let (node, member) = (Node::new(1), Node::new(2));
+    node.0.endpoints.restrict();
+    let private = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    private.set_nonblocking(true).unwrap();
+    let port = private.local_addr().unwrap().port();
+    let by_name = Node::new(3).at(format!("localhost:{port}"));
+    let listed = watch::Sender::new(vec![member.at(format!("127.0.0.1:{port}")), by_name]);
+    let mut ours = node.start(&listed).split();
+    // The member can still dial this node.
+    let mut theirs = member.start(&watch::Sender::new(vec![node.at(node.0.listen)])).split();
+    meet(&mut ours.0).await;
+    meet(&mut theirs.0).await;
+    talk(&mut ours, &mut theirs).await;
+    assert!(private.accept().is_err(), "the node has dialled a private address");
+
+    // The member has also named its listener in the identify protocol.
+    let gone = theirs.1.peer_id();
+    theirs.1.wait_shutdown().await.unwrap();
+    while comes(&mut ours.0).await {}
+    let identified = std::net::TcpListener::bind(member.0.listen).unwrap();
+    identified.set_nonblocking(true).unwrap();
+    ours.1.sync_request(gone, DATA).await.unwrap();
+    next(&mut ours.0, |it| matches!(it, Event::SyncRequestFailed { .. }).then_some(())).await;
+    assert!(identified.accept().is_err(), "a sync request has dialled a private address");
+
+    node.0.endpoints.adapt(Some(&"http://127.0.0.1".parse().unwrap()), &[]).await;
+    let private = tokio::net::TcpListener::from_std(private).unwrap();
+    let dialled = tokio::time::timeout(PATIENCE, private.accept()).await;
+    dialled.expect("a node on a private network dials").unwrap();
 }
 
 #[tokio::test]
