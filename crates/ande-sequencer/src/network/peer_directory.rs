@@ -197,8 +197,10 @@ impl PeerDirectory {
             if let Some(next) = self.roster(&validators).await.filter(|next| next != current) {
                 return next;
             }
-            if l1.changed().await.is_err() {
-                return std::future::pending().await;
+            tokio::select! {
+                Ok(()) = l1.changed() => {}
+                // A `[[cluster]]` can reach its next set while its list of validators stays the same.
+                () = tokio::time::sleep(REFRESH_INTERVAL) => {}
             }
         }
     }

@@ -163,8 +163,11 @@ async fn an_endpoint_has_only_the_weight_of_the_member_that_registered_it() {
         id: id.into(),
     };
     let committee = Committee::new([(1, 1), (2, 8)].map(member).into()).unwrap();
+    let directory = directory_of(validators.collect(), &node).await;
+    // The set arrives without a change of the validator list.
     node.store.put_set(&EpochSet { committee, ..set(0) }).await.unwrap();
-    let weights = directory_of(validators.collect(), &node).await.weights().borrow().clone();
+    wait(directory.weights(), |weights| *weights != Default::default()).await;
+    let weights = directory.weights().borrow().clone();
     let of = |url: String| weights.of(&PeerTarget::new(other.id(), &url).unwrap());
     assert_eq!(endpoints.map(of), [1, 8, 0]);
     assert_eq!([3, 4].map(|weight| weights.includes_honest(weight)), [false, true]);
