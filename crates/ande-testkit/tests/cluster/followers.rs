@@ -76,6 +76,10 @@ async fn followers_have_the_chain_and_acknowledge_what_validators_have() -> Resu
             cluster.wait_in_sync(BUSY).await?;
             cluster.check_invariants(&report.acknowledged).await?;
 
+            // The follower knows the validators' stake, so their rejection is final.
+            let rejected = rpc.send_raw(&vec![2, 0xc0].into()).await.err().wrap_err("accepted")?;
+            ensure!(!rejected.to_string().contains(&UNAVAILABLE.to_string()), "{rejected}");
+
             // `ande init follower` does not know the validators' batcher settings.
             let process = cluster.processes().node_mut(first)?.process().wrap_err("not started")?;
             let has_adopted = async || {
