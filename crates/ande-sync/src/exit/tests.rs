@@ -171,7 +171,7 @@ async fn a_pruning_node_keeps_the_exit_state_across_restarts_without_l1() {
     let root = node.evm.head().state_root;
     assert_eq!(node.advance().await, 0);
     node.grow(10).await;
-    assert_eq!(node.oldest(), (0, 0));
+    assert_eq!(node.oldest(), (0, 1), "the genesis has no receipts");
     node.stop().await;
 
     set_exit_height(&anvil, 5).await;
