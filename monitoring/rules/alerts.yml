@@ -477,8 +477,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "the bridge may pay out a forged withdrawal, so alert the guardian"
-          description: "An accepted batch or a recorded withdrawal root does not match this chain, a block contains a deposit that was never made on L1, or no monitored node has the block of a recorded root. The cause is a forgery by two thirds of the stake, or a bug. The bridge pays out when the withdrawal delay ends."
+          summary: "validators may have forged a batch, a root or a deposit, so alert the guardian"
+          description: "An accepted batch or a recorded withdrawal root does not match this chain, a block contains a deposit that was never made on L1 or omits a forced transaction that it consumed, or no monitored node has the block of a recorded root. The cause is a forgery by two thirds of the stake, or a bug. Attesters do not sign a forged root, so the bridge pays it only if their keys are compromised too."
           runbook: docs/runbooks/AndeBridgeForged.md
       - alert: AndeWithdrawalsWait
         expr: "max(ande_bridge_unrecorded_age_seconds) > 3 * 3600"
@@ -487,8 +487,64 @@ groups:
           severity: ticket
         annotations:
           summary: "withdrawals have waited three hours for a root to be recorded on L1"
-          description: "The withdrawal delay starts only when a root is recorded. Batches are not being accepted, the bridge is paused, or no validator can pay for the `record` transaction."
+          description: "The withdrawal delay starts only when a root is recorded. Batches are not being accepted, too few attesters sign, the bridge is paused, or no validator can pay for the `record` transaction."
           runbook: docs/runbooks/AndeWithdrawalsWait.md
+      - alert: AndeBridgeEndsSoon
+        expr: "max(ande_bridge_ends_in_seconds != 0) < 20 * 86400"
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "anyone can end the bridge in less than 20 days unless a newer root is recorded"
+          description: "The block of the newest ready record is more than ten days old. At 30 days anyone can end the bridge permanently. Holders then exit with their balances at that block, and all later blocks are disregarded."
+          runbook: docs/runbooks/AndeBridgeEndsSoon.md
+      - alert: AndeBridgeChangePending
+        expr: "max(ande_bridge_verifier_change_timestamp_seconds + ande_bridge_successor_timestamp_seconds) > 0"
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "the owner has named a new verifier or a successor for the bridge"
+          description: "After 60 days without a pause, the new verifier decides which roots are true, or the successor can take over all funds. A hostile contract in either role can take everything that users have not withdrawn by then."
+          runbook: docs/runbooks/AndeBridgeChangePending.md
+  - name: ande-attesters
+    rules:
+      - alert: AndeAttesterLate
+        expr: "max by (attester) (ande_bridge_attester_up) == 0"
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "attester {{ $labels.attester }} has not signed settled batches for ten minutes"
+          description: "No monitored validator gets a valid signature from this attester. The attester is down, unreachable or behind. Withdrawals continue while enough others sign."
+          runbook: docs/runbooks/AndeAttesterLate.md
+      - alert: AndeTooFewAttesters
+        expr: "sum(max by (attester) (ande_bridge_attester_up)) < max(ande_bridge_attester_threshold)"
+        for: 10m
+        labels:
+          severity: page
+        annotations:
+          summary: "too few attesters sign, so the bridge records no roots"
+          description: "Fewer attesters than the threshold have signed for ten minutes. New withdrawals wait, and after 30 days without a record anyone can end the bridge."
+          runbook: docs/runbooks/AndeTooFewAttesters.md
+      - alert: AndeAttesterDisagrees
+        expr: "max by (attester) (ande_bridge_attester_disagrees) > 0"
+        for: 0s
+        labels:
+          severity: page
+        annotations:
+          summary: "attester {{ $labels.attester }} disagrees with the validators' chain"
+          description: "The attester reports a forgery, or signed other roots than a validator has for the same batch. Either the validators or this attester are faulty or compromised."
+          runbook: docs/runbooks/AndeAttesterDisagrees.md
+      - alert: AndeAttesterOutsideCommittee
+        expr: "ande_attester_outside_committee > 0"
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "the attester key of {{ $labels.instance }} is not in the bridge's committee"
+          description: "The node signs, but the bridge's current verifier does not count its signatures."
+          runbook: docs/runbooks/AndeAttesterOutsideCommittee.md
   - name: ande-security
     rules:
       - alert: AndeCryptoMismatch

@@ -12,3 +12,15 @@
 - targets: ["127.0.0.1:9094"]
   labels:
     instance: node-4
+- targets: ["127.0.0.1:9211"]
+  labels:
+    instance: attester-1
+    role: follower
+- targets: ["127.0.0.1:9212"]
+  labels:
+    instance: attester-2
+    role: follower
+- targets: ["127.0.0.1:9213"]
+  labels:
+    instance: attester-3
+    role: follower

@@ -7,6 +7,30 @@ tests:
   - name: AndeBridgeForged
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x5'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x5'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x5'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x5'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x5'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x5'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '1x40'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x5'}
@@ -164,6 +188,9 @@ tests:
       - {eval_time: 1m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -174,12 +201,36 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "the bridge may pay out a forged withdrawal, so alert the guardian"
-              description: "An accepted batch or a recorded withdrawal root does not match this chain, a block contains a deposit that was never made on L1, or no monitored node has the block of a recorded root. The cause is a forgery by two thirds of the stake, or a bug. The bridge pays out when the withdrawal delay ends."
+              summary: "validators may have forged a batch, a root or a deposit, so alert the guardian"
+              description: "An accepted batch or a recorded withdrawal root does not match this chain, a block contains a deposit that was never made on L1 or omits a forced transaction that it consumed, or no monitored node has the block of a recorded root. The cause is a forgery by two thirds of the stake, or a bug. Attesters do not sign a forged root, so the bridge pays it only if their keys are compromised too."
               runbook: docs/runbooks/AndeBridgeForged.md
   - name: AndeWithdrawalsWait
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -342,6 +393,9 @@ tests:
       - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -353,5 +407,414 @@ tests:
               severity: ticket
             exp_annotations:
               summary: "withdrawals have waited three hours for a root to be recorded on L1"
-              description: "The withdrawal delay starts only when a root is recorded. Batches are not being accepted, the bridge is paused, or no validator can pay for the `record` transaction."
+              description: "The withdrawal delay starts only when a root is recorded. Batches are not being accepted, too few attesters sign, the bridge is paused, or no validator can pay for the `record` transaction."
               runbook: docs/runbooks/AndeWithdrawalsWait.md
+  - name: AndeBridgeEndsSoon
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x29'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x29'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x29'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x29'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x29'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x29'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x29'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x29'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '1700000x40'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '1700000x40'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '1700000x40'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '1700000x40'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x29'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x29'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x29'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x29'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x29'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x29'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x29'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x29'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x29'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x29'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x29'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x29'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x29'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x29'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x29'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x29'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x29'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x29'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x29'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x29'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x29'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x29'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x29'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x29'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x29'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x29'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x29'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x29'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x29'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x29'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x29'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x29'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x29'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x29'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x29'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x29'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x29'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x29'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x29'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x29'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x29'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x29'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x29'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x29'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x29'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x29'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x29'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x29'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x29'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x29'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x29'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x29'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x29'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x29'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x29'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x29'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x29'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x29'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x29'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x29'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x29'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x29'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x29'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x29'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x29'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x29'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x29'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x29'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x29'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x29'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x29'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x29'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x29'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x29'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x29'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x29'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x29'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x29'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x29'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x29'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x29'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x29'}
+    alert_rule_test:
+      - {eval_time: 7m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeSafetyFailure, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeEpochNotFrozen, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeCryptoMismatch, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeLbDown, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeLbNoServer, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeLbErrors, exp_alerts: []}
+      - eval_time: 7m
+        alertname: AndeBridgeEndsSoon
+        exp_alerts:
+          - exp_labels:
+              severity: page
+            exp_annotations:
+              summary: "anyone can end the bridge in less than 20 days unless a newer root is recorded"
+              description: "The block of the newest ready record is more than ten days old. At 30 days anyone can end the bridge permanently. Holders then exit with their balances at that block, and all later blocks are disregarded."
+              runbook: docs/runbooks/AndeBridgeEndsSoon.md
+  - name: AndeBridgeChangePending
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '5184000x40'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '5184000x40'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '5184000x40'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '5184000x40'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x21'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x21'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x21'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x21'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x21'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x21'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}
+      - eval_time: 5m
+        alertname: AndeBridgeChangePending
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "the owner has named a new verifier or a successor for the bridge"
+              description: "After 60 days without a pause, the new verifier decides which roots are true, or the successor can take over all funds. A hostile contract in either role can take everything that users have not withdrawn by then."
+              runbook: docs/runbooks/AndeBridgeChangePending.md

@@ -7,6 +7,18 @@ tests:
   - name: AndeQuorumLost
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
@@ -101,6 +113,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -117,6 +132,30 @@ tests:
   - name: AndeQuorumAtRisk
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -275,6 +314,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -291,6 +333,30 @@ tests:
   - name: AndeChainStalled
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -448,6 +514,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -464,6 +533,30 @@ tests:
   - name: AndePaused
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -622,6 +715,9 @@ tests:
       - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -648,6 +744,30 @@ tests:
   - name: AndeNodeStuck
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -805,6 +925,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -823,6 +946,30 @@ tests:
   - name: AndeNodeBehind
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -985,6 +1132,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -1003,6 +1153,30 @@ tests:
   - name: AndeRoundChurn
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1165,6 +1339,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -1181,6 +1358,30 @@ tests:
   - name: AndeLeaderChurn
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1343,6 +1544,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -1359,6 +1563,30 @@ tests:
   - name: AndeRoundStuck
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1521,6 +1749,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -1539,6 +1770,30 @@ tests:
   - name: AndeEquivocation
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1696,6 +1951,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -1714,6 +1972,30 @@ tests:
   - name: AndeNodeIsolated
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1871,6 +2153,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -1889,6 +2174,30 @@ tests:
   - name: AndeBlocksRefused
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -2046,6 +2355,9 @@ tests:
       - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -2064,6 +2376,30 @@ tests:
   - name: AndeFewPeers
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2222,6 +2558,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -2240,6 +2579,30 @@ tests:
   - name: AndeNoFaultTolerance
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2398,6 +2761,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -2414,6 +2780,30 @@ tests:
   - name: AndeCommitteeShrank
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -2572,6 +2962,9 @@ tests:
       - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -2588,6 +2981,30 @@ tests:
   - name: AndeLeftCommittee
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -2746,6 +3163,9 @@ tests:
       - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
@@ -2764,6 +3184,30 @@ tests:
   - name: AndeTransactionsStuck
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2930,6 +3374,9 @@ tests:
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}

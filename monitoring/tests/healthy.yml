@@ -7,10 +7,42 @@ tests:
   - name: no alert without a fault
     interval: 15s
     input_series:
+      - {series: 'ande_attester_outside_committee{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_attester_outside_committee{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_attester_outside_committee{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_attester_outside_committee{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x261'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x261'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x261'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x261'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x261'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x261'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x261'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -19,6 +51,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_build_info{job="sequencer",instance="node-1",version="1",git_sha="a"}', values: '1x261'}
       - {series: 'ande_build_info{job="sequencer",instance="node-2",version="1",git_sha="a"}', values: '1x261'}
       - {series: 'ande_build_info{job="sequencer",instance="node-3",version="1",git_sha="a"}', values: '1x261'}
@@ -336,6 +372,12 @@ tests:
       - {eval_time: 5m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeChangePending, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeAttesterLate, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeAttesterOutsideCommittee, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 5m, alertname: AndePeerBanned, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeRpcErrors, exp_alerts: []}
@@ -401,6 +443,12 @@ tests:
       - {eval_time: 30m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBridgeChangePending, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeAttesterLate, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeAttesterOutsideCommittee, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 30m, alertname: AndePeerBanned, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeRpcErrors, exp_alerts: []}
@@ -466,6 +514,12 @@ tests:
       - {eval_time: 65m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeBridgeChangePending, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeAttesterLate, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeAttesterOutsideCommittee, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 65m, alertname: AndePeerBanned, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeRpcErrors, exp_alerts: []}

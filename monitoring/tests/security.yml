@@ -7,6 +7,30 @@ tests:
   - name: AndeCryptoMismatch
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x5'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x5'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x5'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x5'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x5'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x5'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x5'}
@@ -165,6 +189,9 @@ tests:
       - {eval_time: 1m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbNoServer, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbErrors, exp_alerts: []}
@@ -182,6 +209,30 @@ tests:
   - name: AndePeerBanned
     interval: 15s
     input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x21'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -344,6 +395,9 @@ tests:
       - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}

@@ -387,6 +387,31 @@ contract SlashingTest is DutiesFixture {
     }
 
     /// R77.
+    function test_evidence_againstACandidateThatIsNotInTheLastSet() external {
+        configureWith(3);
+        ConsensusConfig memory config = consensus.config();
+        (config.evidenceWindow, config.unbondingDelay) = (20 days, 30 days);
+        consensus.configure(config);
+        for (uint256 i = 1; i <= 4; ++i) {
+            register(i, STAKE);
+        }
+        Vote memory beforeTheHalt = vote(0, keccak256("a"));
+        uint256 index = indexOf(0, 1);
+        pass(2 * DAY);
+        consensus.declareHalt();
+        for (uint32 id = 2; id <= 4; ++id) {
+            VM.prank(account(id));
+            consensus.confirmPresence(id);
+        }
+        pass(14 * DAY);
+        consensus.relaunch();
+        VM.prank(account(1));
+        consensus.unjail(1);
+        equivocateWith(beforeTheHalt, index, key(1));
+        assertEq(viewOf(1).stake, 950e18, "slashed");
+    }
+
+    /// R77.
     function test_correlation_isAShare_alsoWhenAllStakesHaveGrown() external {
         _launchWithCorrelation(10, 3);
         for (uint32 id = 1; id <= 10; ++id) {

@@ -5,6 +5,7 @@ import {BridgeFungible} from "@openzeppelin/contracts/crosschain/bridges/abstrac
 import {IERC20Metadata} from "@openzeppelin/contracts/token/ERC20/extensions/IERC20Metadata.sol";
 import {InteroperableAddress} from "@openzeppelin/contracts/utils/draft-InteroperableAddress.sol";
 
+import {AndeBridge} from "../../src/bridge/AndeBridge.sol";
 import {AndeTokenBridge} from "../../src/bridge/AndeTokenBridge.sol";
 import {AndeTokenFactory} from "../../src/bridge/AndeTokenFactory.sol";
 import {AndeTokenGate} from "../../src/bridge/AndeTokenGate.sol";
@@ -135,6 +136,8 @@ contract TokensTest is BridgeFixture {
     /// R157.
     function test_factory_createsOneWorkingPairPerToken() external {
         AndeTokenFactory factory = new AndeTokenFactory(bridge);
+        AndeBridge naming = new AndeBridge(address(consensus), DAY, 1, committee(), address(factory));
+        assertEq(naming.tokenFactory(), address(factory), "a bridge publishes its factory");
         VM.expectRevert(abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("token"), 1, 0));
         factory.gateDeployment(token);
         (tokenBridge, tokenGate) = _createPair(factory, address(token));

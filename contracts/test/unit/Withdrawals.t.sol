@@ -55,6 +55,7 @@ contract WithdrawalsTest is BridgeFixture {
             readLogs();
             assertEq(VM.load(GATE, bytes32(uint256(1))), _rootOf(height), "slot 1");
         }
+        assertEq(gate.sent(), 18, "sent");
         assertEq(gate.rootIn(1), 0, "before the first");
         for (uint64 count = 1; count <= 18; ++count) {
             bytes32 root = _rootOf(count);
