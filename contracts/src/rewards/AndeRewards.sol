@@ -71,6 +71,11 @@ contract AndeRewards is ReentrancyGuardTransient {
 
     /// @notice Calls `fundTimed` with a `minEpochTime` of one second for each block of an epoch.
     /// @dev A chain with faster blocks would not be paid in full: use `fundTimed` for it.
+    /// @param token A token without fees on transfers.
+    /// @param fromEpoch First epoch of the program, after the current one.
+    /// @param epochs Number of epochs.
+    /// @param perEpoch Token wei for all members of one epoch together.
+    /// @return id The new program.
     function fund(IERC20 token, uint64 fromEpoch, uint32 epochs, uint96 perEpoch) external returns (uint256 id) {
         ConsensusConfig memory config = CONSENSUS.config();
         return fundTimed(token, fromEpoch, epochs, perEpoch, uint256(config.rotationInterval) * config.windowsPerEpoch);
