@@ -125,5 +125,5 @@ pub use tx::{
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};
 pub use view::{ForcedView, L1View};
-pub use withdrawal_log::{store_withdrawal, stored_withdrawal};
+pub use withdrawal_log::{find_withdrawal, store_withdrawal, stored_withdrawal};
 pub use withdrawal_roots::{BridgeGuard, BridgeView};

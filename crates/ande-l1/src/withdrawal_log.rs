@@ -1,12 +1,25 @@
 //! The rollup's messages to L1, stored apart from their receipts. A withdrawal can stay unclaimed
 //! for any length of time, and its claim needs the message, which the gate's storage lacks.
 
-use alloy::sol_types::SolValue as _;
-use ande_contracts::AndeGate::Message;
+use alloy::{
+    primitives::LogData,
+    sol_types::{SolEvent as _, SolValue as _},
+};
+use ande_contracts::AndeGate::{Message, Sent};
 use ande_store::{Store, StoreError};
 
 fn key(number: u64) -> String {
     format!("withdrawal/{number}")
+}
+
+/// Finds a message among the logs of the gate.
+pub fn find_withdrawal<'a>(
+    logs: impl Iterator<Item = &'a LogData>,
+    number: u64,
+) -> Option<Message> {
+    let mut events = logs.filter_map(|log| Sent::decode_log_data(log).ok());
+    let Sent { from, to, amount, payload, .. } = events.find(|event| event.number == number)?;
+    Some(Message { number, from, to, amount, payload })
 }
 
 /// Stores a message of a settled block.

@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
-use alloy::sol_types::{SolCall as _, SolEvent as _};
+use alloy::sol_types::SolCall as _;
 use alloy_primitives::{Address, Bytes, U256};
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::{EvmReader, GATE};
-use ande_l1::{Attestation, L1View, RootRecord, newest_settled_batch, stored_withdrawal};
+use ande_l1::{
+    Attestation, L1View, RootRecord, find_withdrawal, newest_settled_batch, stored_withdrawal,
+};
 use ande_store::{Store, StoreError};
 
 use super::{ande::MAX_STORED, args::Args, forced};
@@ -146,12 +148,8 @@ pub(crate) async fn get_attestation(
 fn sent_in(evm: &EvmReader, block: u64, number: u64) -> Result<AndeGate::Message, RpcError> {
     let receipts = receipts_of(evm, block)?;
     let logs = receipts.receipts.iter().flat_map(|one| &one.receipt.logs);
-    let AndeGate::Sent { from, to, amount, payload, .. } = logs
-        .filter(|log| log.address == GATE)
-        .filter_map(|log| AndeGate::Sent::decode_log_data(log).ok())
-        .find(|event| event.number == number)
-        .ok_or(RpcError::Internal("the block has no such message"))?;
-    Ok(AndeGate::Message { number, from, to, amount, payload })
+    find_withdrawal(logs.filter(|log| log.address == GATE).map(|log| &log.data), number)
+        .ok_or(RpcError::Internal("the block has no such message"))
 }
 
 /// The message, proven against the oldest of `records` that has it and is of this chain. `stored` is

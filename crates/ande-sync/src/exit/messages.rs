@@ -1,10 +1,9 @@
 //! Reads the gate's outgoing messages from receipts, and stores them before the receipts are pruned.
 
-use alloy::sol_types::SolEvent as _;
 use alloy_primitives::U256;
 use ande_contracts::AndeGate::{self, Message};
 use ande_execution::{CallError, EvmReader, ExecutionError, GATE, ReadError};
-use ande_l1::store_withdrawal;
+use ande_l1::{find_withdrawal, store_withdrawal};
 use ande_store::Store;
 
 use crate::error::SyncError;
@@ -25,17 +24,7 @@ pub(super) fn read(evm: &EvmReader, block: u64, number: u64) -> Result<Option<Me
         receipts => receipts?,
     };
     let logs = receipts.iter().flat_map(|all| &all.receipts).flat_map(|one| &one.receipt.logs);
-    let sent = logs
-        .filter(|log| log.address == GATE)
-        .filter_map(|log| AndeGate::Sent::decode_log_data(log).ok())
-        .find(|event| event.number == number);
-    Ok(sent.map(|it| Message {
-        number,
-        from: it.from,
-        to: it.to,
-        amount: it.amount,
-        payload: it.payload,
-    }))
+    Ok(find_withdrawal(logs.filter(|log| log.address == GATE).map(|log| &log.data), number))
 }
 
 /// Stores the messages from number `next` on that were sent before block `below`. Returns the
