@@ -11,6 +11,9 @@ import {GasFixture} from "./GasFixture.sol";
 
 /// @notice Candidates whose order can be turned round, as leaving members could bring it about.
 contract ReversibleCandidates is AndeConsensus {
+    /// @notice Tells `forge build --sizes` that the size of this contract does not matter.
+    bool public constant IS_TEST = true;
+
     function reverse() external {
         uint256 last = _active.length - 1;
         for (uint256 i = 0; i < last - i; ++i) {
