@@ -304,9 +304,9 @@ contract PartiesHandler is ExitFixture {
         if (what < 2) {
             bytes4 selector = what == 0 ? bridge.setSuccessor.selector : bridge.setVerifier.selector;
             // Naming the same contract again would only restart the notice.
-            if (isOn && _noticesRunning & (1 << what) != 0) return;
+            if (isOn && _noticesRunning & (uint256(1) << what) != 0) return;
             if (_noticeAge >= 60 days || refusal(abi.encodeWithSelector(selector, named)) != 0) return;
-            _noticesRunning = isOn ? _noticesRunning | (1 << what) : _noticesRunning & ~(1 << what);
+            _noticesRunning = isOn ? _noticesRunning | (uint256(1) << what) : _noticesRunning & ~(uint256(1) << what);
             if (_noticesRunning == 0) _noticeAge = 0;
         } else if (what == 2) {
             installCoordinator(isOn ? address(coordinator) : address(_ownersCoordinator));
