@@ -18,7 +18,10 @@ const PROGRAMS: [&str; 10] = [
 
 /// Variables of `contracts/script`. Operators often start a node from the shell that they deployed
 /// from.
-const DEPLOYMENT: [&str; 25] = [
+const DEPLOYMENT: [&str; 28] = [
+    "ATTESTERS",
+    "ATTESTER_THRESHOLD",
+    "ATTESTER_URLS",
     "AUTO_LAUNCH",
     "CONSENSUS",
     "FIRST_ERA",
@@ -47,7 +50,8 @@ const DEPLOYMENT: [&str; 25] = [
 ];
 
 /// Variables of the compose file and Grafana.
-const TESTNET: [&str; 9] = [
+const TESTNET: [&str; 10] = [
+    "ATTESTER_REPLICAS",
     "BIND",
     "DASHBOARDS",
     "GID",

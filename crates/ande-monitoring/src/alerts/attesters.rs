@@ -107,7 +107,7 @@ pub(super) const ALERTS: &[Alert] = &[
         hold: "10m",
         summary: "the attester key of {{ $labels.instance }} is not in the bridge's committee",
         meaning: "The node signs, but the bridge's current verifier does not count its signatures.",
-        look: &["grep 'committee' $LOG | tail -n 3", "ande bridge status"],
+        look: &["grep 'committee' $LOG | tail -n 3", "ande bridge status --node $RPC --l1-rpc $L1"],
         act: &[
             "Compare the address in the log with the committee, and correct `attester.key`.",
             "If the key belongs to a pending committee, silence the alert until that committee takes \

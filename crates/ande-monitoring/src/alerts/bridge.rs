@@ -18,7 +18,7 @@ pub(super) const ALERTS: &[Alert] = &[
         look: &[
             "grep 'forgery detected' $LOG",
             "curl -s $OPS/metrics | grep -e ande_bridge_mismatches_total -e ande_bridge_unverified_roots",
-            "ande bridge status",
+            "ande bridge status --node $RPC --l1-rpc $L1",
         ],
         act: &[
             "If `ande_bridge_mismatches_total` is 0, check whether all monitored nodes are \
@@ -78,7 +78,10 @@ pub(super) const ALERTS: &[Alert] = &[
         meaning: "The block of the newest ready record is more than ten days old. At 30 days anyone \
                   can end the bridge permanently. Holders then exit with their balances at that \
                   block, and all later blocks are disregarded.",
-        look: &["ande bridge status", "grep 'cannot record a root' $LOG | tail -n 3"],
+        look: &[
+            "ande bridge status --node $RPC --l1-rpc $L1",
+            "grep 'cannot record a root' $LOG | tail -n 3",
+        ],
         act: &[
             "Restore records: see AndeWithdrawalsWait. A new record counts only after the \
              withdrawal delay, and not if the guardian strikes it.",
@@ -103,7 +106,7 @@ pub(super) const ALERTS: &[Alert] = &[
         meaning: "After 60 days without a pause, the new verifier decides which roots are true, or \
                   the successor can take over all funds. A hostile contract in either role can \
                   take everything that users have not withdrawn by then.",
-        look: &["ande bridge status"],
+        look: &["ande bridge status --node $RPC --l1-rpc $L1"],
         act: &[
             "Confirm with the owner that the change is intended, and review the new contract.",
             "Announce the change and its date, so that users who distrust it can withdraw.",

@@ -207,26 +207,29 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     "none",
                     &[
                         q(
-                            "1 - max by (attester) (ande_bridge_attester_up) > 0",
+                            "1 - max by (attester) (ande_bridge_attester_up)",
                             "{{attester}} is late",
                         ),
                         q(
-                            "max by (attester) (ande_bridge_attester_disagrees) > 0",
+                            "max by (attester) (ande_bridge_attester_disagrees)",
                             "{{attester}} disagrees",
                         ),
-                        q("ande_attester_outside_committee > 0", "{{instance}} is no member"),
+                        q("sum(ande_attester_outside_committee)", "keys outside the committee"),
                     ],
                 ),
                 lines(
-                    "Time until the bridge can change",
+                    "Time until the bridge can change (0 if nothing is ahead)",
                     "s",
                     &[
-                        q("max(ande_bridge_ends_in_seconds != 0)", "end"),
+                        q("max(ande_bridge_ends_in_seconds)", "end"),
                         q(
-                            "max(ande_bridge_verifier_change_timestamp_seconds > 0) - time()",
+                            "clamp_min(max(ande_bridge_verifier_change_timestamp_seconds) - time(), 0)",
                             "verifier",
                         ),
-                        q("max(ande_bridge_successor_timestamp_seconds > 0) - time()", "successor"),
+                        q(
+                            "clamp_min(max(ande_bridge_successor_timestamp_seconds) - time(), 0)",
+                            "successor",
+                        ),
                     ],
                 ),
             ],

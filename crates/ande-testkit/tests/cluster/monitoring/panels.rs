@@ -7,7 +7,7 @@ use ande_devnet::{
     LOAD_SENDERS, Load, LoadPlan, cli_binary, foundry_binary, in_path, repository_root, wait_until,
 };
 use ande_l1::test_support::Liar;
-use ande_testkit::{Monitoring, TestCluster, run_program};
+use ande_testkit::{Monitoring, Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 
 use super::plan;
@@ -18,7 +18,7 @@ const ANSWER: Duration = Duration::from_secs(10);
 
 #[tokio::test]
 async fn every_panel_and_every_rule_finds_something() -> Result<()> {
-    TestCluster::start(plan())
+    TestCluster::start(Plan { bridge: true, ..plan() })
         .await?
         .observed(async |cluster| {
             let Some(monitoring) = Monitoring::start(cluster).await? else { return Ok(()) };
