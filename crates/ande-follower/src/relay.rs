@@ -1,6 +1,7 @@
 //! Relays the transactions of this node's clients to validators.
 
 use std::{
+    cmp::Reverse,
     collections::{HashMap, HashSet},
     sync::{
         Arc,
@@ -11,7 +12,7 @@ use std::{
 
 use alloy_primitives::{Address, B256, keccak256};
 use ande_consensus_api::{ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress};
-use ande_peer::{EndpointPolicy, PeerError, PeerTarget};
+use ande_peer::{EndpointPolicy, MemberWeights, PeerError, PeerTarget};
 use ande_primitives::NodeId;
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -45,6 +46,7 @@ const REJECTION_CODES: [i64; 2] = [-32_000, -32_602];
 pub struct Relay {
     http: reqwest::Client,
     validators: watch::Receiver<Vec<PeerTarget>>,
+    weights: watch::Receiver<MemberWeights>,
     /// Index of the validator to try first: the last one that accepted a transaction. This avoids
     /// waiting for an unresponsive validator again.
     first: AtomicUsize,
@@ -89,7 +91,7 @@ impl Drop for InFlight<'_> {
 
 /// Why no validator accepted a transaction.
 enum RelayFailure {
-    /// A validator rejected the transaction permanently, for this reason.
+    /// More stake than may be Byzantine rejected the transaction permanently, for this reason.
     Rejected(String),
     /// A validator responded and may accept the transaction later.
     Unavailable,
@@ -105,6 +107,7 @@ impl Relay {
     /// The HTTP client cannot be set up.
     pub fn new(
         validators: watch::Receiver<Vec<PeerTarget>>,
+        weights: watch::Receiver<MemberWeights>,
         pool: Arc<dyn TransactionIngress>,
         me: NodeId,
         is_needed: watch::Receiver<bool>,
@@ -114,6 +117,7 @@ impl Relay {
         Ok(Self {
             http,
             validators,
+            weights,
             first: AtomicUsize::new(0),
             draining: Mutex::default(),
             in_flight: watch::Sender::default(),
@@ -206,13 +210,19 @@ impl Relay {
     }
 
     /// Tries the validators, starting at index `first`. A validator that rejects the transaction
-    /// may be behind or Byzantine, so the next validator that accepts or rejects it decides.
+    /// may be behind, so another one is always asked. It may also be Byzantine, so rejections count
+    /// by stake, and the heaviest validator gives the reason.
     async fn pass_on(&self, raw: &Bytes, first: usize) -> Result<B256, RelayFailure> {
         let hash = keccak256(raw);
         let _in_flight = self.begin_relay(hash).await?;
         let params = [alloy_primitives::hex::encode_prefixed(raw)];
         let request = json!({ "jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction", "params": params });
         let validators = self.validators.borrow().clone();
+        let weights = self.weights.borrow().clone();
+        let mut rejections: Vec<(u64, String)> = Vec::new();
+        let is_rejected = |rejections: &[(u64, String)]| {
+            weights.includes_honest(rejections.iter().map(|(weight, _)| weight).sum())
+        };
         let mut outcome = RelayFailure::NoResponse;
         for index in self.order(&validators, first) {
             let validator = &validators[index].url;
@@ -224,17 +234,16 @@ impl Relay {
                 Ok(RpcResponse { error: Some(error), .. })
                     if REJECTION_CODES.contains(&error.code) =>
                 {
-                    if matches!(outcome, RelayFailure::Rejected(_)) {
+                    outcome = RelayFailure::Unavailable;
+                    rejections.push((weights.of(&validators[index]), error.message));
+                    if rejections.len() > 1 && is_rejected(&rejections) {
                         break;
                     }
-                    outcome = RelayFailure::Rejected(error.message);
                 }
                 Ok(RpcResponse { error, .. }) => {
                     let reason = error.map(|error| error.message);
                     debug!(%validator, ?reason, "the validator did not accept the transaction");
-                    if matches!(outcome, RelayFailure::NoResponse) {
-                        outcome = RelayFailure::Unavailable;
-                    }
+                    outcome = RelayFailure::Unavailable;
                 }
                 Err(error) => {
                     debug!(%validator, %error, "the validator does not respond");
@@ -249,7 +258,11 @@ impl Relay {
                 }
             }
         }
-        Err(outcome)
+        let heaviest = rejections.iter().min_by_key(|(weight, _)| Reverse(*weight));
+        Err(match heaviest {
+            Some((_, reason)) if is_rejected(&rejections) => RelayFailure::Rejected(reason.clone()),
+            _ => outcome,
+        })
     }
 }
 
@@ -301,168 +314,4 @@ impl TransactionIngress for Relay {
 }
 
 #[cfg(test)]
-mod tests {
-    use axum::{Json, Router, routing::post};
-    use serde_json::Value;
-    use tokio::sync::mpsc;
-
-    use super::*;
-
-    const RAW: Bytes = Bytes::from_static(b"a transaction");
-
-    /// A mempool that never drops a transaction.
-    #[derive(Default)]
-    struct Pool(Mutex<Vec<Bytes>>);
-
-    #[async_trait]
-    impl TransactionIngress for Pool {
-        async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError> {
-            self.0.lock().push(raw.clone());
-            Ok(keccak256(raw))
-        }
-
-        async fn submit_from(&self, _: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>> {
-            futures::future::join_all(raws.into_iter().map(|raw| self.submit(raw))).await
-        }
-
-        fn pending(&self, hash: B256) -> Option<Bytes> {
-            self.0.lock().iter().find(|raw| keccak256(raw) == hash).cloned()
-        }
-
-        fn status(&self) -> PoolStatus {
-            PoolStatus::default()
-        }
-
-        fn content(&self, _: Option<Address>) -> Vec<PooledEntry> {
-            let entry =
-                |raw| PooledEntry { sender: Address::ZERO, nonce: 0, raw, executable: true };
-            self.0.lock().iter().cloned().map(entry).collect()
-        }
-    }
-
-    /// Returns a relay to mock validators with fixed responses, and a channel of the requests that
-    /// they receive, each with the validator's index.
-    async fn relay(answers: &[&Value]) -> (Relay, mpsc::UnboundedReceiver<(usize, String)>) {
-        let (note, asked) = mpsc::unbounded_channel();
-        let id = ande_primitives::NodeKey::from_seed(&[1; 32]).id();
-        let mut targets = Vec::new();
-        for (index, answer) in answers.iter().map(|&answer| answer.clone()).enumerate() {
-            let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-            let url = format!("http://{}", listener.local_addr().unwrap());
-            targets.push(PeerTarget::new(id, &url).unwrap());
-            let note = note.clone();
-            let answer = post(async move |request: String| {
-                note.send((index, request)).unwrap();
-                let connection = if answer["draining"] == true { "close" } else { "keep-alive" };
-                ([(CONNECTION, connection)], Json(answer))
-            });
-            tokio::spawn(axum::serve(listener, Router::new().route("/", answer)).into_future());
-        }
-        let (targets, pool) = (watch::channel(targets).1, Arc::new(Pool::default()));
-        let is_needed = watch::channel(true).1;
-        (Relay::new(targets, pool, id, is_needed, &EndpointPolicy::default()).unwrap(), asked)
-    }
-
-    #[tokio::test]
-    async fn a_validator_relays_only_while_it_has_no_seat() {
-        let (mut relay, mut asked) = relay(&[&json!({ "result": keccak256(RAW) })]).await;
-        let unseated = watch::Sender::new(false);
-        relay.is_needed = unseated.subscribe();
-        relay.submit(RAW).await.unwrap();
-        assert!(relay.is_pooled(&RAW) && asked.is_empty());
-        unseated.send_replace(true);
-        relay.submit(RAW).await.unwrap();
-        assert!(asked.try_recv().is_ok());
-    }
-
-    fn not_now() -> Value {
-        json!({ "error": { "code": -32_002, "message": "not now" } })
-    }
-
-    #[tokio::test]
-    async fn a_transaction_that_no_validator_accepts_does_not_block_others() {
-        let (relay, mut asked) = relay(&[&not_now()]).await;
-        relay.pool.submit(RAW).await.unwrap();
-        relay.pool.submit(Bytes::from_static(b"another one")).await.unwrap();
-        let mut sent = Vec::new();
-        let both = async {
-            while sent.len() < 2 {
-                sent.push(asked.recv().await.unwrap().1);
-            }
-        };
-        tokio::select! {
-            () = relay.run() => unreachable!("it never ends"),
-            () = both => assert_ne!(sent[0], sent[1]),
-        }
-    }
-
-    #[tokio::test]
-    async fn an_endpoint_that_loops_back_to_this_node_is_skipped() {
-        let (mut relay, mut asked) = relay(&[&json!({ "result": keccak256(&RAW) })]).await;
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let back = PeerTarget::new(relay.me, &format!("http://{}", listener.local_addr().unwrap()));
-        let targets = vec![back.unwrap(), relay.validators.borrow()[0].clone()];
-        relay.validators = watch::channel(targets).1;
-        let relay = Arc::new(relay);
-        let (inner, rounds) = (relay.clone(), Arc::new(AtomicUsize::new(0)));
-        let counted = rounds.clone();
-        let answer = post(async move || {
-            counted.fetch_add(1, Ordering::Relaxed);
-            Json(
-                inner
-                    .submit(RAW)
-                    .await
-                    .map_or_else(|_| not_now(), |hash| json!({ "result": hash })),
-            )
-        });
-        tokio::spawn(axum::serve(listener, Router::new().route("/", answer)).into_future());
-
-        relay.submit(RAW).await.unwrap();
-        asked.recv().await.unwrap();
-        // Duplicates from clients only wait for each other.
-        tokio::try_join!(relay.submit(RAW), relay.submit(RAW)).unwrap();
-        assert_eq!(rounds.load(Ordering::Relaxed), 1);
-    }
-
-    #[tokio::test]
-    async fn a_validator_that_drains_gets_no_further_transaction() {
-        let answer = |draining: bool| json!({ "result": keccak256(&RAW), "draining": draining });
-        let (relay, mut asked) = relay(&[&answer(true), &answer(false)]).await;
-        for index in [0, 1, 1] {
-            relay.submit(RAW).await.unwrap();
-            assert_eq!(asked.recv().await.unwrap().0, index);
-        }
-    }
-
-    #[tokio::test]
-    async fn a_validator_that_drains_is_not_asked_for_a_second_opinion() {
-        let no = |draining| json!({ "error": { "code": -32_000, "message": "no" }, "draining": draining });
-        let (relay, mut asked) = relay(&[&no(false), &no(true), &no(false)]).await;
-        for indices in [[0, 1], [0, 2]] {
-            relay.submit(RAW).await.unwrap_err();
-            assert_eq!([(); 2].map(|()| asked.try_recv().unwrap().0), indices);
-        }
-    }
-
-    #[tokio::test]
-    async fn no_single_validator_decides_what_becomes_of_a_transaction() {
-        let yes = json!({ "result": keccak256(&RAW) });
-        let no = json!({ "error": { "code": -32_000, "message": "no" } });
-        let (refused, _asked) = relay(&[&no, &no, &yes]).await;
-        assert!(matches!(refused.submit(RAW).await, Err(SubmitError::Rejected(_))));
-
-        let without_end =
-            json!({ "result": keccak256(&RAW), "more": " ".repeat(MAX_RESPONSE_BYTES) });
-        let (patient, mut asked) = relay(&[&no, &not_now(), &without_end, &yes]).await;
-        patient.submit(RAW).await.unwrap();
-        assert_eq!(std::iter::from_fn(|| asked.try_recv().ok()).count(), 4);
-
-        let (relay, mut asked) = relay(&[&no, &yes, &yes]).await;
-        relay.submit(RAW).await.unwrap();
-        let third = async { while asked.recv().await.unwrap().0 != 2 {} };
-        tokio::select! {
-            () = relay.run() => unreachable!("it never ends"),
-            got = tokio::time::timeout(3 * RESEND_INTERVAL, third) => got.expect("another one gets it"),
-        }
-    }
-}
+mod tests;

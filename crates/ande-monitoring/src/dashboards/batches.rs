@@ -194,6 +194,44 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                         q("min(ande_bridge_unverified_roots)", "unverified roots"),
                     ],
                 ),
+                lines(
+                    "Attesters that sign",
+                    "none",
+                    &[
+                        q("sum(max by (attester) (ande_bridge_attester_up))", "signing"),
+                        q("max(ande_bridge_attester_threshold)", "needed"),
+                    ],
+                ),
+                lines(
+                    "Attesters with a problem",
+                    "none",
+                    &[
+                        q(
+                            "1 - max by (attester) (ande_bridge_attester_up)",
+                            "{{attester}} is late",
+                        ),
+                        q(
+                            "max by (attester) (ande_bridge_attester_disagrees)",
+                            "{{attester}} disagrees",
+                        ),
+                        q("sum(ande_attester_outside_committee)", "keys outside the committee"),
+                    ],
+                ),
+                lines(
+                    "Time until the bridge can change (0 if nothing is ahead)",
+                    "s",
+                    &[
+                        q("max(ande_bridge_ends_in_seconds)", "end"),
+                        q(
+                            "clamp_min(max(ande_bridge_verifier_change_timestamp_seconds) - time(), 0)",
+                            "verifier",
+                        ),
+                        q(
+                            "clamp_min(max(ande_bridge_successor_timestamp_seconds) - time(), 0)",
+                            "successor",
+                        ),
+                    ],
+                ),
             ],
         },
         Row {

@@ -1,11 +1,15 @@
-//! `ande_getDeposit` and `ande_getMessageProof`: messages to the rollup and from it.
+//! The bridge: messages to the rollup and from it, and the roots that L1 records.
 
 use std::sync::Arc;
 
-use alloy::sol_types::{SolCall as _, SolEvent as _};
-use alloy_primitives::{Address, U256};
+use alloy::sol_types::SolCall as _;
+use alloy_primitives::{Address, Bytes, U256};
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::{EvmReader, GATE};
+use ande_l1::{
+    Attestation, L1View, RootRecord, find_withdrawal, newest_settled_batch, stored_withdrawal,
+};
+use ande_store::{Store, StoreError};
 
 use super::{ande::MAX_STORED, args::Args, forced};
 use crate::{
@@ -26,7 +30,13 @@ pub(crate) async fn get_deposit(
     context: Arc<Context>,
     args: Args,
 ) -> Result<Option<DepositView>, RpcError> {
-    let number = args.index(0)?;
+    // The forced queue has no transaction hashes, and resolving one would let any client spend
+    // the L1 request quota on which the node depends.
+    let number = args.index(0).map_err(|error| {
+        RpcError::InvalidParams(format!(
+            "{error}; to look up an L1 transaction hash, run `ande bridge status --deposit HASH`"
+        ))
+    })?;
     if number < context.services.store.forced_start().await?.deposits {
         return Err(forced::not_kept(&format!("deposit {number}")));
     }
@@ -78,24 +88,76 @@ pub(crate) async fn get_message_proof(
     }
     let l1 = context.services.l1.borrow().clone();
     let records = l1.bridge.clone().unwrap_or_default().records;
-    let found = context.read_heavy(move |evm| prove(evm, number, &records)).await?;
+    let stored = stored_withdrawal(&context.services.store, number).await?;
+    let found = context.read_heavy(move |evm| prove(evm, number, stored, &records)).await?;
     let Some(mut proof) = found else { return Ok(None) };
-    match (proof.ready_at, l1.bridge.zip(l1.tip)) {
+    match (proof.ready_at, l1.tip) {
         (Some(time), _) if time <= l1.latest_time => proof.state = MessageState::Ready,
         (Some(_), _) => proof.state = MessageState::Recorded,
-        (None, Some((bridge, tip))) if tip.end_height.0 > proof.block_number => {
+        (None, Some(tip)) if tip.end_height.0 > proof.block_number => {
             proof.state = MessageState::Posted;
-            proof.record = bridge.next_record(&context.services.store, &tip).await?;
+            proof.record = recordable(&context.services.store, &l1, proof.block_number).await?;
         }
         (None, _) => {}
     }
     Ok(Some(proof))
 }
 
-/// The message, proven against the oldest of `records` that has it and is of this chain.
+/// The `record` call for a batch that ends after block `after` and that needs no `attest` call first.
+async fn recordable(store: &Store, l1: &L1View, after: u64) -> Result<Option<Bytes>, StoreError> {
+    let Some(bridge) = l1.bridge.as_ref().filter(|it| !it.is_closed()) else { return Ok(None) };
+    let index = match &bridge.guard {
+        None => l1.last_accepted_batch(store).await?,
+        // Only the verifier knows whether it has its evidence.
+        Some(guard) if guard.committee.is_none() => newest_settled_batch(store).await?,
+        Some(guard) => match guard.attested {
+            Some(hash) => store.batch_by_content_hash(hash).await?.map(|it| it.header.batch_index),
+            None => None,
+        },
+    };
+    let Some(index) = index.filter(|it| *it > bridge.last_recorded()) else { return Ok(None) };
+    Ok(RootRecord::of(store, index).await?.filter(|it| it.height > after).map(|it| it.record))
+}
+
+pub(crate) async fn get_bridge_record(
+    context: Arc<Context>,
+    args: Args,
+) -> Result<Option<RootRecord>, RpcError> {
+    let (index, store) = (args.number(0)?, &context.services.store);
+    Ok(match index {
+        _ if bridge(&context).is_none() => None,
+        Some(index) if index < MAX_STORED => RootRecord::of(store, index).await?,
+        Some(_) => None,
+        None => RootRecord::newest_settled(store).await?,
+    })
+}
+
+pub(crate) async fn get_attestation(
+    context: Arc<Context>,
+    args: Args,
+) -> Result<Option<Attestation>, RpcError> {
+    let index = args.index(0)?;
+    let Some(attester) = &context.services.attester else {
+        let reason = "this node does not attest: it has no attester.key, or its chain has no L1";
+        return Err(RpcError::NotServed(reason.into()));
+    };
+    Ok(attester.attestation(index).await?)
+}
+
+/// Reads a message from the receipts of its block.
+fn sent_in(evm: &EvmReader, block: u64, number: u64) -> Result<AndeGate::Message, RpcError> {
+    let receipts = receipts_of(evm, block)?;
+    let logs = receipts.receipts.iter().flat_map(|one| &one.receipt.logs);
+    find_withdrawal(logs.filter(|log| log.address == GATE).map(|log| &log.data), number)
+        .ok_or(RpcError::Internal("the block has no such message"))
+}
+
+/// The message, proven against the oldest of `records` that has it and is of this chain. `stored` is
+/// the copy of the message that outlives its receipt.
 fn prove(
     evm: &EvmReader,
     number: u64,
+    stored: Option<AndeGate::Message>,
     records: &[AndeBridge::Record],
 ) -> Result<Option<MessageProof>, RpcError> {
     let head = evm.head().number;
@@ -103,14 +165,8 @@ fn prove(
         return Ok(None);
     }
     let block_number = evm.ask_gate(head, &AndeGate::sentInCall(U256::from(number)))?;
-    let receipts = receipts_of(evm, block_number)?;
-    let logs = receipts.receipts.iter().flat_map(|one| &one.receipt.logs);
-    let mut events = logs
-        .filter(|log| log.address == GATE)
-        .filter_map(|log| AndeGate::Sent::decode_log_data(log).ok());
-    let AndeGate::Sent { from, to, amount, payload, .. } = events
-        .find(|event| event.number == number)
-        .ok_or(RpcError::Internal("the block has no such message"))?;
+    let AndeGate::Message { from, to, amount, payload, .. } =
+        stored.map_or_else(|| sent_in(evm, block_number, number), Ok)?;
     let mut found = MessageProof {
         message: MessageView { number, from, to, amount, payload: payload.clone() },
         block_number,

@@ -1,17 +1,39 @@
-//! `ande bridge`: moves ether between L1 and the rollup.
+//! `ande bridge`: moves ether and tokens between L1 and the rollup.
 
 mod claim;
 mod client;
-mod deposit_withdraw;
+mod debt;
+mod deposit;
+mod deposit_status;
+mod end;
+mod exit;
 mod genesis;
+mod l1_bridge;
+mod outlook;
+mod pairs;
+mod payer;
+mod record;
 mod sender;
 mod status;
+#[cfg(test)]
+mod test_support;
+mod token;
+mod transfer;
+mod withdraw;
+mod withdrawal_status;
 
 use clap::{Args, Subcommand};
 use eyre::Result;
 
 use self::{
-    claim::ClaimArgs, deposit_withdraw::TransferArgs, genesis::GenesisArgs, status::StatusArgs,
+    claim::ClaimArgs,
+    end::EndArgs,
+    exit::ExitArgs,
+    genesis::GenesisArgs,
+    pairs::{AddTokenArgs, TokensArgs},
+    record::RecordArgs,
+    status::StatusArgs,
+    transfer::TransferArgs,
 };
 use crate::output::Output;
 
@@ -29,20 +51,39 @@ pub(crate) struct BridgeArgs {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Show the bridge's balance and limits, or the status of one deposit or withdrawal
-    #[command(
-        after_help = "Examples:\n  ande bridge status\n  ande bridge status --withdrawal 0 --json"
-    )]
+    #[command(after_help = "Examples:\n  ande bridge status\n  \
+        ande bridge status --deposit 0x5c50...\n  \
+        ande bridge status --withdrawal 0 --json")]
     Status(StatusArgs),
-    /// Deposit ether from L1 to the rollup; the forced inclusion fee is added to the amount
-    #[command(after_help = "Examples:\n  ande bridge deposit 1.5 --key my.key --wait")]
+    /// Deposit ether or a token from L1 to the rollup; you also pay the forced inclusion fee
+    #[command(after_help = "Examples:\n  ande bridge deposit 1.5 --key my.key --wait\n  \
+        ande bridge deposit 100 --token 0xdAC1... --key my.key")]
     Deposit(TransferArgs),
-    /// Withdraw ether to L1, where it can be claimed after the withdrawal delay
-    #[command(after_help = "Examples:\n  ande bridge withdraw 0.5 --key my.key --dry-run")]
+    /// Withdraw ether or a token to L1, where it can be claimed after the withdrawal delay
+    #[command(after_help = "Examples:\n  ande bridge withdraw 0.5 --key my.key --dry-run\n  \
+        ande bridge withdraw 40 --token 0xdAC1... --key my.key --wait")]
     Withdraw(TransferArgs),
     /// Perform a withdrawal's next step on L1: record its root, claim it, or collect the amount
     /// that a daily limit withheld
     #[command(after_help = "Examples:\n  ande bridge claim 0 --key my.key --wait")]
     Claim(ClaimArgs),
+    /// Create a token's pair of contracts on L1 and the rollup, or finish an incomplete pair
+    #[command(
+        after_help = "Examples:\n  ande bridge add-token 0xdAC1... --key my.key",
+        mut_arg("wait", |wait| wait.hide(true))
+    )]
+    AddToken(AddTokenArgs),
+    /// List the tokens that have a pair, with their balances
+    #[command(after_help = "Examples:\n  ande bridge tokens\n  \
+        ande bridge tokens --token 0xdAC1... --account 0x7099... --json")]
+    Tokens(TokensArgs),
+    /// Record a settled batch's roots on L1, if the validators do not
+    #[command(mut_arg("wait", |wait| wait.hide(true)))]
+    Record(RecordArgs),
+    /// End the bridge of a dead chain permanently, so that holders can exit
+    End(EndArgs),
+    /// Withdraw all funds of an account from an ended bridge, by Merkle proof
+    Exit(ExitArgs),
     /// Add the bridge's gate contract to the genesis file of a new chain
     #[command(after_help = "Examples:\n  \
         ande bridge genesis plain.json --bridge 0xDc64... --l1-chain-id 1 --out genesis.json")]
@@ -56,6 +97,11 @@ impl BridgeArgs {
             Command::Deposit(args) => args.deposit(output).await,
             Command::Withdraw(args) => args.withdraw(output).await,
             Command::Claim(args) => args.run(output).await,
+            Command::AddToken(args) => args.run(output).await,
+            Command::Tokens(args) => args.run(output).await,
+            Command::Record(args) => args.run(output).await,
+            Command::End(args) => args.run(output).await,
+            Command::Exit(args) => args.run(output).await,
             Command::Genesis(args) => args.run(output),
         }
     }

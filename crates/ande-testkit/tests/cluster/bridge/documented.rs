@@ -1,19 +1,19 @@
 //! The commands for users, validators and the guardian, run as they stand.
 
-use std::{collections::BTreeMap, fs, path::PathBuf, time::Instant};
+use std::{collections::BTreeMap, fs, path::PathBuf};
 
 use alloy::{
-    eips::eip4788::BEACON_ROOTS_ADDRESS,
-    primitives::{Address, U256, utils::parse_ether},
+    primitives::{Address, U256},
     providers::Provider as _,
     signers::local::PrivateKeySigner,
+    sol_types::SolError as _,
 };
-use ande_contracts::AndeToken;
+use ande_contracts::{AndeBridge, AndeToken};
 use ande_devnet::{Account, BANK_KEY, Executor, L2_CHAIN_ID, fund, wait_until, wei, write_genesis};
 use ande_testkit::{Monitoring, TestCluster};
 use eyre::{Result, ensure};
 
-use super::{addresses, bridge, forgery::forge_root, gate, mismatches, start};
+use super::{addresses, bridge, forgery::forge_root, gate, mismatches, start, tutorial};
 use crate::{
     devnet::BUSY,
     documents::{can_run, contracts, fenced, path, read, run},
@@ -23,10 +23,10 @@ use crate::{
 const TIPS: Address = Address::repeat_byte(0x71);
 
 /// Somebody with ether and tokens on the settlement chain, and nothing on the rollup.
-struct Reader {
-    address: Address,
-    dir: PathBuf,
-    variables: BTreeMap<String, String>,
+pub(super) struct Reader {
+    pub(super) address: Address,
+    pub(super) dir: PathBuf,
+    pub(super) variables: BTreeMap<String, String>,
 }
 
 impl Reader {
@@ -45,6 +45,8 @@ impl Reader {
             ("KEY", key.to_bytes().to_string()),
             ("ME", key.address().to_string()),
             ("DEPLOYER", deployer.to_bytes().to_string()),
+            ("ATTESTERS", cluster.attester(0)?.address().to_string()),
+            ("ATTESTER_URLS", cluster.attester(0)?.rpc_url()),
             ("GUARDIAN", BANK_KEY.into()),
             ("OWNER", BANK_KEY.into()),
             ("TOKEN", deployed.token.to_string()),
@@ -59,13 +61,13 @@ impl Reader {
         Ok(Self { address: key.address(), dir, variables })
     }
 
-    async fn run(&self, block: &str) -> Result<String> {
+    pub(super) async fn run(&self, block: &str) -> Result<String> {
         run(block, &self.variables, &self.dir).await
     }
 }
 
 /// All blocks of a document.
-fn blocks<const N: usize>(document: &str) -> Result<[String; N]> {
+pub(super) fn blocks<const N: usize>(document: &str) -> Result<[String; N]> {
     let blocks: Vec<String> = fenced(&read(document)?).into_iter().map(str::to_owned).collect();
     blocks.try_into().map_err(|_| eyre::eyre!("{document} has other blocks than the {N} that run"))
 }
@@ -86,71 +88,17 @@ async fn value_goes_both_ways_and_a_forged_root_takes_none_of_it() -> Result<()>
             let [funding, claiming] = blocks("docs/validators/rewards.md")?;
             reader.run(&funding).await?;
             let load = cluster.load(4).await?;
-            both_ways(cluster, &reader).await?;
+            tutorial::both_ways(cluster, &mut reader).await?;
+            // `documents::pages` covers the other blocks of this page.
+            let [.., deploying] = blocks::<6>("docs/chain-owners/deploy-contracts.md")?;
+            reader.run(&deploying).await?;
             let report = load.finish().await?;
             paid(cluster, &mut reader, &claiming).await?;
             cluster.check_invariants(&report.acknowledged).await?;
-            bridge_incident(cluster, &mut reader, monitoring).await
+            strike_a_forged_root(cluster, &mut reader, monitoring).await?;
+            tutorial::collect_tokens(cluster, &reader).await
         })
         .await
-}
-
-async fn both_ways(cluster: &TestCluster, reader: &Reader) -> Result<()> {
-    let [with_ande, with_cast, tokens] = blocks("docs/tutorials/bridge.md")?;
-    // `documents::pages` covers the other blocks of this page.
-    let [.., deploying] = blocks::<6>("docs/chain-owners/deploy-contracts.md")?;
-    let held = async || {
-        Ok::<_, eyre::Report>(cluster.l1()?.get_balance(addresses(cluster)?.bridge).await?)
-    };
-    cluster.say(&reader.run(&with_ande).await?);
-    ensure!(held().await? == parse_ether("1.5")?);
-    reader.run(&with_cast).await?;
-    ensure!(held().await? == wei(2));
-    let token = AndeToken::new(cluster.cluster().contracts().token, cluster.l1()?);
-    let before = token.balanceOf(reader.address).call().await?;
-    let said = reader.run(&tokens).await?;
-    ensure!(before - token.balanceOf(reader.address).call().await? == wei(60), "{said}");
-    ensure!(said.contains(&wei(60).to_string()), "not on the rollup: {said}");
-    // A pair of which a day pays a tenth: 10 of the 40.
-    let said = reader
-        .run(
-            &tokens
-                .replace(" 1000ether", " 1ether")
-                .replace("--l1-rpc $L1", "--l1-rpc $L1 || echo exit code $?"),
-        )
-        .await?;
-    ensure!(
-        said.contains(&format!("{} smallest units", wei(30))) && said.contains("exit code 3"),
-        "{said}"
-    );
-    reader.run(&deploying).await?;
-    cluster.say("with cast: 1 ether in and 0.5 out, 100 tokens in and 40 out");
-
-    let ande_bridge = async |command: &str| {
-        let line = format!("ande bridge {command} --node $L2 --l1-rpc $L1 || echo exit code $?");
-        reader.run(&line).await
-    };
-    for (command, words) in [
-        ("claim 0 --key my.key", "is claimed"),
-        ("status --withdrawal 2", "claimed\n"),
-        ("status --withdrawal 3", "exceed the token's daily limit"),
-        ("claim 99 --key my.key", "no withdrawal 99"),
-        ("deposit 1 --to $CONSENSUS --key my.key", "a contract on this chain only"),
-        ("deposit 1", "no paying account"),
-        ("withdraw 1 --to $ME --dry-run", "'withdraw(address)'"),
-        ("withdraw 1 --to $ME --dry-run", "--gas-limit 1000000"),
-        ("status --deposit 1 --json", r#""delivered": true"#),
-    ] {
-        let said = ande_bridge(command).await?;
-        ensure!(said.contains(words), "{command}: {said}");
-    }
-    // That contract of the rollup refuses a call without data.
-    let refused = format!("deposit 0.1 --to {BEACON_ROOTS_ADDRESS} --key my.key --wait");
-    let said = ande_bridge(&refused).await?;
-    ensure!(said.contains("rejects ether") && said.contains("exit code 1"), "{said}");
-    let said = ande_bridge(&format!("{refused} --force")).await?;
-    ensure!(said.contains("its recipient rejected it") && said.contains("exit code 3"), "{said}");
-    Ok(())
 }
 
 async fn paid(cluster: &TestCluster, reader: &mut Reader, claiming: &str) -> Result<()> {
@@ -163,61 +111,39 @@ async fn paid(cluster: &TestCluster, reader: &mut Reader, claiming: &str) -> Res
     let windows = u64::from(cluster.cluster().deployment().windows_per_epoch);
     let token = AndeToken::new(cluster.cluster().contracts().token, cluster.l1()?);
     let got = token.balanceOf(cluster.node(0)?.address()).call().await?;
-    ensure!(got == wei(150u64.saturating_sub(600 * missed / windows)), "{got}, {missed} missed");
+    let in_full = wei(150u64.saturating_sub(600 * missed / windows));
+    // Blocks here take less than a second, so `fund` pays an epoch in proportion to its time.
+    let earned = rewards.earned(U256::ONE, 1, epoch, 0).call().await?;
+    let is_right = got == earned && got <= in_full && got.is_zero() == in_full.is_zero();
+    ensure!(is_right, "{got} of {in_full}, {missed} missed");
     ensure!(!gate(cluster)?.provider().get_balance(TIPS).await?.is_zero(), "no tips");
     Ok(())
 }
 
-async fn bridge_incident(
+/// A quorum and the attesters record a forged root, which the guardian strikes within the delay.
+async fn strike_a_forged_root(
     cluster: &TestCluster,
     reader: &mut Reader,
     monitoring: Option<Monitoring>,
 ) -> Result<()> {
-    let [pausing, succeeding, leaving] = blocks("docs/chain-owners/bridge-incident.md")?;
     let alert = r#"ALERTS{alertname="AndeBridgeForged",alertstate="firing"}"#;
     if let Some(monitoring) = &monitoring {
         ensure!(monitoring.query(&format!("{alert}[10m]")).await?.is_empty(), "a false alarm");
     }
-    let (l1, bridge) = (cluster.l1()?, bridge(cluster)?);
-    let held = l1.get_balance(*bridge.address()).await?;
-    let theft = forge_root(cluster, held).await?;
-    let forged = Instant::now();
-    let refused = async |words: &str| {
-        let data =
-            bridge.call_builder(&theft).call().await.err().and_then(|it| it.as_revert_data());
-        let said = data.map(|data| ande_contracts::Reverted::decode(data).to_string());
-        ensure!(said.as_ref().is_some_and(|said| said.contains(words)), "the theft: {said:?}");
-        Ok(())
-    };
-    refused("not before").await?;
-    if let Some(monitoring) = &monitoring {
-        wait_until("the alert fires", HOUR / 60, async || Ok(monitoring.query(alert).await?.pop()))
-            .await?;
-        cluster.say(&format!("AndeBridgeForged fires {:.1?} after the record", forged.elapsed()));
-    }
-    ensure!(reader.run(&pausing).await?.contains("PAUSED"));
+    let theft = forge_root(cluster, wei(1)).await?;
     for node in 0..cluster.size() {
         let both = async || Ok(mismatches(cluster, node).await.filter(|found| *found == 2));
         wait_until("the node has found the batch and the root", BUSY, both).await?;
     }
-    let height = cluster.rpc(0)?.height().await?;
-    reader.variables.insert("HEIGHT".into(), height.to_string());
-    reader.run(&succeeding).await?;
-    let late = "ande bridge deposit 1 --key my.key --node $L2 --l1-rpc $L1 || true";
-    ensure!(reader.run(late).await?.contains("a successor takes the bridge over"));
-    let said = reader.run(&late.replace("deposit", "withdraw")).await?;
-    ensure!(said.contains("before this could be claimed"), "the pause is longer: {said}");
-    cluster.pass_on_l1(HOUR * 24 * 59).await?;
-    refused("paused").await?;
-    cluster.pass_on_l1(HOUR * 24 * 12).await?;
-    refused("handed over").await?;
-    ensure!(l1.get_balance(*bridge.address()).await? == held, "something was lost");
-    reader.run(&leaving).await?;
-    let paid = held - l1.get_balance(bridge.successor().call().await?).await?;
-    let had = gate(cluster)?.provider().get_balance(reader.address).number(height).await?;
-    cluster.say(&format!(
-        "nothing lost of {held} wei; the successor paid {paid} for a balance of {had}"
-    ));
-    ensure!(paid == had && cluster.rpc(0)?.height().await? <= height + 1);
+    reader.variables.insert("BATCH".into(), theft.batchIndex.to_string());
+    let [striking] = blocks("docs/chain-owners/bridge-incident.md")?;
+    reader.run(&striking).await?;
+    let failure = bridge(cluster)?.call_builder(&theft).call().await.err();
+    let data = failure.and_then(|it| it.as_revert_data()).unwrap_or_default();
+    ensure!(data.starts_with(&AndeBridge::UnknownRoot::SELECTOR), "the theft: {data}");
+    if let Some(monitoring) = &monitoring {
+        wait_until("the alert fires", HOUR / 60, async || Ok(monitoring.query(alert).await?.pop()))
+            .await?;
+    }
     Ok(())
 }

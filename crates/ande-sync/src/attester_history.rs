@@ -1,0 +1,83 @@
+//! What an attester remembers about its chain across restarts: that it validated every block, how
+//! far it has signed, and since when it has been waiting for a deposit.
+
+use ande_primitives::Height;
+use ande_store::{Store, StoreError};
+
+/// Metadata key that is set while every stored block was imported by an attester, or is trusted.
+const VALIDATED: &str = "attester/validated";
+/// Metadata key of the highest block that the attester has signed.
+const SIGNED: &str = "attester/signed";
+/// Metadata key of a number of bridge messages, and of the L1 time by which they had been sent.
+const AWAITED: &str = "attester/awaited";
+
+/// An attester's entries in the metadata of a store.
+#[derive(Clone, Copy, Debug)]
+pub struct AttesterHistory<'a>(pub &'a Store);
+
+impl AttesterHistory<'_> {
+    /// Whether an attester has validated or trusted all stored blocks.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn is_validated(self) -> Result<bool, StoreError> {
+        Ok(self.0.meta(VALIDATED).await?.is_some_and(|value| value == [1]))
+    }
+
+    /// Notes whether the blocks stored so far and from now on are validated.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn set_validated(self, is_validated: bool) -> Result<(), StoreError> {
+        if self.is_validated().await? == is_validated {
+            return Ok(());
+        }
+        self.0.put_meta(VALIDATED, &[is_validated.into()]).await
+    }
+
+    /// The highest signed block, or 0. No new era can reorg that block out.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn signed(self) -> Result<Height, StoreError> {
+        let bytes = self.0.meta(SIGNED).await?.and_then(|bytes| bytes.try_into().ok());
+        Ok(Height(bytes.map_or(0, u64::from_be_bytes)))
+    }
+
+    /// Durably notes a block before its signature is revealed.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn note_signed(self, height: Height) -> Result<(), StoreError> {
+        if height <= self.signed().await? {
+            return Ok(());
+        }
+        self.0.put_meta(SIGNED, &height.0.to_be_bytes()).await
+    }
+
+    /// Returns for how many seconds at least one of the bridge's `sent` messages has been missing
+    /// from the `arrived` ones, at L1 time `now`. A steady flow of messages that all arrive does
+    /// not add up, because the wait restarts once the messages of its start have arrived.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn wait_for_messages(
+        self,
+        sent: u64,
+        arrived: u64,
+        now: u64,
+    ) -> Result<u64, StoreError> {
+        let bytes = self.0.meta(AWAITED).await?.and_then(|bytes| bytes.try_into().ok());
+        let stored = bytes.map_or(0, u128::from_be_bytes);
+        let (count, since) = ((stored >> 64) as u64, stored as u64);
+        // An L1 reorg can remove messages that were counted.
+        if arrived < count.min(sent) {
+            return Ok(now.saturating_sub(since));
+        }
+        if count != sent {
+            let awaited = u128::from(sent) << 64 | u128::from(now);
+            self.0.put_meta(AWAITED, &awaited.to_be_bytes()).await?;
+        }
+        Ok(0)
+    }
+}
