@@ -44,7 +44,7 @@ impl RootClaim {
     }
 }
 
-/// What the bridge needs to record a batch. This is also the result of `ande_getBridgeRecord`.
+/// The inputs for recording a batch in the bridge, and the result of `ande_getBridgeRecord`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RootRecord {

@@ -1,4 +1,4 @@
-//! What an attester remembers about its chain across restarts: that it validated every block, how
+//! The facts that an attester keeps across restarts: whether it has validated every block, how
 //! far it has signed, and since when it has been waiting for a deposit.
 
 use ande_primitives::Height;

@@ -50,7 +50,7 @@ pub(super) struct BridgeTurns {
     released_day: u64,
 }
 
-/// What has changed since the newest record.
+/// The kind of change since the newest record.
 #[derive(Clone, Copy, Debug)]
 enum Change {
     MessageRoot,

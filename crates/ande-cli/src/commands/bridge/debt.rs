@@ -15,7 +15,7 @@ use super::{
 };
 use crate::amount::format_tokens;
 
-/// What the bridge or a token bridge owes an account.
+/// The amount that the bridge or a token bridge owes an account.
 #[derive(Debug, Serialize)]
 pub(super) struct Debt {
     /// The contract that owes.

@@ -1,4 +1,4 @@
-//! What is about to change at the bridge, and whether funds should still enter it.
+//! Reads the bridge's pending changes, and decides whether funds should still enter it.
 
 use alloy::primitives::Address;
 use ande_forks::date;

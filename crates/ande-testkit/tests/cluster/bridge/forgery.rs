@@ -1,4 +1,4 @@
-//! What two thirds of the stake can do with their keys, without and with those of the attesters.
+//! Forges roots with the keys of two thirds of the stake, without and with those of the attesters.
 
 use alloy::{
     consensus::Header,
