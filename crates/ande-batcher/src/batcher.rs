@@ -143,7 +143,9 @@ async fn track(config: BatcherConfig, parts: BatcherParts) -> Result<(), Batcher
         metrics.settlement_created.inc_by(cut);
         let seen = view.borrow_and_update().clone();
         let takeover = step(config.takeover, &seen) * config.transactions(config.max_data_bytes);
-        metrics.batcher_interval.set((config.interval + takeover).as_secs_f64());
+        let unpaid = ledger.fees().at(now_ms() / 1_000).map_or(0, |fees| fees.idle_interval_ms);
+        let interval = config.interval.max(Duration::from_millis(unpaid));
+        metrics.batcher_interval.set((interval + takeover).as_secs_f64());
         let complete = match tracker.update(&seen).await {
             Ok(complete) => {
                 reported = None;

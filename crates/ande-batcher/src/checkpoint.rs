@@ -2,19 +2,28 @@
 
 use std::{sync::Arc, time::Duration};
 
-use alloy_primitives::Bytes;
+use alloy_primitives::{Address, Bytes};
 use ande_batch_codec::{
     Claim,
     compact::{OutlinedBatch, complete},
 };
+use ande_clock::now_ms;
 use ande_consensus_api::{ConsensusSigner, DataLayer, DataLayerError, SignError};
 use ande_l1::{BlobBundle, L1View};
 use ande_peer::{CheckpointRequest, PeerRefusal};
-use ande_primitives::{BatchHeader, DaKind, DaPointer, EpochSet, NodeId, Signature};
-use tokio::{sync::watch, time::Instant};
+use ande_primitives::{BatchHeader, DaKind, DaPointer, EpochSet, Member, NodeId, Signature};
+use tokio::{
+    sync::{Mutex, watch},
+    time::Instant,
+};
 use tracing::{debug, warn};
 
-use crate::{BatcherError, Ledger, attempt, background, blobs::check_blobs, ledger::blocks_of};
+use crate::{
+    BatcherError, Ledger, attempt, background,
+    blobs::check_blobs,
+    ledger::blocks_of,
+    turn::{TurnCheck, posting_rank, step},
+};
 
 /// Maximum number of batches beyond the last accepted one that this node signs for peers. Slashing
 /// protection remembers all attempts of this many batches. With more, a malicious poster could make
@@ -39,6 +48,8 @@ pub struct CheckpointService {
     signer: Arc<dyn ConsensusSigner>,
     view: watch::Receiver<L1View>,
     layer: Option<Arc<dyn DataLayer>>,
+    takeover: Duration,
+    turns: Arc<Mutex<TurnCheck>>,
 }
 
 impl core::fmt::Debug for CheckpointService {
@@ -51,15 +62,16 @@ impl core::fmt::Debug for CheckpointService {
 
 impl CheckpointService {
     /// Creates the service. `view` maps peers to validators. Without `layer` the service signs no
-    /// pointer to a DA layer.
+    /// pointer to a DA layer. `takeover` is `batcher.takeover_ms`.
     #[must_use]
     pub fn new(
         ledger: Ledger,
         signer: Arc<dyn ConsensusSigner>,
         view: watch::Receiver<L1View>,
         layer: Option<Arc<dyn DataLayer>>,
+        takeover: Duration,
     ) -> Self {
-        Self { ledger, signer, view, layer }
+        Self { ledger, signer, view, layer, takeover, turns: Arc::default() }
     }
 
     /// Tells a peer whether this node would sign a batch with this header.
@@ -118,17 +130,51 @@ impl CheckpointService {
             return Err(PeerRefusal::Unavailable("this batch is settled".to_owned()));
         }
         let set = self.set(&request.header).await?;
-        let (view, attempt) = (self.view.borrow(), request.checkpoint.attempt);
-        let poster = attempt::poster(&set.committee, attempt).and_then(|it| view.endpoint_of(it));
-        if poster.is_none_or(|validator| validator.node_id != from) {
+        let attempt = request.checkpoint.attempt;
+        let is_asker = |member: &&Member| {
+            self.view.borrow().endpoint_of(member).is_some_and(|it| it.node_id == from)
+        };
+        let Some(poster) = attempt::poster(&set.committee, attempt).filter(is_asker) else {
             return Err(PeerRefusal::Invalid(format!(
                 "attempt {attempt} belongs to another poster"
             )));
-        }
+        };
         if !attempt::is_allowed(&set.committee, attempt) {
             return Err(PeerRefusal::Invalid(format!("attempt {attempt} is too high")));
         }
-        Ok(())
+        self.check_turn(&request.header, &set, poster.signer).await
+    }
+
+    /// With fees on, a poster gets a signature only when its turn has come.
+    async fn check_turn(
+        &self,
+        header: &BatchHeader,
+        set: &EpochSet,
+        poster: Address,
+    ) -> Result<(), PeerRefusal> {
+        let (index, now) = (header.batch_index, now_ms());
+        if self.ledger.fees().at(now / 1_000).is_none() {
+            return Ok(());
+        }
+        let own = self.ledger.store().batch_summary(index).await;
+        let own = own.map_err(|error| PeerRefusal::Unavailable(error.to_string()))?;
+        let age = Duration::from_millis(own.map_or(0, |it| now.saturating_sub(it.created_at_ms)));
+        let (step, idle) = {
+            let view = self.view.borrow();
+            let before = view.tip.filter(|tip| tip.index + 1 >= index);
+            let idle =
+                before.map(|tip| view.now().saturating_sub(Duration::from_secs(tip.accepted_at)));
+            (step(self.takeover, &view), idle.unwrap_or_default())
+        };
+        // A member in jail has no turn.
+        let rank = posting_rank(set, header, poster).unwrap_or(u32::MAX);
+        if self.turns.lock().await.has_come((index, header.term), rank, step, (age, idle)) {
+            return Ok(());
+        }
+        Err(PeerRefusal::Unavailable(format!(
+            "the turn of {poster} to post batch {index} has not come; batcher.takeover_ms should be \
+             equal on all validators"
+        )))
     }
 
     /// The store lags while a node catches up, and the view may lack what is final.

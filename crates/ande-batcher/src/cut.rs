@@ -5,15 +5,17 @@
 
 use std::collections::HashMap;
 
-use alloy_primitives::Address;
 use alloy_rlp::Encodable as _;
 use ande_batch_codec::{
     BatchError, BatchLimits, BatchTip, Built, MAX_DATA_BYTES, Outline,
     compact::{Columns, MAX_BLOCKS_BYTES},
 };
+use ande_fees::FeeSchedule;
 use ande_primitives::{
     Commit, CommitSignature, EpochSet, Height, MAX_BATCH_BLOCKS, MAX_FORCED_PER_BATCH,
 };
+
+use crate::paid::{Paid, fee_recipient};
 
 /// Bytes of batch data besides blocks and signatures, generously: body, compression frame.
 const FIXED_BYTES: usize = 1024;
@@ -47,13 +49,16 @@ impl CutRules {
     /// epoch, with which the contract freezes a validator set), or when the next block does not fit any more: by its bytes, or because the
     /// contract takes in so many forced transactions at a time.
     ///
+    /// With fees on, `waits` has an entry for each commit, and a batch that is not the first of its
+    /// epoch also waits until it is paid for (rule F7).
+    ///
     /// `posted` gives the bytes of the first so many commits as they are posted, none in format 1. It is asked only
     /// when the last answer and the blocks since then, uncompressed, are too many.
     fn cut(
         &self,
         previous_ms: Option<u64>,
         forced: u64,
-        commits: &[Commit],
+        (commits, waits): (&[Commit], &[Wait]),
         set: &EpochSet,
         mut posted: impl FnMut(usize) -> Option<usize>,
     ) -> Option<usize> {
@@ -61,10 +66,8 @@ impl CutRules {
         let limit = self.block_bytes(set);
         let (mut bytes, mut uncompressed) = (0, 0);
         let first = commits.first()?.block.header.height;
-        let mut interval_ms = match first.0.checked_sub(1) {
-            Some(before) if set.contains(Height(before)) => self.idle_interval_ms,
-            _ => self.interval_ms,
-        };
+        let opens_epoch = first.0.checked_sub(1).is_none_or(|before| !set.contains(Height(before)));
+        let mut interval_ms = if opens_epoch { self.interval_ms } else { self.idle_interval_ms };
         for (index, commit) in commits.iter().enumerate() {
             let header = &commit.block.header;
             let length = commit.block.length();
@@ -81,16 +84,37 @@ impl CutRules {
             {
                 return Some(index);
             }
-            if taken > 0 || !commit.block.transactions.is_empty() {
+            let wait = waits.get(index).copied().unwrap_or_default();
+            if taken > 0 || commit.block.transactions.len() > usize::from(wait.has_closing) {
                 interval_ms = self.interval_ms;
             }
             let ends_epoch = !set.contains(header.height.next());
-            let is_due = header.timestamp_ms.saturating_sub(since) >= interval_ms;
+            let unpaid_ms = if opens_epoch { 0 } else { wait.unpaid_ms };
+            let is_due = header.timestamp_ms.saturating_sub(since) >= interval_ms.max(unpaid_ms);
             if ends_epoch || is_due || index + 1 == MAX_BATCH_BLOCKS {
                 return Some(index + 1);
             }
         }
         None
+    }
+}
+
+/// The effect of fees on a batch that would end with one block.
+#[derive(Clone, Copy, Debug, Default)]
+struct Wait {
+    /// The gas of the mempool transactions up to that block.
+    gas: u64,
+    /// The time for which the batch waits for more gas, or zero if it is paid for.
+    unpaid_ms: u64,
+    has_closing: bool,
+}
+
+impl Wait {
+    fn after(self, paid: Option<Paid>) -> Self {
+        let Some(Paid { params, closing }) = paid else { return Self::default() };
+        let gas = self.gas.saturating_add(closing.as_ref().map_or(0, |closing| closing.gas));
+        let unpaid_ms = if gas < params.batch_gas { params.idle_interval_ms } else { 0 };
+        Self { gas, unpaid_ms, has_closing: closing.is_some() }
     }
 }
 
@@ -104,6 +128,9 @@ pub struct OpenBatch {
     /// Posted bytes of the first so many.
     sizes: HashMap<usize, Option<usize>>,
     columns: Columns,
+    fees: FeeSchedule,
+    /// An entry for each of the first commits.
+    waits: Vec<Wait>,
 }
 
 impl OpenBatch {
@@ -111,7 +138,21 @@ impl OpenBatch {
     #[must_use]
     pub fn after(previous: BatchTip, previous_ms: Option<u64>) -> Self {
         let columns = Columns::after(&previous);
-        Self { previous, previous_ms, commits: Vec::new(), sizes: HashMap::new(), columns }
+        let (commits, sizes, waits) = Default::default();
+        Self { previous, previous_ms, commits, sizes, columns, fees: FeeSchedule::default(), waits }
+    }
+
+    /// Applies the chain's fees, with which a batch waits until it is paid for.
+    #[must_use]
+    pub fn with_fees(self, fees: FeeSchedule) -> Self {
+        Self { fees, ..self }
+    }
+
+    fn read_new_commits(&mut self) {
+        for commit in &self.commits[self.waits.len()..] {
+            let last = self.waits.last().copied().unwrap_or_default();
+            self.waits.push(last.after(Paid::of(&self.fees, &commit.block)));
+        }
     }
 
     /// Uncompressed bytes of blocks that fill a batch, by the most of these that were compressed.
@@ -124,9 +165,18 @@ impl OpenBatch {
     }
 
     /// Whether [`close`](Self::close) has anything to compute.
-    pub(crate) fn may_close(&self, rules: &CutRules, set: &EpochSet) -> bool {
+    pub(crate) fn may_close(&mut self, rules: &CutRules, set: &EpochSet) -> bool {
+        self.read_new_commits();
         let known = |count| self.sizes.get(&count).copied().flatten();
-        rules.cut(self.previous_ms, self.previous.forced_up_to, &self.commits, set, known).is_some()
+        rules
+            .cut(
+                self.previous_ms,
+                self.previous.forced_up_to,
+                (&self.commits, &self.waits),
+                set,
+                known,
+            )
+            .is_some()
     }
 
     /// The next batch, if the blocks complete it.
@@ -134,11 +184,13 @@ impl OpenBatch {
     /// # Errors
     /// They do not form one.
     pub fn close(&mut self, rules: &CutRules, set: &EpochSet) -> Result<Option<Built>, BatchError> {
-        let Self { previous, previous_ms, commits, sizes, columns } = self;
+        self.read_new_commits();
+        let Self { previous, previous_ms, commits, sizes, columns, fees, waits } = self;
         let posted = |count| {
             *sizes.entry(count).or_insert_with(|| columns.size(&commits[..count], set).ok())
         };
-        let Some(count) = rules.cut(*previous_ms, previous.forced_up_to, commits, set, posted)
+        let Some(count) =
+            rules.cut(*previous_ms, previous.forced_up_to, (commits, waits), set, posted)
         else {
             return Ok(None);
         };
@@ -147,17 +199,9 @@ impl OpenBatch {
         let max_data_bytes =
             Outline::of(&commits[0].block).map_or(MAX_DATA_BYTES, |_| rules.max_data_bytes);
         let limits = BatchLimits { max_data_bytes, max_blocks: MAX_BATCH_BLOCKS };
-        ande_batch_codec::build_on(columns, commits, set, fee_recipient(commits), &limits).map(Some)
+        let recipient = fee_recipient(fees, commits.iter().map(|commit| &commit.block));
+        ande_batch_codec::build_on(columns, commits, set, recipient, &limits).map(Some)
     }
-}
-
-/// Receives the fees of forced transactions: who gets the tips of the last block. Part of the content,
-/// so it must not depend on who posts.
-fn fee_recipient(commits: &[Commit]) -> Address {
-    commits.last().map_or(Address::ZERO, |Commit { block, .. }| {
-        let execution = alloy::rlp::decode_exact::<alloy::consensus::Header>(&block.execution);
-        execution.map_or(block.header.proposer, |execution| execution.beneficiary)
-    })
 }
 
 #[cfg(test)]
@@ -221,24 +265,24 @@ mod tests {
         let at = |height: u64, ms: u64| commit(height, ms, 50);
         // By time after the previous batch.
         let blocks = [at(5, 2_000), at(6, 3_000), at(7, 4_500), at(8, 9_000)];
-        assert_eq!(RULES.cut(Some(1_000), 0, &blocks, &set, |_| None), Some(3));
-        assert_eq!(RULES.cut(Some(1_000), 0, &blocks[..2], &set, |_| None), None);
+        assert_eq!(RULES.cut(Some(1_000), 0, (&blocks, &[]), &set, |_| None), Some(3));
+        assert_eq!(RULES.cut(Some(1_000), 0, (&blocks[..2], &[]), &set, |_| None), None);
         // The first batch counts from its first block.
-        assert_eq!(RULES.cut(None, 0, &blocks, &set, |_| None), Some(4));
-        assert_eq!(RULES.cut(None, 0, &[], &set, |_| None), None);
+        assert_eq!(RULES.cut(None, 0, (&blocks, &[]), &set, |_| None), Some(4));
+        assert_eq!(RULES.cut(None, 0, (&[], &[]), &set, |_| None), None);
         // By the end of the epoch, height 19.
         assert_eq!(
-            RULES.cut(Some(0), 0, &[at(18, 1), at(19, 2), at(20, 3)], &set, |_| None),
+            RULES.cut(Some(0), 0, (&[at(18, 1), at(19, 2), at(20, 3)], &[]), &set, |_| None),
             Some(2)
         );
         // By size: the block that does not fit is not part of it.
         let large = [commit(5, 1, 4_000), commit(6, 2, 4_000), commit(7, 3, 4_000)];
-        assert_eq!(RULES.cut(Some(0), 0, &large, &set, |_| None), Some(2));
-        assert_eq!(RULES.cut(Some(0), 0, &large[..2], &set, |_| None), None);
+        assert_eq!(RULES.cut(Some(0), 0, (&large, &[]), &set, |_| None), Some(2));
+        assert_eq!(RULES.cut(Some(0), 0, (&large[..2], &[]), &set, |_| None), None);
         // A block that is too large alone is a batch of its own.
         let huge = [commit(5, 1, 40_000), commit(6, 2, 10)];
-        assert_eq!(RULES.cut(Some(0), 0, &huge, &set, |_| None), Some(1));
-        assert_eq!(RULES.cut(Some(0), 0, &huge[..1], &set, |_| None), None);
+        assert_eq!(RULES.cut(Some(0), 0, (&huge, &[]), &set, |_| None), Some(1));
+        assert_eq!(RULES.cut(Some(0), 0, (&huge[..1], &[]), &set, |_| None), None);
     }
 
     #[test]
@@ -250,21 +294,24 @@ mod tests {
             commit
         };
         let idle: Vec<_> = (5..13).map(|height| empty(height, height * 10_000)).collect();
-        assert_eq!(rules.cut(Some(40_000), 0, &idle[..5], &set, |_| None), None);
-        assert_eq!(rules.cut(Some(40_000), 0, &idle, &set, |_| None), Some(6));
+        assert_eq!(rules.cut(Some(40_000), 0, (&idle[..5], &[]), &set, |_| None), None);
+        assert_eq!(rules.cut(Some(40_000), 0, (&idle, &[]), &set, |_| None), Some(6));
         // Until there is something to post.
         let mut busy = idle.clone();
         busy[2] = commit(7, 70_000, 50);
-        assert_eq!(rules.cut(Some(40_000), 0, &busy, &set, |_| None), Some(3));
+        assert_eq!(rules.cut(Some(40_000), 0, (&busy, &[]), &set, |_| None), Some(3));
         busy[2] = empty(7, 70_000);
         busy[2].block.header.forced_up_to = 1;
-        assert_eq!(rules.cut(Some(40_000), 0, &busy, &set, |_| None), Some(3));
+        assert_eq!(rules.cut(Some(40_000), 0, (&busy, &[]), &set, |_| None), Some(3));
         // The first batch of an epoch freezes a set, and its last one ends with it.
         let next: Vec<_> = (20..23).map(|height| empty(height, height * 10_000)).collect();
         let mut later = set.clone();
         later.epoch = Epoch(1);
-        assert_eq!(rules.cut(Some(190_000), 0, &next, &later, |_| None), Some(1));
-        assert_eq!(rules.cut(Some(180_000), 0, &[empty(19, 190_000)], &set, |_| None), Some(1));
+        assert_eq!(rules.cut(Some(190_000), 0, (&next, &[]), &later, |_| None), Some(1));
+        assert_eq!(
+            rules.cut(Some(180_000), 0, (&[empty(19, 190_000)], &[]), &set, |_| None),
+            Some(1)
+        );
     }
 
     #[test]
@@ -276,11 +323,11 @@ mod tests {
             commit
         };
         let blocks = [at(5, 10), at(6, 42), at(7, 43), at(8, 43)];
-        assert_eq!(RULES.cut(Some(0), 10, &blocks, &set, |_| None), Some(2));
-        assert_eq!(RULES.cut(Some(0), 11, &blocks, &set, |_| None), None);
+        assert_eq!(RULES.cut(Some(0), 10, (&blocks, &[]), &set, |_| None), Some(2));
+        assert_eq!(RULES.cut(Some(0), 11, (&blocks, &[]), &set, |_| None), None);
         // Each block has at most as many as a batch takes in.
-        assert_eq!(RULES.cut(Some(0), 42, &blocks[2..], &set, |_| None), None);
-        assert_eq!(RULES.cut(Some(0), 9, &blocks, &set, |_| None), Some(1));
+        assert_eq!(RULES.cut(Some(0), 42, (&blocks[2..], &[]), &set, |_| None), None);
+        assert_eq!(RULES.cut(Some(0), 9, (&blocks, &[]), &set, |_| None), Some(1));
     }
 
     #[test]
@@ -297,7 +344,7 @@ mod tests {
         let blocks: Vec<_> =
             (1..2_000).map(|h| commit(h, h, 1_000 + (h as usize * 37) % 2_000)).collect();
         let (mut rest, mut batches) = (&blocks[..], 0);
-        while let Some(count) = rules.cut(Some(0), 0, rest, &set, |_| None) {
+        while let Some(count) = rules.cut(Some(0), 0, (rest, &[]), &set, |_| None) {
             let bytes: usize = rest[..count].iter().map(|commit| commit.block.length()).sum();
             assert!(
                 bytes <= TRANSACTION_DATA_BYTES && bytes * 100 >= TRANSACTION_DATA_BYTES * 99,
@@ -314,12 +361,12 @@ mod tests {
         let blocks: Vec<_> = (1..19).map(|height| commit(height, height, 2_000)).collect();
         for (end, cut) in [(8, None), (9, Some(8)), (18, Some(8))] {
             assert_eq!(
-                RULES.cut(Some(0), 0, &blocks[..end], &set(), |count| Some(count * 1_000)),
+                RULES.cut(Some(0), 0, (&blocks[..end], &[]), &set(), |count| Some(count * 1_000)),
                 cut
             );
         }
         let zeros: Vec<_> = (1..19).map(|height| commit(height, height, 1 << 20)).collect();
-        assert_eq!(RULES.cut(Some(0), 0, &zeros, &set(), |_| Some(1)), Some(7));
+        assert_eq!(RULES.cut(Some(0), 0, (&zeros, &[]), &set(), |_| Some(1)), Some(7));
     }
 
     #[test]
@@ -328,9 +375,9 @@ mod tests {
         let blocks: Vec<_> =
             (1..19).map(|h| commit(h, h * 700, (h as usize * 977) % 5_000)).collect();
         for start in 0..blocks.len() {
-            let known = RULES.cut(Some(0), 0, &blocks[start..], &set, |_| None);
+            let known = RULES.cut(Some(0), 0, (&blocks[start..], &[]), &set, |_| None);
             for end in start..=blocks.len() {
-                let cut = RULES.cut(Some(0), 0, &blocks[start..end], &set, |_| None);
+                let cut = RULES.cut(Some(0), 0, (&blocks[start..end], &[]), &set, |_| None);
                 assert!(cut.is_none() || cut == known, "from {start} to {end}: {cut:?} {known:?}");
             }
         }

@@ -1,6 +1,6 @@
 //! What it costs to post the data of a batch in calldata, and in blobs.
 
-use ande_batch_codec::blobs_for;
+use ande_batch_codec::{BLOB_DATA_BYTES, blobs_for};
 use ande_l1::Prices;
 use ande_primitives::{DaKind, Signature};
 
@@ -10,7 +10,7 @@ const SIGNATURE_GAS: u64 = 4_600;
 /// Gas of each blob besides its blob gas.
 const BLOB_GAS: u64 = 690;
 /// EIP-4844.
-const GAS_PER_BLOB: u64 = 131_072;
+pub(crate) const GAS_PER_BLOB: u64 = 131_072;
 /// EIP-7623: a zero byte is a token, any other are four. A transaction pays for its execution and 4
 /// a token, but never less than for 10 a token.
 const TOKEN_GAS: u64 = 4;
@@ -21,6 +21,8 @@ const SIGNATURE_TOKENS: u64 = 256;
 const OTHER_TOKENS: u64 = 1_100;
 /// EIP-7976, since Amsterdam: a transaction never pays less than for so much gas a byte.
 const FLOOR_BYTE_GAS: u64 = 64;
+/// EIP-8037, since Amsterdam: the additional gas of the storage slot that each batch fills.
+const AMSTERDAM_SLOT_GAS: u64 = 97_920 - 20_000;
 /// Bytes of everything besides data and signatures: selector and 28 words.
 const OTHER_BYTES: u64 = 900;
 /// What the contract pays for a word of calldata: copied into memory and hashed.
@@ -43,6 +45,36 @@ impl DaCost {
     pub fn new(data: &[u8], signatures: usize) -> Self {
         let zeros = data.iter().filter(|byte| **byte == 0).count();
         Self { bytes: data.len(), zeros, signatures }
+    }
+
+    /// Returns the cost of compressed data of which only the size is known.
+    pub(crate) const fn of_size(bytes: usize, signatures: usize) -> Self {
+        Self { bytes, zeros: 0, signatures }
+    }
+
+    /// Returns the fixed cost of a batch and the cost of each byte, in wei (rule F2). A blob gas price
+    /// of zero stands for an L1 without blobs.
+    pub(crate) fn per_batch_and_byte(signatures: usize, prices: &Prices) -> (u128, u128) {
+        let (slot_gas, byte_gas) = match prices.is_amsterdam {
+            true => (AMSTERDAM_SLOT_GAS, FLOOR_BYTE_GAS),
+            false => (0, 4 * FLOOR_TOKEN_GAS),
+        };
+        let gas = Self::of_size(0, signatures).posting_gas() + BLOB_GAS + slot_gas;
+        let blob = prices.blob_gas.saturating_mul(GAS_PER_BLOB.into());
+        let byte = match blob {
+            0 => prices.gas.saturating_mul(byte_gas.into()),
+            _ => blob.div_ceil(BLOB_DATA_BYTES as u128),
+        };
+        (prices.gas.saturating_mul(gas.into()).saturating_add(blob), byte)
+    }
+
+    /// Returns the wei that the cheaper place would have saved, compared with `place`.
+    pub(crate) fn overpaid(&self, place: DaKind, prices: &Prices) -> u128 {
+        match place {
+            DaKind::Calldata => self.in_calldata(prices).saturating_sub(self.wei(prices)),
+            DaKind::Blobs => self.in_blobs(prices).saturating_sub(self.wei(prices)),
+            DaKind::Celestia => 0,
+        }
     }
 
     /// Wei for the data in calldata.

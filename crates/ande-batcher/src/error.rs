@@ -49,6 +49,9 @@ pub enum BatcherError {
     /// The validator set of a stored block is missing.
     #[error("the validator set of epoch {0} is not stored")]
     MissingSet(Epoch),
+    /// A block that a fee report needs has not arrived, or was pruned.
+    #[error("block {0} or a later one is not stored")]
+    MissingBlock(Height),
     /// A stored batch is missing.
     #[error("batch {0} is not stored, but a later one is")]
     MissingBatch(u64),

@@ -21,6 +21,7 @@ use ande_telemetry::Metrics;
 use tokio::sync::watch;
 use tracing::{debug, info};
 
+pub(crate) use self::bridge::RECORDS_PER_DELAY;
 use crate::{
     BatcherError,
     turn::{Pause, Waiting, keeper_rank, step},

@@ -10,6 +10,7 @@ use ande_batch_codec::{BatchTip, Built, Claim};
 use ande_clock::now_ms;
 use ande_consensus_api::BatchRoom;
 use ande_failpoint::failpoint;
+use ande_fees::FeeSchedule;
 use ande_primitives::{BatchHeader, Block, EpochSet, Era, Header, Height, MAX_BATCH_BLOCKS};
 use ande_store::{BatchRow, BatchState, Store};
 use tokio::sync::{Mutex, watch};
@@ -39,6 +40,7 @@ struct Inner {
     l2_chain_id: u64,
     l2_genesis_hash: B256,
     rules: CutRules,
+    fees: FeeSchedule,
     /// The key whose index in the validator set is the number of this node's first attempt.
     signer: Address,
     /// The write lock, which holds the blocks already read for the next batch.
@@ -55,6 +57,7 @@ impl Ledger {
         l2_chain_id: u64,
         l2_genesis_hash: B256,
         rules: CutRules,
+        fees: FeeSchedule,
         signer: Address,
         room: watch::Sender<Option<BatchRoom>>,
     ) -> Self {
@@ -63,6 +66,7 @@ impl Ledger {
             l2_chain_id,
             l2_genesis_hash,
             rules,
+            fees,
             signer,
             room,
             writing: Mutex::default(),
@@ -74,6 +78,11 @@ impl Ledger {
     #[must_use]
     pub fn store(&self) -> &Store {
         &self.inner.store
+    }
+
+    /// The chain's scheduled fees.
+    pub(crate) fn fees(&self) -> &FeeSchedule {
+        &self.inner.fees
     }
 
     /// Whether this node has a validator key. A follower passes the zero address as its signer.
@@ -212,11 +221,13 @@ impl Ledger {
         if let Some(open) = kept.filter(|open| open.previous == previous) {
             return Ok(Some(open));
         }
+        let open =
+            |previous_ms| OpenBatch::after(previous, previous_ms).with_fees(self.fees().clone());
         if previous.end_height == Height(0) {
-            return Ok(Some(OpenBatch::after(previous, None)));
+            return Ok(Some(open(None)));
         }
         let last = self.inner.store.commit_at(previous.end_height).await?;
-        Ok(last.map(|last| OpenBatch::after(previous, Some(last.block.header.timestamp_ms))))
+        Ok(last.map(|last| open(Some(last.block.header.timestamp_ms))))
     }
 
     /// Era of the last stored batch. An escape batch begins an era before that era is final.

@@ -39,6 +39,11 @@
 //! report equivocation, freeze validator sets, settle downtime, and have withdrawal roots attested
 //! and recorded.
 //!
+//! # Fee reports
+//!
+//! On a chain with fees, [`ReportReader`] computes from final L1 blocks what posting costs and what
+//! the fee fund owes each validator.
+//!
 //! # Derivation
 //!
 //! [`L1Derivation`] reads the accepted batches from a [`DerivationSource`] and verifies their
@@ -65,9 +70,11 @@ mod error;
 pub mod fuzzing;
 mod keeper;
 mod ledger;
+mod paid;
 mod poster;
 mod prepare;
 mod recut;
+mod report;
 mod steps;
 mod submission;
 mod submit;
@@ -84,3 +91,4 @@ pub use derivation::{
 pub use error::BatcherError;
 pub use ledger::Ledger;
 pub use recut::follow_cut_rules;
+pub use report::ReportReader;

@@ -51,6 +51,39 @@ impl TakenOver {
     }
 }
 
+/// Decides whether a signer takes a poster's turn to have come (rule F8). Posters earn a bounty, and
+/// would otherwise race for every batch.
+#[derive(Debug, Default)]
+pub(crate) struct TurnCheck {
+    taken_over: Option<TakenOver>,
+}
+
+impl TurnCheck {
+    /// `age` is the time since this node cut the batch. `idle` is the time since L1 accepted the
+    /// batch before, or zero while it has not. Nodes see both a little apart, so half a `step` less
+    /// is enough.
+    pub(crate) fn has_come(
+        &mut self,
+        (index, term): (u64, Term),
+        rank: u32,
+        step: Duration,
+        (age, idle): (Duration, Duration),
+    ) -> bool {
+        if rank == 0 {
+            return true;
+        }
+        let wait = step.saturating_mul(rank) - step / 2;
+        let is_left = |last: TakenOver| {
+            last.is_followed_by((index, term), age, wait) || last.index == index && age >= wait
+        };
+        let has_come = age.min(idle) >= wait || self.taken_over.is_some_and(is_left);
+        if has_come {
+            self.taken_over = Some(TakenOver { index, term });
+        }
+        has_come
+    }
+}
+
 /// Place of `signer` in the order in which the members do a task that everyone may do; the order
 /// begins at another member for every task, so that not always the same one pays. None outside the
 /// committee.

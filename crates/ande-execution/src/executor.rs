@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use alloy_primitives::{Address, B256, Bytes};
+use ande_fees::Report;
 use ande_primitives::{ForcedOutcome, Transactions};
 use async_trait::async_trait;
 
@@ -17,7 +18,7 @@ pub struct Attributes {
     /// Timestamp of the consensus header, milliseconds since the Unix epoch. The Ethereum header
     /// has its whole seconds.
     pub timestamp_ms: u64,
-    /// Receives the fees.
+    /// Receives the proposer's tips. It is the beneficiary while fees are off.
     pub fee_recipient: Address,
     /// Hash of the parent's Ethereum header.
     pub parent_execution_hash: B256,
@@ -47,6 +48,24 @@ pub enum ForcedInput {
     Message(Bytes),
     /// A forced transaction that is skipped without execution, with the reason.
     Skipped(ForcedOutcome),
+}
+
+/// A report that a proposer puts into its block.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FeeReport {
+    /// The L1 prices and refunds.
+    pub report: Report,
+    /// The proposer, if it wants its earnings sent to L1, or the zero address.
+    pub payee: Address,
+}
+
+/// What the next block offers to transactions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BlockTerms {
+    /// The gas limit, less that of a closing call without a report.
+    pub gas: u64,
+    /// The lowest effective tip of a mempool transaction, or `None` while fees are off.
+    pub floor: Option<u128>,
 }
 
 /// An executor's verdict on a payload.
@@ -117,13 +136,22 @@ pub trait Executor: Send + Sync + 'static {
     /// The block that the next one is built on.
     async fn head(&self) -> ExecHead;
 
+    /// Returns the terms of a block on the head with this time, or `None` without an EVM.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    fn terms(&self, _timestamp_ms: u64) -> Result<Option<BlockTerms>, ExecutionError> {
+        Ok(None)
+    }
+
     /// Builds a block on the head out of the forced entries, then of `transactions`, in the given
     /// order, leaving out what cannot be in it: what is in the chain already, duplicates, what is
     /// above a limit, and with the EVM what follows a refused one of the same sender. The forced
     /// entries must fit into a block. The result is kept as if it had been validated.
     ///
     /// The EVM leaves out the rest of `transactions` when one of them is in and executing has taken
-    /// `time`: gas says too little of that.
+    /// `time`: gas says too little of that. With fees on, it also leaves out those below the floor,
+    /// and ends the block with a closing call, which brings `report` if that is the next one.
     ///
     /// # Errors
     /// [`ExecutionError::NotOnHead`] when the attributes name another parent than the head;
@@ -134,6 +162,7 @@ pub trait Executor: Send + Sync + 'static {
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Transactions,
+        report: Option<FeeReport>,
     ) -> Result<Payload, ExecutionError>;
 
     /// As [`propose_within`](Self::propose_within) without a limit of time.
@@ -146,7 +175,7 @@ pub trait Executor: Send + Sync + 'static {
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,
     ) -> Result<Payload, ExecutionError> {
-        self.propose_within(Duration::MAX, attributes, forced, transactions.into()).await
+        self.propose_within(Duration::MAX, attributes, forced, transactions.into(), None).await
     }
 
     /// As [`propose_forced`](Self::propose_forced) without forced entries.

@@ -22,7 +22,8 @@
 //!    Forced transactions run first. A deposit from L1 becomes a transaction from the bridge system
 //!    account ([`COURIER`]) to the gate contract ([`GATE`]): see `evm/bridge_deposits.rs`.
 //! 3. The transactions run in order on an immutable view of the head's state. Plain ether transfers
-//!    take a fast path that bypasses revm.
+//!    take a fast path that bypasses revm. With fees on, the block ends with a call to the fee fund:
+//!    see `evm/fees.rs`.
 //! 4. The changes produce a new state root. The result is cached by block hash beside the results
 //!    of competing blocks, and nothing is written yet.
 //! 5. After the caller has stored the certified block, [`Executor::commit`] makes the result the
@@ -64,13 +65,14 @@ pub use evm::fuzzing;
 pub use evm::{
     BlockOverrides, BlockReceipts, BlockRequest, BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS,
     Call, CallError, CallRequest, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader,
-    ExecutedReceipt, GATE, GenesisError, ImportError, MAX_GENESIS_BYTES, NoSenders, Position,
-    PrecompileOverrides, ReadError, SenderSource, SimulatedBlock, SimulationError,
+    ExecutedReceipt, GATE, GenesisError, ImportError, MAX_GENESIS_BYTES, NextFees, NoSenders,
+    Position, PrecompileOverrides, ReadError, SenderSource, SimulatedBlock, SimulationError,
     SimulationRequest, StateOverrides, Trace, TraceTypes, TracedTransaction, Tracer,
     TransactionTrace, Witness, finish_import, simulation_code, system_contracts,
 };
 pub use executor::{
-    Attributes, ExecHead, Executor, ForcedInput, InclusionIndex, PayloadStatus, Recovery,
+    Attributes, BlockTerms, ExecHead, Executor, FeeReport, ForcedInput, InclusionIndex,
+    PayloadStatus, Recovery,
 };
 pub use none::{DEFAULT_GAS_LIMIT, NoneExecutor, NoneGenesis};
 use payload::forced_included;

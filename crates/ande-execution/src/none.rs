@@ -10,8 +10,8 @@ use async_trait::async_trait;
 use parking_lot::Mutex;
 
 use crate::{
-    Attributes, ExecHead, ExecutionError, Executor, ForcedInput, InclusionIndex, MAX_PAYLOAD_BYTES,
-    Payload, PayloadStatus, Recovery,
+    Attributes, ExecHead, ExecutionError, Executor, FeeReport, ForcedInput, InclusionIndex,
+    MAX_PAYLOAD_BYTES, Payload, PayloadStatus, Recovery,
     header::{
         before_parent, blank_header, cannot_validate, check_clock, difference, head_of, header_for,
         is_on, moved, not_on_head, tip_header,
@@ -279,6 +279,7 @@ impl Executor for NoneExecutor {
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Transactions,
+        _report: Option<FeeReport>,
     ) -> Result<Payload, ExecutionError> {
         let head = self.head().await;
         if !is_on(&head, &attributes) {

@@ -6,6 +6,7 @@ use alloy_consensus::{
 };
 use alloy_primitives::{B64, B256, Bytes, U256, keccak256, map::B256Set};
 use alloy_rlp::{Decodable, Encodable};
+use ande_fees::ClosingCall;
 use ande_primitives::{
     Block, ForcedOutcome, MAX_BLOCK_BYTES, MAX_BLOCK_TRANSACTIONS, MAX_EXECUTION_HEADER_BYTES,
     MAX_TRANSACTION_BYTES, Transactions,
@@ -88,6 +89,12 @@ impl Payload {
         let header = self.decode_header()?;
         let outcomes = header.extra_data.iter().map(|number| ForcedOutcome::try_from(*number));
         outcomes.collect::<Result<_, _>>().map_err(|_| PayloadError::Shape("extraData"))
+    }
+
+    /// Returns the closing call: see [`ClosingCall::of_block`].
+    #[must_use]
+    pub fn closing_call(&self) -> Option<ClosingCall> {
+        ClosingCall::of_block(&self.decode_header().ok()?, &self.transactions)
     }
 
     /// The decoded header of a payload that is one, whatever its parent.

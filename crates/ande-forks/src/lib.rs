@@ -15,4 +15,4 @@ mod schedule;
 
 pub use fork::Fork;
 pub use outlook::{Announcement, ForkOutlook, Stop, Upgrade, Voter};
-pub use schedule::{ForkSchedule, date};
+pub use schedule::{ChangeList, ForkSchedule, date};

@@ -4,7 +4,7 @@ use std::{cmp::Reverse, collections::BTreeSet, fmt};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{ForkSchedule, date};
+use crate::{ChangeList, ForkSchedule, date};
 
 /// Maximum number of upgrades that are reported, because any validator can invent some.
 const MAX_UPGRADES: usize = 16;
@@ -215,13 +215,19 @@ impl Set<'_> {
             !(self.is_quorum)(rest)
         })?;
         let upgrade = self.scheduled(fork, time);
-        let reason = if own.time_of(fork) == Some(time) {
-            format!("only {upgrade}. Upgrade those, or move {fork}Time in all genesis files")
-        } else {
-            format!(
+        let reason = match (ChangeList::of(fork), own.time_of(fork) == Some(time)) {
+            (Some(list), _) => format!(
+                "{upgrade}, and the others lack that entry of config.{} or have another one. Give \
+                 all nodes the same list in their genesis files, and a binary that supports it",
+                list.key()
+            ),
+            (None, true) => {
+                format!("only {upgrade}. Upgrade those, or move {fork}Time in all genesis files")
+            }
+            (None, false) => format!(
                 "{upgrade}. This node is not ready: it needs a binary that supports {fork}, and \
                  \"{fork}Time\": {time} in its genesis file"
-            )
+            ),
         };
         Some(Stop { time, reason })
     }

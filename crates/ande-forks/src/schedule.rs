@@ -16,6 +16,41 @@ const MAX_NAME_BYTES: usize = 32;
 /// The first time whose year has more than four digits.
 const YEAR_10_000: u64 = 253_402_300_800;
 
+/// A list in the genesis file whose entries change the rules at their times. Nodes compare such an
+/// entry like a fork, under a name that consists of a prefix and a hash of the entry. A binary that
+/// does not know the list therefore stops at that time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ChangeList {
+    /// `config.fees`
+    Fees,
+    /// `config.gasLimits`
+    GasLimits,
+}
+
+impl ChangeList {
+    const fn prefix(self) -> &'static str {
+        match self {
+            Self::Fees => "fees",
+            Self::GasLimits => "gaslimit",
+        }
+    }
+
+    /// Returns the key of the list in `config`.
+    #[must_use]
+    pub const fn key(self) -> &'static str {
+        match self {
+            Self::Fees => "fees",
+            Self::GasLimits => "gasLimits",
+        }
+    }
+
+    /// Returns the list that a name in a schedule belongs to, or `None` for a fork.
+    #[must_use]
+    pub fn of(name: &str) -> Option<Self> {
+        [Self::Fees, Self::GasLimits].into_iter().find(|list| name.starts_with(list.prefix()))
+    }
+}
+
 /// The activation time of each fork after Cancun. A fork applies to blocks with that timestamp or a
 /// later one. Forks are keyed by name, because a genesis, the contract or another node may have a
 /// fork that this binary does not know.
@@ -34,6 +69,22 @@ impl ForkSchedule {
         }
         self.0.insert(name.to_owned(), time);
         self
+    }
+
+    /// Adds the entries of a list, each as its hash and its time.
+    #[must_use]
+    pub fn with_changes(
+        mut self,
+        list: ChangeList,
+        changes: impl Iterator<Item = (String, u64)>,
+    ) -> Self {
+        self.0.extend(changes.map(|(hash, time)| (format!("{}{hash}", list.prefix()), time)));
+        self
+    }
+
+    /// Returns the names and times of Ethereum's forks, without the entries of any [`ChangeList`].
+    pub fn forks(&self) -> impl Iterator<Item = (&str, u64)> {
+        self.iter().filter(|(name, _)| ChangeList::of(name).is_none())
     }
 
     /// When a fork begins, if it does.
@@ -80,10 +131,10 @@ impl ForkSchedule {
     /// # Errors
     /// The reason why the fork cannot be added.
     pub fn check_addition(&self, name: &str, time: u64) -> Result<(), String> {
-        if !is_known(name) {
+        if !is_fork(name) {
             return Err(format!("this binary does not support {name}: install a newer one"));
         }
-        match self.iter().find(|(other, begins)| *other == name || *begins > time) {
+        match self.forks().find(|(other, begins)| *other == name || *begins > time) {
             Some((other, begins)) => Err(format!("this node has {other} at {}", date(begins))),
             None => Ok(()),
         }
@@ -109,6 +160,10 @@ impl TryFrom<BTreeMap<String, u64>> for ForkSchedule {
 }
 
 fn is_known(name: &str) -> bool {
+    is_fork(name) || ChangeList::of(name).is_some()
+}
+
+fn is_fork(name: &str) -> bool {
     Fork::TIMED.iter().any(|fork| fork.name() == name)
 }
 

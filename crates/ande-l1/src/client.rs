@@ -303,6 +303,15 @@ impl L1Client {
             .await
     }
 
+    /// Returns the base fees and blob base fees of `count` blocks up to block `last`.
+    ///
+    /// # Errors
+    /// See [`request`](Self::request).
+    pub async fn base_fee_history(&self, count: u64, last: u64) -> Result<FeeHistory, L1Error> {
+        let no_percentiles: [f64; 0] = [];
+        self.request("eth_feeHistory", (U64::from(count), U64::from(last), no_percentiles)).await
+    }
+
     /// What a unit of blob gas costs now, in wei.
     ///
     /// # Errors

@@ -113,6 +113,16 @@ impl L1View {
         self.last_ok.is_some() && self.error.is_none()
     }
 
+    /// Returns the time since the Unix epoch by L1's clock, which runs on between blocks. Before the
+    /// first block it uses this node's clock.
+    #[must_use]
+    pub fn now(&self) -> Duration {
+        match self.latest_seen {
+            None => Duration::from_millis(ande_clock::now_ms()),
+            Some(seen) => Duration::from_secs(self.latest_time).saturating_add(seen.elapsed()),
+        }
+    }
+
     /// Age of the last successful read; none before the first.
     #[must_use]
     pub fn age(&self) -> Option<Duration> {

@@ -1,6 +1,6 @@
 //! Bodies of the peer routes.
 
-use alloy_primitives::{Address, Bytes};
+use alloy_primitives::{Address, B256, Bytes};
 use alloy_rlp::{Decodable, Encodable, Header, RlpDecodable, RlpEncodable};
 use ande_forks::ForkSchedule;
 use ande_primitives::{
@@ -42,6 +42,9 @@ pub struct Hello {
     /// Number of forced transactions that are final on the node. v0.1.0 omits it.
     #[serde(default)]
     pub forced: u64,
+    /// The hashes of the fee reports that the node would vote for. v0.2.0 omits them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reports: Vec<B256>,
     /// Whether the node accepts block shares. v0.1.0 does not. The older field `takesShares` meant
     /// shares hashed with SHA-256.
     #[serde(default, rename = "takesBlake3Shares")]

@@ -51,7 +51,8 @@ mod network;
 mod pool;
 
 pub use chain::{
-    Chain, ChainParts, ClockTolerance, Membership, Ordering, Replay, StoreIndex, recover,
+    Chain, ChainParts, ClockTolerance, Membership, NextReports, Ordering, Replay, StoreIndex,
+    recover,
 };
 pub use config::SequencerConfig;
 pub use error::SequencerError;

@@ -31,7 +31,7 @@ pub struct Execution {
     pub executor: Arc<dyn Executor>,
     /// Gives the mempool the nonces and balances of accounts.
     pub accounts: Arc<dyn AccountSource>,
-    /// The block gas limit.
+    /// The block gas limit at the time when the executor was opened.
     pub gas_limit: u64,
     /// The fork schedule at the time when the executor was opened.
     pub forks: Forks,
@@ -193,7 +193,7 @@ pub async fn open(
     };
     Ok(Execution {
         executor,
-        gas_limit: reader.gas_limit(),
+        gas_limit: reader.gas_limit(reader.head().timestamp),
         forks,
         accounts: Arc::new(EvmAccounts::new(reader)),
         evm: Some(evm),

@@ -3,7 +3,7 @@
 
 use ande_config::NodeConfig;
 use ande_execution::{EvmGenesis, Payload, state::StateOptions};
-use ande_forks::{Fork, ForkSchedule, date};
+use ande_forks::{ChangeList, Fork, ForkSchedule, date};
 use ande_l1::{ContractForks, ForkContract, L1Error, L1Reader};
 use ande_primitives::{Block, Height, with_causes};
 use ande_store::{ChainReader, Store};
@@ -168,6 +168,11 @@ fn warn_unread(error: &L1Error) {
 }
 
 fn changed(fork: &str, before: Option<&ForkSchedule>, now: &ForkSchedule, head: u64) -> SyncError {
+    if let Some(list) = ChangeList::of(fork) {
+        let time = now.time_of(fork).or_else(|| before?.time_of(fork)).unwrap_or_default();
+        let change = format!("config.{} has changed at the time {}", list.key(), date(time));
+        return SyncError::ForkChanged { change, head: date(head) };
+    }
     let time = |forks: &ForkSchedule| forks.time_of(fork).map_or("not set".into(), date);
     let was = before.map(|before| format!(", and was {}", time(before)));
     let change = format!("config.{fork}Time is {}{}", time(now), was.unwrap_or_default());

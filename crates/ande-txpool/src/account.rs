@@ -19,6 +19,15 @@ pub struct Account {
 #[error("{0}")]
 pub struct AccountError(pub String);
 
+/// The limits that the next block sets for each transaction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct NextBlock {
+    /// The gas that the block has for transactions.
+    pub gas: u64,
+    /// The lowest effective tip in wei per gas. It is zero while fees are off.
+    pub floor: u128,
+}
+
 /// Accounts and base fee as the executed chain has them at its head.
 pub trait AccountSource: core::fmt::Debug + Send + Sync {
     /// The account of a sender, with zeros for one that never was; none when the chain does not
@@ -34,6 +43,12 @@ pub trait AccountSource: core::fmt::Debug + Send + Sync {
 
     /// Rules of the next block.
     fn next_fork(&self) -> Fork;
+
+    /// Returns the limits of a block that is built now. They change with time, not only with each
+    /// block. Without them the mempool applies its configured gas limit and no floor.
+    fn next_block(&self) -> Option<NextBlock> {
+        None
+    }
 }
 
 /// For a chain that orders without executing.

@@ -135,6 +135,17 @@ pub enum PoolError {
         /// Tip that would be taken.
         needed: u128,
     },
+    /// The effective tip is below the floor of a chain with fees.
+    #[error(
+        "transaction underpriced: effective tip {tip}, minimum needed {floor}; the chain's fee floor \
+         pays for L1, so use the tip of eth_maxPriorityFeePerGas or the price of eth_gasPrice"
+    )]
+    BelowFloor {
+        /// The effective tip in wei per gas.
+        tip: u128,
+        /// The floor of the next block.
+        floor: u128,
+    },
     /// Already in the chain.
     #[error("nonce too low: next nonce {next}, tx nonce {nonce}")]
     NonceTooLow {
@@ -197,7 +208,9 @@ impl PoolError {
             Self::Blob | Self::SetCode | Self::UnknownType(_) => "type",
             Self::ChainId { .. } | Self::Unprotected => "chain_id",
             Self::InvalidSender | Self::Courier(_) => "signature",
-            Self::TipAboveMaxFee { .. } | Self::Underpriced { .. } => "underpriced",
+            Self::TipAboveMaxFee { .. } | Self::Underpriced { .. } | Self::BelowFloor { .. } => {
+                "underpriced"
+            }
             Self::FeeBelowBaseFee { .. } => "base_fee",
             Self::NonceMax | Self::NonceTooLow { .. } => "nonce",
             Self::IntrinsicGas { .. }
@@ -246,6 +259,7 @@ impl PoolError {
             Self::Full
                 | Self::AccountLimit { .. }
                 | Self::Underpriced { .. }
+                | Self::BelowFloor { .. }
                 | Self::State(_)
                 | Self::DelegatedLimit
                 | Self::DelegatedGap

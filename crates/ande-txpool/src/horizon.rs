@@ -42,10 +42,9 @@ impl Pool {
         if self.len() <= count {
             return None;
         }
-        let base_fee = self.base_fee();
-        let is_ready = |queue: &&Queue| {
-            queue.run().next().is_some_and(|next| next.tx.max_fee_per_gas() >= base_fee)
-        };
+        let (base_fee, pays_enough) = (self.base_fee(), self.pays_enough());
+        let is_ready =
+            |queue: &&Queue| queue.run().next().is_some_and(|next| pays_enough(&next.tx));
         let priorities = self.by_sender.values().filter(is_ready).flat_map(|queue| {
             queue.entries().map(move |entry| GossipPriority::of(entry, queue, base_fee))
         });

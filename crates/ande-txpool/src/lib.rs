@@ -56,7 +56,7 @@ mod selection;
 mod transaction;
 mod unrecovered;
 
-pub use account::{Account, AccountError, AccountSource, UnknownAccounts};
+pub use account::{Account, AccountError, AccountSource, NextBlock, UnknownAccounts};
 pub use error::PoolError;
 pub use horizon::GossipPriority;
 pub use insertion::{InsertKind, Inserted};

@@ -20,7 +20,7 @@ pub struct PoolLimits {
     pub guaranteed_per_sender: usize,
     /// Maximum number of transactions of a sender that is delegated (EIP-7702) or about to be.
     pub max_per_delegated_sender: usize,
-    /// Gas of a block: no transaction may ask for more.
+    /// Gas of a block, unless the chain reports it: no transaction may ask for more.
     pub block_gas_limit: u64,
     /// Maximum gas limit of one transaction, in every fork. Nothing can interrupt a running transaction, so this
     /// bounds how far one can delay a block.

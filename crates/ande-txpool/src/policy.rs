@@ -13,16 +13,18 @@ pub struct AdmissionPolicy {
     max_transaction_gas: u64,
     max_authorizations: usize,
     min_tip: u128,
+    base_fee: u128,
+    floor: u128,
 }
 
 impl Pool {
     /// The policy for the next block.
     #[must_use]
     pub fn policy(&self) -> AdmissionPolicy {
-        let limits = self.limits();
+        let (limits, next) = (self.limits(), self.next_block());
         AdmissionPolicy {
             fork: self.accounts.next_fork(),
-            block_gas_limit: limits.block_gas_limit,
+            block_gas_limit: next.gas,
             // Gas costs no CPU time on a chain that does not execute.
             max_transaction_gas: if self.knows_accounts() {
                 limits.max_transaction_gas
@@ -31,6 +33,8 @@ impl Pool {
             },
             max_authorizations: limits.max_authorizations,
             min_tip: limits.min_tip,
+            base_fee: self.base_fee,
+            floor: next.floor,
         }
     }
 }
@@ -49,6 +53,10 @@ impl AdmissionPolicy {
         let (count, limit) = (tx.authorizations, self.max_authorizations);
         if count > limit {
             return Err(PoolError::TooManyAuthorizations { count, limit });
+        }
+        // A maximum fee below the base fee gets geth's error later.
+        if let Some(tip) = tx.effective_tip(self.base_fee).filter(|tip| *tip < self.floor) {
+            return Err(PoolError::BelowFloor { tip, floor: self.floor });
         }
         let (tip, needed) = (tx.max_priority_fee_per_gas(), self.min_tip);
         if tip < needed { Err(PoolError::Underpriced { tip, needed }) } else { Ok(()) }

@@ -13,7 +13,7 @@ use alloy_primitives::{
 use ande_forks::Fork;
 
 use crate::{
-    AccountSource, PoolLimits, PooledTransaction,
+    AccountSource, NextBlock, PoolLimits, PooledTransaction,
     queue::{Entry, Queue, TailKey},
 };
 
@@ -42,8 +42,8 @@ pub struct Pool {
     /// Highest nonce of every sender. Only these are evicted, so that an eviction never leaves a
     /// gap. Kept only from when the pool is full until a block leaves half of it free.
     tails: OnceCell<BTreeSet<TailKey>>,
-    /// For each fee, of how many senders the first executable transaction has it.
-    heads: BTreeMap<u128, usize>,
+    /// For each maximum fee and tip, the number of senders whose first executable transaction has them.
+    heads: BTreeMap<(u128, u128), usize>,
     /// Senders whose account is read again after every block.
     pub(crate) held_back: BTreeSet<Address>,
     /// How many pooled transactions have an authorization of an account.
@@ -91,6 +91,20 @@ impl Pool {
     #[must_use]
     pub const fn base_fee(&self) -> u128 {
         self.base_fee
+    }
+
+    /// Returns the limits of a block that is built now.
+    #[must_use]
+    pub fn next_block(&self) -> NextBlock {
+        self.accounts
+            .next_block()
+            .unwrap_or(NextBlock { gas: self.limits.block_gas_limit, floor: 0 })
+    }
+
+    /// Returns a check of whether a transaction pays the base fee and the floor of the next block.
+    pub fn pays_enough(&self) -> impl Fn(&PooledTransaction) -> bool + Copy + use<> {
+        let (base_fee, floor) = (self.base_fee, self.next_block().floor);
+        move |tx| tx.effective_tip(base_fee).is_some_and(|tip| tip >= floor)
     }
 
     /// A pooled transaction.
@@ -153,7 +167,9 @@ impl Pool {
     /// Whether a transaction could be in the next block.
     #[must_use]
     pub fn has_ready(&self) -> bool {
-        self.heads.last_key_value().is_some_and(|(fee, _)| *fee >= self.base_fee)
+        let floor = self.next_block().floor;
+        let mut affordable = self.heads.range((self.base_fee.saturating_add(floor), 0)..);
+        affordable.any(|((_, tip), _)| *tip >= floor)
     }
 
     /// First nonce from `nonce` on for which there is no transaction of the sender.
@@ -173,12 +189,12 @@ impl Pool {
         &self,
         sender: Address,
     ) -> impl Iterator<Item = (&Arc<PooledTransaction>, bool)> {
-        let base_fee = self.base_fee;
+        let pays_enough = self.pays_enough();
         self.by_sender.get(&sender).into_iter().flat_map(move |queue| {
             let mut open = true;
             queue.entries().map(move |entry| {
                 let nonce = entry.tx.nonce();
-                open &= entry.tx.max_fee_per_gas() >= base_fee || !queue.is_executable(nonce);
+                open &= pays_enough(&entry.tx) || !queue.is_executable(nonce);
                 (&entry.tx, open && queue.is_executable(nonce))
             })
         })

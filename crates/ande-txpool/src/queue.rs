@@ -36,8 +36,8 @@ pub(crate) type TailKey = (EvictionRank, u128, Reverse<usize>, Reverse<u64>, Add
 /// What the pool's indices know of a queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Keys {
-    /// Fee of the first executable transaction.
-    pub(crate) head: Option<u128>,
+    /// Maximum fee and tip of the first executable transaction.
+    pub(crate) head: Option<(u128, u128)>,
     /// Executable transactions.
     pub(crate) run: usize,
     /// Whether funds, or an account that cannot be read, hold something back, or may after any block.
@@ -235,7 +235,8 @@ impl Queue {
     }
 
     pub(crate) fn keys(&self) -> Keys {
-        let head = self.run().next().map(|entry| entry.tx.max_fee_per_gas());
+        let head = self.run().next().map(|entry| &entry.tx);
+        let head = head.map(|tx| (tx.max_fee_per_gas(), tx.max_priority_fee_per_gas()));
         let is_delegated = self.account.is_some_and(|account| account.is_delegated);
         Keys { head, run: self.run, held_back: self.short || self.unread || is_delegated }
     }

@@ -67,14 +67,15 @@ impl Pool {
     /// Takes out what no block could take and has stayed longer than
     /// [`lifetime`](crate::PoolLimits::lifetime); returns what that was.
     pub fn expire(&mut self, now: Duration) -> Vec<B256> {
-        let lifetime = self.limits().lifetime;
+        let (lifetime, gas) = (self.limits().lifetime, self.next_block().gas);
+        let pays_enough = self.pays_enough();
         let mut old = Vec::new();
         for queue in self.by_sender.values() {
-            // Behind a transaction that waits for a lower base fee all wait.
+            // Behind a transaction that waits for lower fees or a higher gas limit all wait.
             let mut open = true;
             for entry in queue.entries() {
                 let executable = queue.is_executable(entry.tx.nonce());
-                open &= !executable || entry.tx.max_fee_per_gas() >= self.base_fee;
+                open &= !executable || pays_enough(&entry.tx) && entry.tx.gas_limit() <= gas;
                 if !(open && executable) && now.saturating_sub(entry.since) > lifetime {
                     old.push(entry.tx.hash());
                 }

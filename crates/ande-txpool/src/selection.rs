@@ -47,9 +47,10 @@ impl Pool {
             Some(Head { newcomer, ..head })
         });
         let mut heads: BinaryHeap<Head<'_, _>> = heads.collect();
+        let floor = self.next_block().floor;
         let mut best = Vec::with_capacity(room.transactions.min(self.len()));
         while room.transactions > 0
-            && let Some(head) = heads.pop()
+            && let Some(head) = heads.pop().filter(|head| head.tip >= floor)
         {
             let second_half = room.transactions <= half.transactions
                 || room.bytes <= half.bytes

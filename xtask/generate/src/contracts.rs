@@ -35,7 +35,7 @@ const GAS_PAGE: &str = "contracts/GAS.md";
 const PROFILE_DIR: &str = "contracts/snapshots/abi";
 
 /// The contracts that the node deploys or calls, with their sources below `src`.
-const CONTRACTS: [(&str, &str); 16] = [
+const CONTRACTS: [(&str, &str); 17] = [
     ("AndeToken", "token/AndeToken.sol"),
     ("AndeConsensus", "consensus/AndeConsensus.sol"),
     ("AndeSequencerCoordinator", "consensus/AndeSequencerCoordinator.sol"),
@@ -51,6 +51,7 @@ const CONTRACTS: [(&str, &str); 16] = [
     ("AndeTokenGate", "bridge/AndeTokenGate.sol"),
     ("AndeLastState", "bridge/AndeLastState.sol"),
     ("AndeRewards", "rewards/AndeRewards.sol"),
+    ("AndeFees", "fees/AndeFees.sol"),
     ("PayloadLog", "payloads/PayloadLog.sol"),
 ];
 

@@ -24,7 +24,7 @@ use crate::{
 };
 
 /// Maximum number of roots that validators pay for per withdrawal delay: one an hour in production.
-const RECORDS_PER_DELAY: u64 = 24;
+pub(crate) const RECORDS_PER_DELAY: u64 = 24;
 const DAY: u64 = 86_400;
 /// How many batches before the newest settled one are tried, in this order, if attesters lag.
 const FALLBACKS: [u64; 3] = [1, 4, 16];

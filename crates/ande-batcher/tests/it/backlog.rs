@@ -14,7 +14,15 @@ async fn the_poster_waits_for_the_cutting_of_one_batch_and_not_of_all() {
     cluster.nodes[0].wait_for_validators().await.batcher.abort();
     cluster.blocks(13).await;
     let (store, room) = (cluster.nodes[0].store().clone(), watch::channel(None).0);
-    let ledger = Ledger::new(store, L2_CHAIN_ID, GENESIS, config.cut_rules(), Address::ZERO, room);
+    let ledger = Ledger::new(
+        store,
+        L2_CHAIN_ID,
+        GENESIS,
+        config.cut_rules(),
+        <_>::default(),
+        Address::ZERO,
+        room,
+    );
     tokio::select! {
         biased;
         cut = ledger.extend() => assert_eq!(cut.unwrap(), 1, "only one that took long ends it"),

@@ -25,8 +25,8 @@ use super::{
     timeouts::ClientTimeouts,
 };
 use crate::{
-    Attributes, EmbeddedExecutor, ExecHead, ExecutionError, Executor, ForcedInput, Payload,
-    PayloadStatus, Recovery,
+    Attributes, BlockTerms, EmbeddedExecutor, ExecHead, ExecutionError, Executor, FeeReport,
+    ForcedInput, Payload, PayloadStatus, Recovery,
     header::{is_on, not_on_head},
 };
 
@@ -120,6 +120,10 @@ impl Executor for ExecutionClientExecutor {
         self.inner.embedded.head().await
     }
 
+    fn terms(&self, timestamp_ms: u64) -> Result<Option<BlockTerms>, ExecutionError> {
+        self.inner.embedded.terms(timestamp_ms)
+    }
+
     /// Fails as well when the client does not take the block: it would not be voted for here.
     async fn propose_within(
         &self,
@@ -127,10 +131,12 @@ impl Executor for ExecutionClientExecutor {
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Transactions,
+        report: Option<FeeReport>,
     ) -> Result<Payload, ExecutionError> {
         let inner = &self.inner;
         check_second(&inner.embedded.head().await, &attributes)?;
-        let payload = inner.embedded.propose_within(time, attributes, forced, transactions).await?;
+        let payload =
+            inner.embedded.propose_within(time, attributes, forced, transactions, report).await?;
         let header = payload.decode_header()?;
         inner.validate_with_client(&header, &payload).await.map_err(unavailable)?;
         Ok(payload)
@@ -299,7 +305,7 @@ impl Inner {
             attributes,
             fork,
             message_root,
-            gas_limit: reader.gas_limit(),
+            gas_limit: reader.gas_limit(attributes.timestamp_ms / 1000),
             transactions,
         };
         client

@@ -12,6 +12,7 @@ use alloy_primitives::{
     map::{AddressIndexSet, AddressSet},
 };
 use alloy_rlp::Encodable as _;
+use ande_fees::Tally;
 use ande_primitives::{ForcedOutcome, MAX_BLOCK_TRANSACTIONS};
 use revm::{
     context_interface::result::{EVMError, InvalidTransaction},
@@ -21,14 +22,16 @@ use revm::{
 use super::{
     BlockReceipts, ExecutedReceipt,
     block_state::BlockState,
+    bridge_deposits::COURIER,
     database::{DatabaseError, StateDatabase},
+    fees::BlockFees,
     plain_transfer::{self, TRANSFER_GAS},
     receipts::{WithoutBloom, log_bytes},
     senders::RecoveredTx,
     spec::{Spec, next_base_fee},
 };
 use crate::{
-    Attributes, MAX_PAYLOAD_BYTES,
+    Attributes, MAX_PAYLOAD_BYTES, forced_included,
     header::{header_for, no_requests},
     state::{BlockChanges, StateView},
 };
@@ -51,6 +54,9 @@ pub(crate) enum RunError {
     /// A system contract that fails, or a deposit that cannot be read.
     #[error("requests: {0}")]
     Requests(String),
+    /// The block leaves no gas for its closing call, or has used that call's nonce.
+    #[error("closing call: {0}")]
+    Closing(String),
     /// The caller had enough: nothing is said about the block.
     #[error("block execution did not finish")]
     Stopped,
@@ -66,9 +72,23 @@ pub(crate) struct Outcome {
     pub(crate) included: Vec<usize>,
     /// What became of the forced ones.
     pub(crate) forced: Vec<ForcedOutcome>,
+    /// The closing call, which follows the included transactions.
+    pub(crate) closing: Option<RecoveredTx>,
     pub(crate) gas_used: u64,
     pub(crate) receipts: BlockReceipts,
     pub(crate) changes: BlockChanges,
+}
+
+/// The state and the rules with which a block runs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Environment<'a> {
+    /// The state after the parent.
+    pub(crate) database: &'a StateDatabase<StateView>,
+    pub(crate) spec: Spec,
+    /// The header, with the fields that are known before execution.
+    pub(crate) header: &'a Header,
+    /// `None` while fees are off.
+    pub(crate) fees: Option<&'a BlockFees>,
 }
 
 /// The header of the block after `parent` with everything that is known before it runs.
@@ -80,23 +100,21 @@ pub(crate) fn next_header(
 ) -> Header {
     Header {
         mix_hash: message_root,
-        gas_limit: parent.gas_limit,
+        gas_limit: spec.gas_limit(parent),
         base_fee_per_gas: Some(next_base_fee(parent)),
         requests_hash: no_requests(spec.fork),
         ..header_for(attributes)
     }
 }
 
-/// Runs `candidates` in order on `database`, which is the state after the parent, in the
-/// environment of `header`. The first `forced` of them are forced: one that cannot be executed is
-/// left out on every node, whatever `unfit` says of the others.
+/// Runs `candidates` in order, and then the closing call if fees are on. The first `forced` of them
+/// are forced: one that cannot be executed is left out on every node, whatever `unfit` says of the
+/// others.
 ///
 /// Once one of the others is in, `goes_on` is asked before each further one, with the [`log_bytes`] so far. If it says no,
 /// the rest is unfit. For somebody else's block it is asked before too, with 0.
 pub(crate) fn run(
-    database: &StateDatabase<StateView>,
-    spec: Spec,
-    header: &Header,
+    Environment { database, spec, header, fees }: Environment<'_>,
     candidates: &[&RecoveredTx],
     forced: usize,
     unfit: Unfit,
@@ -110,7 +128,10 @@ pub(crate) fn run(
 
     let mut included = Vec::with_capacity(candidates.len());
     let mut gas = Vec::with_capacity(candidates.len());
-    let (mut gas_left, mut bytes_left) = (header.gas_limit, MAX_PAYLOAD_BYTES);
+    let (closing_gas, closing_bytes) = fees.map_or((0, 0), |it| (it.space().gas, it.space().bytes));
+    let mut gas_left = header.gas_limit.saturating_sub(closing_gas);
+    let mut bytes_left = MAX_PAYLOAD_BYTES - closing_bytes;
+    let max_included = MAX_BLOCK_TRANSACTIONS - usize::from(fees.is_some());
     let mut outcomes = Vec::with_capacity(forced);
     let mut logged = 0;
     // Who had one left out has no further one in the block: without the last ones of a sender, the order still holds.
@@ -125,11 +146,12 @@ pub(crate) fn run(
             _ => {}
         }
         if unfit == Unfit::LeaveOut && index >= forced {
-            if included.len() == MAX_BLOCK_TRANSACTIONS || gas_left < TRANSFER_GAS {
+            if included.len() == max_included || gas_left < TRANSFER_GAS {
                 break;
             }
             if candidate.raw.length() > bytes_left
                 || candidate.tx.gas_limit() > gas_left
+                || fees.is_some_and(|fees| tip_of(candidate, header) < fees.pricing.floor)
                 || passed.contains(&candidate.tx.signer())
             {
                 passed.insert(candidate.tx.signer());
@@ -173,6 +195,20 @@ pub(crate) fn run(
             Err(error) => return Err(fault(error)),
         }
     }
+    // A certified block is run without the forced queue, so its header counts the forced ones.
+    let exempt = forced_included(&header.extra_data);
+    let paid = included.iter().zip(&gas).map(|(index, gas)| (*index, candidates[*index], *gas));
+    let closing = match fees.filter(|fees| fees.has_report() || !included.is_empty()) {
+        Some(fees) => Some(closing_call(fees, header, paid, exempt.max(forced))?),
+        None => None,
+    };
+    if let Some(closing) = &closing {
+        let used = executor.execute_transaction(&closing.tx).map_err(|error| match error {
+            BlockExecutionError::Validation(error) => RunError::Closing(error.to_string()),
+            error => fault(error),
+        })?;
+        gas.push(used.tx_gas_used());
+    }
     let result = executor.finish().map(|(_, result)| result);
     let result = result.map_err(|error| match error {
         // The library blames the block also when a system contract cannot be read.
@@ -181,16 +217,52 @@ pub(crate) fn run(
         }
         error => fault(error),
     })?;
-    let executed = result.receipts.into_iter().zip(gas).zip(&included);
-    let executed = executed.map(|((receipt, gas_used), index)| {
-        let tx = &candidates[*index].tx;
+    let transactions = included.iter().map(|index| candidates[*index]).chain(&closing);
+    let executed = result.receipts.into_iter().zip(gas).zip(transactions);
+    let executed = executed.map(|((receipt, gas_used), RecoveredTx { tx, .. })| {
         let sender = tx.signer();
         let contract_address = tx.is_create().then(|| sender.create(tx.nonce()));
         ExecutedReceipt { sender, receipt, gas_used, contract_address }
     });
     let receipts = BlockReceipts { receipts: executed.collect(), requests: result.requests.take() };
     let changes = state.changes();
-    Ok(Outcome { included, forced: outcomes, gas_used: result.gas_used, receipts, changes })
+    Ok(Outcome {
+        included,
+        forced: outcomes,
+        closing,
+        gas_used: result.gas_used,
+        receipts,
+        changes,
+    })
+}
+
+/// Checks the floor and returns the closing call. `paid` has the index, the transaction and the gas
+/// of each included candidate. Those with an index below `forced` are exempt from the floor.
+fn closing_call<'a>(
+    fees: &BlockFees,
+    header: &Header,
+    paid: impl Iterator<Item = (usize, &'a RecoveredTx, u64)>,
+    forced: usize,
+) -> Result<RecoveredTx, RunError> {
+    let (mut tally, mut deposits) = (Tally::new(fees.pricing), 0);
+    for (index, transaction, gas) in paid {
+        let (tip, floor) = (tip_of(transaction, header), fees.pricing.floor);
+        if index < forced {
+            tally.add_forced(tip, gas);
+            deposits += u64::from(transaction.tx.signer() == COURIER);
+        } else if tip >= floor {
+            tally.add(&transaction.raw, tip, gas);
+        } else {
+            let reason = format!("its tip of {tip} wei is below the floor of {floor} wei");
+            return Err(RunError::Transaction { index, hash: transaction.hash, reason });
+        }
+    }
+    fees.close(&tally, deposits).map_err(|error| RunError::Fault(error.to_string()))
+}
+
+fn tip_of(transaction: &RecoveredTx, header: &Header) -> u128 {
+    let base_fee = header.base_fee_per_gas.unwrap_or_default();
+    transaction.tx.effective_tip_per_gas(base_fee).unwrap_or_default()
 }
 
 /// Beneficiary, senders and recipients, each once and in their order. They are read ahead, which takes less than reading them

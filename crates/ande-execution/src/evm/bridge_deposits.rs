@@ -21,12 +21,13 @@ use revm::DatabaseRef;
 
 use super::{
     CallError, CallRequest, EvmReader, ReadError,
+    block::Outcome,
     chain::{Chain, Tip},
     database::DatabaseError,
     senders::RecoveredTx,
     spec::next_base_fee,
 };
-use crate::{ExecutionError, state::BlockChanges};
+use crate::ExecutionError;
 
 /// The address of `AndeGate` in the genesis of a chain with a bridge.
 pub const GATE: Address = address!("0x000000000000000000000000000000000000a4de");
@@ -85,7 +86,7 @@ impl BridgeLink {
     }
 }
 
-/// Creates and validates the deposit transactions of one block.
+/// Creates and validates the deposit transactions of one block, and signs its closing call.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct DepositSigner {
     chain_id: u64,
@@ -96,12 +97,27 @@ pub(super) struct DepositSigner {
 impl DepositSigner {
     /// Signs the next deposit transaction. Every node gets the same bytes (rule B1).
     pub(super) fn sign(&mut self, input: Bytes) -> Result<RecoveredTx, ExecutionError> {
+        self.sign_call(GATE, COURIER_GAS, input)
+    }
+
+    /// Returns the signer as it is after this many deposit transactions.
+    pub(super) const fn after(self, deposits: u64) -> Self {
+        Self { nonce: self.nonce + deposits, ..self }
+    }
+
+    /// Signs the next transaction of the bridge system account.
+    pub(super) fn sign_call(
+        &mut self,
+        to: Address,
+        gas_limit: u64,
+        input: Bytes,
+    ) -> Result<RecoveredTx, ExecutionError> {
         let tx = TxEip1559 {
             chain_id: self.chain_id,
             nonce: self.nonce,
-            gas_limit: COURIER_GAS,
+            gas_limit,
             max_fee_per_gas: self.base_fee.into(),
-            to: GATE.into(),
+            to: to.into(),
             input,
             ..TxEip1559::default()
         };
@@ -115,12 +131,12 @@ impl DepositSigner {
     }
 
     /// Checks rules B2 and B4 as far as possible without the forced queue. The first `forced`
-    /// transactions of `all` are the block's forced transactions.
+    /// transactions of `all` are the block's forced transactions. `all` lacks the closing call.
     pub(super) fn check(
         mut self,
         all: &[&RecoveredTx],
         forced: usize,
-        changes: &BlockChanges,
+        outcome: &Outcome,
     ) -> Result<(), String> {
         for (index, own) in all.iter().enumerate().filter(|(_, it)| it.tx.signer() == COURIER) {
             let expected = self.sign(own.tx.input().clone());
@@ -132,8 +148,9 @@ impl DepositSigner {
                 ));
             }
         }
-        match changes.accounts.get(&COURIER).and_then(|change| change.account) {
-            Some(after) if after.nonce != self.nonce => {
+        let nonce = self.nonce + u64::from(outcome.closing.is_some());
+        match outcome.changes.accounts.get(&COURIER).and_then(|change| change.account) {
+            Some(after) if after.nonce != nonce => {
                 Err("the block has an authorization of the bridge system account, or skips a \
                      deposit"
                     .into())
@@ -170,7 +187,7 @@ impl Chain {
     }
 }
 
-fn unreadable(error: DatabaseError) -> ReadError {
+pub(super) fn unreadable(error: DatabaseError) -> ReadError {
     ReadError::State(error.to_string())
 }
 
@@ -191,7 +208,15 @@ impl EvmReader {
     /// # Errors
     /// The call reverts, or the state cannot be read.
     pub fn ask_gate<C: SolCall>(&self, at: u64, call: &C) -> Result<C::Return, CallError> {
-        let tx = TransactionRequest::default().to(GATE).input(call.abi_encode().into());
+        self.ask(GATE, at, call)
+    }
+
+    /// Calls a view function of a contract on the state after block `at`.
+    ///
+    /// # Errors
+    /// The call reverts, or the state cannot be read.
+    pub fn ask<C: SolCall>(&self, to: Address, at: u64, call: &C) -> Result<C::Return, CallError> {
+        let tx = TransactionRequest::default().to(to).input(call.abi_encode().into());
         let answer = self.call(CallRequest { tx, at, ..CallRequest::default() })?;
         C::abi_decode_returns(&answer).map_err(|error| CallError::Invalid(error.to_string()))
     }

@@ -105,6 +105,7 @@ impl Chain {
             chain_id: self.genesis.chain_id(),
             fork: self.forks.lock().at(timestamp),
             deposit_contract: self.genesis.config.deposit_contract_address.unwrap_or_default(),
+            target_gas_limit: self.genesis.fees().target_gas_limit(timestamp),
         }
     }
 

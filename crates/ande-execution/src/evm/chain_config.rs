@@ -2,7 +2,8 @@
 
 use alloy_genesis::ChainConfig;
 use alloy_primitives::{Address, U256};
-use ande_forks::ForkSchedule;
+use ande_fees::FeeSchedule;
+use ande_forks::{ChangeList, ForkSchedule};
 use serde::de::DeserializeOwned;
 
 use super::GenesisError;
@@ -15,7 +16,7 @@ const UNPROTECTED: &str = "unprotectedTransactions";
 /// `AndeForks` on the settlement chain. Other clients do not know it.
 const FORK_CONTRACT: &str = "forkContractAddress";
 /// Members beside the lists of forks.
-const OTHERS: [&str; 7] = [
+const OTHERS: [&str; 9] = [
     "chainId",
     "daoForkBlock",
     "terminalTotalDifficulty",
@@ -23,6 +24,8 @@ const OTHERS: [&str; 7] = [
     "depositContractAddress",
     UNPROTECTED,
     FORK_CONTRACT,
+    ChangeList::Fees.key(),
+    ChangeList::GasLimits.key(),
 ];
 /// From here on a number is this century in milliseconds, and no time that anybody waits for.
 const MILLISECONDS: std::ops::Range<u64> = 1_000_000_000_000..4_102_444_800_000;
@@ -102,6 +105,20 @@ pub(super) fn schedule(config: &ChainConfig, begins: u64) -> Result<ForkSchedule
         if time == 0 && schedule.first_unknown().is_some() {
             return Err(GenesisError::ForkUnknown(field));
         }
+    }
+    Ok(schedule)
+}
+
+/// Reads the scheduled fees and gas limits of a chain whose block 0 has this timestamp.
+pub(super) fn fees(config: &ChainConfig, begins: u64) -> Result<FeeSchedule, GenesisError> {
+    let mut schedule = FeeSchedule::default();
+    for list in [ChangeList::Fees, ChangeList::GasLimits] {
+        let Some(entries) = config.extra_fields.get(list.key()) else { continue };
+        let added = match list {
+            ChangeList::Fees => schedule.with_fees(entries, begins),
+            ChangeList::GasLimits => schedule.with_gas_limits(entries, begins),
+        };
+        schedule = added.map_err(|problem| GenesisError::Field { field: list.key(), problem })?;
     }
     Ok(schedule)
 }

@@ -16,8 +16,8 @@ use super::{
     processor::BlockProcessor,
 };
 use crate::{
-    Attributes, ExecHead, ExecutionError, Executor, ForcedInput, Payload, PayloadStatus, Recovery,
-    header::tip_header, state::BlockMeta,
+    Attributes, BlockTerms, ExecHead, ExecutionError, Executor, FeeReport, ForcedInput, Payload,
+    PayloadStatus, Recovery, header::tip_header, state::BlockMeta,
 };
 
 /// Runs blocks with revm on the state of this node.
@@ -95,15 +95,23 @@ impl Executor for EmbeddedExecutor {
         self.processor.chain.head().into()
     }
 
+    fn terms(&self, timestamp_ms: u64) -> Result<Option<BlockTerms>, ExecutionError> {
+        let terms = self.reader().terms(timestamp_ms / 1_000);
+        terms.map(Some).map_err(|error| ExecutionError::State(error.to_string()))
+    }
+
     async fn propose_within(
         &self,
         time: Duration,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Transactions,
+        report: Option<FeeReport>,
     ) -> Result<Payload, ExecutionError> {
-        self.blocking(move |processor| processor.propose(time, &attributes, forced, transactions))
-            .await
+        self.blocking(move |processor| {
+            processor.propose(time, &attributes, forced, transactions, report)
+        })
+        .await
     }
 
     async fn validate_forced(

@@ -54,7 +54,7 @@ impl EvmReader {
         let (forks, genesis) = (self.forks().known(), &self.chain.genesis);
         let blobs = of_blobs(&genesis.config).into_iter().filter_map(|(_, time)| time);
         // Forks that hold from the genesis on do not count (EIP-6122).
-        let times = forks.iter().map(|(_, time)| time).chain(blobs);
+        let times = forks.forks().map(|(_, time)| time).chain(blobs);
         let times: BTreeSet<u64> = times.filter(|at| *at > genesis.header().timestamp).collect();
         let head = self.head().timestamp;
         let (past, coming): (Vec<u64>, Vec<u64>) = times.iter().partition(|time| **time <= head);

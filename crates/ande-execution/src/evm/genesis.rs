@@ -6,7 +6,8 @@ use alloy_consensus::Header;
 use alloy_genesis::{ChainConfig, Genesis, GenesisAccount};
 use alloy_primitives::{Address, B256, U256};
 use alloy_trie::{KECCAK_EMPTY, TrieAccount};
-use ande_forks::{Fork, ForkSchedule};
+use ande_fees::{FeeSchedule, MIN_SCHEDULED_GAS_LIMIT};
+use ande_forks::{ChangeList, Fork, ForkSchedule};
 
 use super::{
     bridge_deposits::{BridgeLink, COURIER, GATE, MIN_GAS_LIMIT},
@@ -106,6 +107,7 @@ pub enum GenesisError {
 pub struct EvmGenesis {
     pub(super) config: ChainConfig,
     forks: ForkSchedule,
+    fees: FeeSchedule,
     fork_contract: Option<Address>,
     bridge: Option<BridgeLink>,
     takes_unprotected: bool,
@@ -163,7 +165,13 @@ impl EvmGenesis {
         genesis_file::doubt(json, &chain_config::names())
     }
 
-    /// The forks that the file names.
+    /// The scheduled fees and gas limits.
+    #[must_use]
+    pub const fn fees(&self) -> &FeeSchedule {
+        &self.fees
+    }
+
+    /// The forks that the file names, with the entries of [`fees`](Self::fees).
     #[must_use]
     pub const fn forks(&self) -> &ForkSchedule {
         &self.forks
@@ -189,7 +197,10 @@ impl EvmGenesis {
     }
 
     fn new(genesis: Genesis) -> Result<Self, GenesisError> {
-        let forks = chain_config::schedule(&genesis.config, genesis.timestamp)?;
+        let fees = chain_config::fees(&genesis.config, genesis.timestamp)?;
+        let forks = chain_config::schedule(&genesis.config, genesis.timestamp)?
+            .with_changes(ChangeList::Fees, fees.fee_changes())
+            .with_changes(ChangeList::GasLimits, fees.gas_limit_changes());
         let fork = forks.at(genesis.timestamp);
         let base_fee = check_header(&genesis)?;
         let bridge = BridgeLink::of(&genesis.alloc)
@@ -233,7 +244,30 @@ impl EvmGenesis {
         let config = genesis.config;
         let takes_unprotected = chain_config::takes_unprotected(&config)?;
         let fork_contract = chain_config::fork_contract(&config)?;
-        Ok(Self { config, forks, fork_contract, bridge, takes_unprotected, header, state })
+        let genesis =
+            Self { config, forks, fees, fork_contract, bridge, takes_unprotected, header, state };
+        genesis.check_fees().map_err(|problem| GenesisError::Field { field: "fees", problem })?;
+        Ok(genesis)
+    }
+
+    /// Names what the chain lacks for its scheduled fees (rule F13).
+    fn check_fees(&self) -> Result<(), String> {
+        let Some((time, _)) = self.fees.enabled().next() else { return Ok(()) };
+        if self.bridge.is_none() {
+            return Err("fees need a bridge, through which refunds reach L1; on a chain without \
+                        one, set pool.min_tip instead"
+                .into());
+        }
+        if self.forks.at(time) < Fork::Osaka && self.fork_contract.is_none() {
+            return Err(format!("fees need Osaka; set config.osakaTime to {time} or earlier"));
+        }
+        if self.fees.target_gas_limit(time).unwrap_or(self.gas_limit()) < MIN_SCHEDULED_GAS_LIMIT {
+            return Err(format!(
+                "fees need a gasLimit of at least {MIN_SCHEDULED_GAS_LIMIT}; a running chain can \
+                 raise it with config.gasLimits"
+            ));
+        }
+        Ok(())
     }
 
     /// Chain id of the L2.
@@ -248,7 +282,7 @@ impl EvmGenesis {
         self.takes_unprotected
     }
 
-    /// Gas limit of every block.
+    /// Gas limit of block 0. It stays until `config.gasLimits` changes it.
     #[must_use]
     pub const fn gas_limit(&self) -> u64 {
         self.header.gas_limit

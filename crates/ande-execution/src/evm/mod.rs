@@ -4,7 +4,7 @@
 //! ([`block_state`]), and its header and receipts become a [`record`]. [`EmbeddedExecutor`] keeps
 //! the results of competing blocks until one is committed ([`pending_blocks`]). [`EvmReader`]
 //! serves calls, gas estimates and traces on every state that is not pruned. Deposits from L1
-//! become transactions in [`bridge_deposits`].
+//! become transactions in [`bridge_deposits`], and [`fees`] adds the closing call.
 
 mod access_list;
 mod block;
@@ -18,6 +18,7 @@ mod embedded;
 mod error;
 mod estimate;
 mod ether_transfer_logs;
+mod fees;
 mod forced;
 mod forks;
 #[cfg(feature = "fuzzing")]
@@ -26,6 +27,7 @@ mod genesis;
 mod genesis_file;
 mod geth_errors;
 mod import;
+mod new_block;
 mod overlay;
 mod pending_blocks;
 mod plain_transfer;
@@ -45,6 +47,7 @@ pub use bridge_deposits::{BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS, GATE}
 pub use chain::EvmConfig;
 pub use embedded::EmbeddedExecutor;
 pub use error::{CallError, ReadError, SimulationError};
+pub use fees::NextFees;
 pub use forks::system_contracts;
 pub use genesis::{EvmGenesis, GenesisError, MAX_GENESIS_BYTES};
 pub use import::{ImportError, finish_import};

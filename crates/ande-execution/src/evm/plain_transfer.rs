@@ -173,7 +173,8 @@ mod tests {
         let (random, mut taken) = (&mut Random(1), 0);
         let forks = std::iter::once(Fork::Cancun).chain(Fork::TIMED);
         for (case, fork) in forks.cycle().take(CASES).enumerate() {
-            let spec = Spec { chain_id: 1, fork, deposit_contract: Address::ZERO };
+            let spec =
+                Spec { chain_id: 1, fork, deposit_contract: Address::ZERO, target_gas_limit: None };
             let tx = transaction(random);
             let parent = parent(random, &tx);
             let header = Header {

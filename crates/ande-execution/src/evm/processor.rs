@@ -6,28 +6,27 @@ use std::{
 };
 
 use alloy_consensus::Header;
-use alloy_primitives::{B256, Bytes, U256, map::B256Set};
+use alloy_primitives::{Bytes, U256, map::B256Set};
 use ande_failpoint::{corrupts, failpoint_blocking};
 use ande_primitives::Transactions;
 
 use super::{
     ReadError, SenderSource,
-    block::{Outcome, RunError, Unfit, next_header, run},
-    bridge_deposits::{COURIER, DepositSigner},
-    chain::{Chain, Tip, fault},
-    database::StateDatabase,
+    block::{Outcome, RunError, Unfit, run},
+    bridge_deposits::COURIER,
+    chain::{Chain, fault},
     forced::Forced,
+    new_block::NewBlock,
     pending_blocks::PendingBlocks,
     senders::{RecoveredTx, all_of, decode_and_recover},
-    spec::Spec,
 };
 use crate::{
-    Attributes, ExecutionError, ForcedInput, Payload, PayloadStatus, forced_included,
+    Attributes, ExecutionError, FeeReport, ForcedInput, Payload, PayloadStatus, forced_included,
     header::{
         before_parent, cannot_validate, check_clock, difference, is_on, moved, not_on_head,
         requests_hash,
     },
-    state::{BlockChanges, BlockMeta, Prepared, StateView},
+    state::{BlockChanges, Prepared},
 };
 
 /// A block ends with the transaction whose logs bring it to so many bytes: a billion gas could make 120 MB of them. One that
@@ -44,14 +43,6 @@ pub(super) struct BlockProcessor {
     pub(super) pending_blocks: PendingBlocks,
 }
 
-/// A block to execute.
-struct Block {
-    spec: Spec,
-    deposit_signer: Option<DepositSigner>,
-    header: Header,
-    transactions: Transactions,
-}
-
 impl std::fmt::Debug for BlockProcessor {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("BlockProcessor").field("chain", &self.chain).finish_non_exhaustive()
@@ -63,14 +54,6 @@ impl BlockProcessor {
         Self { pending_blocks: PendingBlocks::on(chain.clone()), chain, senders }
     }
 
-    /// The head, with what the bridge gives the next block.
-    fn tip(&self) -> Result<(Tip, B256, Option<DepositSigner>), ReadError> {
-        let tip = self.chain.at_head()?;
-        let (root, deposit_signer) =
-            (self.chain.message_root(&tip.database)?, self.chain.deposit_signer(&tip)?);
-        Ok((tip, root, deposit_signer))
-    }
-
     /// See [`Executor::propose_within`](crate::Executor::propose_within).
     pub(super) fn propose(
         &self,
@@ -78,8 +61,14 @@ impl BlockProcessor {
         attributes: &Attributes,
         forced: Vec<ForcedInput>,
         offered: Transactions,
+        report: Option<FeeReport>,
     ) -> Result<Payload, ExecutionError> {
-        let (database, spec, deposit_signer, mut header) = self.begin(attributes)?;
+        let mut block = self.begin(attributes)?;
+        // The parent may have brought this report already.
+        if let Some(Ok(fees)) = report.and_then(|it| Some(block.fees.clone()?.with_report(it))) {
+            block.fees = Some(fees);
+        }
+        let deposit_signer = block.deposit_signer;
         let given = offered.len();
         let mut seen = B256Set::with_capacity_and_hasher(given, <_>::default());
         let forced = Forced::new(forced, &*self.senders, deposit_signer)?;
@@ -91,17 +80,22 @@ impl BlockProcessor {
         let first = forced.transactions.len();
         // Mostly the block is what was offered: then hashes and root are ready.
         let outcome = rayon::in_place_scope(|scope| {
-            scope.spawn(|_| _ = offered.root());
+            if block.fees.is_none() {
+                scope.spawn(|_| _ = offered.root());
+            }
             let begun = Instant::now();
             let goes_on = |logged| logged < MAX_LOG_BYTES && begun.elapsed() < time;
-            run(&database, spec, &header, &fit, first, Unfit::LeaveOut, &goes_on)
+            run(block.environment(), &fit, first, Unfit::LeaveOut, &goes_on)
         });
         let outcome = outcome.map_err(|error| ExecutionError::State(error.to_string()))?;
-        let transactions = if first == 0 && outcome.included.len() == given {
+        let is_whole = first == 0 && outcome.included.len() == given;
+        let transactions = if is_whole && outcome.closing.is_none() {
             offered
         } else {
-            outcome.included.iter().map(|index| fit[*index].raw.clone()).collect()
+            let all = outcome.included.iter().map(|index| fit[*index]).chain(&outcome.closing);
+            Transactions::with_hashes(all.map(|it| (it.raw.clone(), it.hash)))
         };
+        let mut header = block.header;
         header.extra_data = forced.extra_data(&outcome.forced);
         let included = outcome.included.iter().filter(|index| **index >= first).count();
         if included < given {
@@ -122,39 +116,33 @@ impl BlockProcessor {
         outcomes: Bytes,
         transactions: Transactions,
     ) -> Result<Payload, ExecutionError> {
-        let (database, spec, deposit_signer, mut header) = self.begin(attributes)?;
+        let mut block = self.begin(attributes)?;
         let refused = |reason: String| {
             ExecutionError::State(format!("block {}: {reason}", attributes.number))
         };
+        let forced = forced_included(&outcomes);
+        block.header.extra_data = outcomes;
+        let before_closing = block.follow_closing(&transactions).map_err(refused)?;
         let decoded = decode_and_recover(&transactions, &*self.senders);
         let all = all_of(&decoded).map_err(refused)?;
-        let outcome = run(&database, spec, &header, &all, 0, Unfit::Refuse, &|_| true)
+        let (all, closing) = all.split_at(before_closing);
+        let outcome = run(block.environment(), all, 0, Unfit::Refuse, &|_| true)
             .map_err(|error| refused(error.to_string()))?;
-        if let Some(deposit_signer) = deposit_signer {
-            deposit_signer
-                .check(&all, forced_included(&outcomes), &outcome.changes)
-                .map_err(refused)?;
-        }
-        header.extra_data = outcomes;
-        self.seal(attributes, header, outcome, transactions)
+        block.check_system_calls((all, closing), forced, &outcome).map_err(refused)?;
+        self.seal(attributes, block.header, outcome, transactions)
     }
 
     /// State, rules and header that a new block begins with.
-    fn begin(
-        &self,
-        attributes: &Attributes,
-    ) -> Result<(StateDatabase<StateView>, Spec, Option<DepositSigner>, Header), ExecutionError>
-    {
-        let (Tip { head, header: parent, database }, root, deposit_signer) =
-            self.tip().map_err(read_fault)?;
-        if !is_on(&head.into(), attributes) {
-            return Err(not_on_head(&head.into(), attributes));
+    fn begin(&self, attributes: &Attributes) -> Result<NewBlock, ExecutionError> {
+        let parent = self.chain.at_head().map_err(read_fault)?;
+        if !is_on(&parent.head.into(), attributes) {
+            return Err(not_on_head(&parent.head.into(), attributes));
         }
         let spec = self.chain.known_spec(attributes.timestamp_ms / 1000);
         let spec = spec.map_err(ExecutionError::Unavailable)?;
-        let header = next_header(spec, &parent, root, attributes);
-        check_clock(parent.timestamp, &header)?;
-        Ok((database, spec, deposit_signer, header))
+        let block = NewBlock::on(&self.chain, parent, spec, attributes).map_err(read_fault)?;
+        check_clock(block.parent.header.timestamp, &block.header)?;
+        Ok(block)
     }
 
     /// Puts the results into the header of a new block, and keeps it.
@@ -191,16 +179,16 @@ impl BlockProcessor {
             Ok(header) => header,
             Err(error) => return Ok(PayloadStatus::Invalid(error.to_string())),
         };
-        let (Tip { head, header: parent, database }, root, deposit_signer) =
-            self.tip().map_err(read_fault)?;
-        if !is_on(&head.into(), attributes) {
-            return Ok(cannot_validate(&head.into(), attributes));
+        let parent = self.chain.at_head().map_err(read_fault)?;
+        if !is_on(&parent.head.into(), attributes) {
+            return Ok(cannot_validate(&parent.head.into(), attributes));
         }
         let spec = match self.chain.known_spec(attributes.timestamp_ms / 1000) {
             Ok(spec) => spec,
             Err(reason) => return Ok(PayloadStatus::Syncing(reason)),
         };
-        let mut expected = next_header(spec, &parent, root, attributes);
+        let mut block = NewBlock::on(&self.chain, parent, spec, attributes).map_err(read_fault)?;
+        let expected = &mut block.header;
         expected.transactions_root = payload.transactions.root();
         expected.extra_data = match &forced {
             Some(forced) if forced.is_empty() => Bytes::new(),
@@ -224,27 +212,23 @@ impl BlockProcessor {
         if let Some(difference) = difference(&known, &header) {
             return Ok(PayloadStatus::Invalid(difference));
         }
-        if let Some(reason) = before_parent(parent.timestamp, &header) {
+        if let Some(reason) = before_parent(block.parent.header.timestamp, &header) {
             return Ok(PayloadStatus::Invalid(reason));
         }
         if self.pending_blocks.has(&payload.hash()) {
             return Ok(PayloadStatus::Valid);
         }
-        let forced =
-            forced.map(|forced| Forced::new(forced, &*self.senders, deposit_signer)).transpose()?;
-        let block = Block { spec, deposit_signer, header, transactions: payload.transactions };
-        self.execute(&head, &database, expected, forced, block)
+        let forced = forced.map(|it| Forced::new(it, &*self.senders, block.deposit_signer));
+        self.execute(block, forced.transpose()?, header, payload.transactions)
     }
 
-    /// Runs somebody else's block and compares the results with its header. `expected` has what is
-    /// known before.
+    /// Runs somebody else's block and compares the results with its `header`.
     fn execute(
         &self,
-        head: &BlockMeta,
-        database: &StateDatabase<StateView>,
-        mut expected: Header,
+        mut block: NewBlock,
         forced: Option<Forced>,
-        Block { spec, deposit_signer, header, mut transactions }: Block,
+        header: Header,
+        mut transactions: Transactions,
     ) -> Result<PayloadStatus, ExecutionError> {
         if let Some(forced) = &forced {
             // The block has those that were executed; here all are tried.
@@ -259,19 +243,20 @@ impl BlockProcessor {
             }
         }
         let decoded = decode_and_recover(&transactions, &*self.senders);
-        let mut all = match all_of(&decoded) {
-            Ok(all) => all,
+        let parts = block.follow_closing(&transactions).and_then(|it| Ok((all_of(&decoded)?, it)));
+        let (closing, mut all) = match parts {
+            Ok((mut all, before_closing)) => (all.split_off(before_closing), all),
             Err(reason) => return Ok(PayloadStatus::Invalid(reason)),
         };
         let tried = forced.as_ref().map_or(&[][..], |forced| &forced.transactions);
         let first = tried.len();
         all.splice(..0, tried);
         // Else a proposer could keep the cores of all busy with slow blocks that it never has decided.
-        let has_moved = || self.chain.head() != *head;
+        let has_moved = || self.chain.head() != block.parent.head;
         let is_certified = forced.is_none();
         let goes_on = |logged| (is_certified || logged < MAX_LOG_BYTES) && !has_moved();
-        let mut outcome = match run(database, spec, &expected, &all, first, Unfit::Refuse, &goes_on)
-        {
+        let run = || run(block.environment(), &all, first, Unfit::Refuse, &goes_on);
+        let mut outcome = match run() {
             Ok(outcome) => outcome,
             Err(RunError::Stopped) if has_moved() => return Ok(moved()),
             Err(RunError::Stopped) => {
@@ -279,17 +264,15 @@ impl BlockProcessor {
                     format!("the block has more transactions after {MAX_LOG_BYTES} bytes of logs");
                 return Ok(PayloadStatus::Syncing(reason));
             }
-            Err(error @ (RunError::Transaction { .. } | RunError::Requests(_))) => {
-                return Ok(PayloadStatus::Invalid(error.to_string()));
-            }
             Err(RunError::Fault(reason)) => return Err(ExecutionError::State(reason)),
+            Err(error) => return Ok(PayloadStatus::Invalid(error.to_string())),
         };
         failpoint_blocking("execute-after-run");
         let ahead = first.max(forced_included(&header.extra_data));
-        if let Some(Err(reason)) = deposit_signer.map(|it| it.check(&all, ahead, &outcome.changes))
-        {
+        if let Err(reason) = block.check_system_calls((&all, &closing), ahead, &outcome) {
             return Ok(PayloadStatus::Invalid(reason));
         }
+        let mut expected = block.header.clone();
         if let Some(forced) = &forced {
             expected.extra_data = forced.extra_data(&outcome.forced);
             if expected.extra_data != header.extra_data {
@@ -312,11 +295,11 @@ impl BlockProcessor {
         }
         if let Some(difference) = difference(&expected, &header) {
             // Either this node or the proposer went wrong: say what to compare.
-            let again = run(database, spec, &expected, &all, first, Unfit::Refuse, &goes_on);
+            let again = run();
             tracing::error!(
                 number = header.number,
                 hash = %header.hash_slow(),
-                fork = %spec.fork,
+                fork = %block.spec.fork,
                 difference,
                 accounts = again.map(|again| changed_accounts(&again.changes)).unwrap_or_default(),
                 "the result of executing a block differs from its header"

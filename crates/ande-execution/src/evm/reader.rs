@@ -50,10 +50,10 @@ impl EvmReader {
         self.chain.store.keep_from(number);
     }
 
-    /// Gas limit of every block.
+    /// Returns the gas limit of a block on the head with this timestamp.
     #[must_use]
-    pub fn gas_limit(&self) -> u64 {
-        self.chain.genesis.gas_limit()
+    pub fn gas_limit(&self, timestamp: u64) -> u64 {
+        self.chain.spec(timestamp).gas_limit(&self.chain.tip_header())
     }
 
     /// Base fee of the block after the head, in wei.

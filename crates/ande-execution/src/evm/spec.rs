@@ -5,6 +5,7 @@ use alloy_eips::{eip1559::BaseFeeParams, eip7840::BlobParams};
 use alloy_evm::{EvmEnv, eth::spec::EthExecutorSpec};
 use alloy_hardforks::{EthereumHardfork, EthereumHardforks, ForkCondition};
 use alloy_primitives::Address;
+use ande_fees::step_gas_limit;
 use ande_forks::Fork;
 
 /// Largest RLP of a block since Osaka (EIP-7934). No block of this chain comes near it.
@@ -18,6 +19,8 @@ pub(crate) struct Spec {
     pub(crate) fork: Fork,
     /// Whose logs are requests (EIP-6110).
     pub(crate) deposit_contract: Address,
+    /// The scheduled gas limit, towards which the block moves.
+    pub(crate) target_gas_limit: Option<u64>,
 }
 
 impl EthereumHardforks for Spec {
@@ -44,6 +47,11 @@ impl EthExecutorSpec for Spec {
 }
 
 impl Spec {
+    /// Returns the gas limit of the block after `parent`.
+    pub(crate) fn gas_limit(self, parent: &Header) -> u64 {
+        step_gas_limit(parent.gas_limit, self.target_gas_limit.unwrap_or(parent.gas_limit))
+    }
+
     /// The environment that the transactions of a block run in. Only the fields that are known before
     /// they run are read from `header`.
     pub(crate) fn env(self, header: &Header) -> EvmEnv {
@@ -70,7 +78,10 @@ mod tests {
         use revm::primitives::hardfork::SpecId;
         let header = Header { timestamp: u64::MAX, ..Header::default() };
         let ids = [Fork::Cancun, Fork::Prague, Fork::Osaka].map(|fork| {
-            Spec { chain_id: 1, fork, deposit_contract: Address::ZERO }.env(&header).cfg_env.spec
+            Spec { chain_id: 1, fork, deposit_contract: Address::ZERO, target_gas_limit: None }
+                .env(&header)
+                .cfg_env
+                .spec
         });
         assert_eq!(ids, [SpecId::CANCUN, SpecId::PRAGUE, SpecId::OSAKA]);
     }

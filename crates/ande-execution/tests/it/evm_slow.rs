@@ -35,7 +35,7 @@ async fn a_proposer_begins_no_transaction_when_its_time_is_up() {
     let (all, attributes) = (loops(), proposer.attributes().await);
     let time = Duration::from_millis(100);
     let building =
-        proposer.executor.propose_within(time, attributes, Vec::new(), all.clone().into());
+        proposer.executor.propose_within(time, attributes, Vec::new(), all.clone().into(), None);
     let built = tokio::time::timeout(LIMIT, building).await.expect("it goes on").unwrap();
     let count = built.transactions.len();
     assert!((1..all.len()).contains(&count) && built.transactions[..] == all[..count], "{count}");

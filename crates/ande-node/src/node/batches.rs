@@ -3,20 +3,24 @@
 
 use std::sync::Arc;
 
+use alloy_primitives::Address;
 use ande_batcher::{
-    Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, Ledger, follow_cut_rules,
+    Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, Ledger, ReportReader,
+    follow_cut_rules,
 };
 use ande_config::data_layer;
+use ande_execution::EvmReader;
 use ande_l1::{BlobSource, TxConfig, TxManager};
 use ande_membership::{watch_departure, watch_era};
 use ande_peer::PeerClient;
 use ande_rpc::{AttestationSource, Draining};
 use ande_sync::is_held;
+use futures::FutureExt as _;
 
 use super::{
     Node, attester::Attester, attester_watch::AttesterWatch, bridge_watch::BridgeWatch,
     chain::ChainServices, forced_watch::ForcedWatch, fork_contract, fraud_alarm::FraudAlarm,
-    l1::Settlement, services::Services,
+    l1::Settlement, payouts::Payouts, report_watch::ReportWatch, services::Services,
 };
 use crate::error::NodeError;
 
@@ -48,12 +52,18 @@ pub(super) async fn start(
         config.chain.l2_chain_id,
         node.block_zero.hash(),
         rules,
+        chain.execution.reader().map(|evm| evm.fee_schedule().clone()).unwrap_or_default(),
         keys.signer().unwrap_or_default(),
         chain.batch_room.clone(),
     );
     let layer = data_layer::open(config, keys.celestia.clone())?;
-    let checkpoints =
-        CheckpointService::new(ledger.clone(), node.signer(), node.l1.clone(), layer.clone());
+    let checkpoints = CheckpointService::new(
+        ledger.clone(),
+        node.signer(),
+        node.l1.clone(),
+        layer.clone(),
+        config.batcher.takeover,
+    );
     let transactions = TxManager::new(
         client.clone(),
         store.clone(),
@@ -80,6 +90,10 @@ pub(super) async fn start(
         let bytes = config.batcher.max_request_bytes();
         let probes = client.clone().watch_size_limits(bytes, node.stop.clone());
         services.spawn_steady("L1 size limits", probes);
+    }
+    if let Some(signer) = voter {
+        let reader = ReportReader::new(&client, ledger.clone(), config.l1.consensus);
+        start_fees(node, chain, signer, reader, transactions.clone(), services);
     }
     let batcher = Batcher::new(
         BatcherConfig { enabled: posts, ..config.batcher },
@@ -140,4 +154,26 @@ pub(super) async fn start(
         services.spawn_era_watch("era", era);
     }
     Ok(Signers { checkpoints: Some(checkpoints), attester: attester.map(|it| it as _) })
+}
+
+/// Starts a validator's services for fees, if the genesis file schedules any.
+fn start_fees(
+    node: &Node,
+    chain: &ChainServices,
+    signer: Address,
+    reader: ReportReader,
+    transactions: TxManager,
+    services: &mut Services,
+) {
+    let has_fees = |evm: &EvmReader| evm.fee_schedule().enabled().next().is_some();
+    let Some(evm) = chain.execution.reader().filter(has_fees) else { return };
+    let payouts = Payouts::new(node, (signer, evm.clone()), transactions);
+    let watch =
+        ReportWatch::new(node, chain, (signer, evm), reader, payouts.wants_payout.subscribe());
+    let watching = node.stop.clone().run_until_cancelled_owned(watch.run());
+    services.spawn_steady("fee reports", watching.map(drop));
+    if node.config.batcher.enabled {
+        let claiming = node.stop.clone().run_until_cancelled_owned(payouts.run());
+        services.spawn_steady("fee payouts", claiming.map(drop));
+    }
 }

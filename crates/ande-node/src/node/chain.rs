@@ -8,7 +8,7 @@ use ande_execution::MIN_CLIENT_BLOCK_TIME;
 use ande_forks::{Fork, ForkOutlook};
 use ande_primitives::MAX_COMMITTEE;
 use ande_sequencer::{
-    Chain, ChainParts, Gossip, GossipPace, Ingress, Membership, Ordering, SenderCache,
+    Chain, ChainParts, Gossip, GossipPace, Ingress, Membership, NextReports, Ordering, SenderCache,
     SequencerConfig, TransactionPool,
 };
 use ande_sync::{
@@ -31,6 +31,8 @@ pub(super) struct ChainServices {
     pub(super) outlook: watch::Sender<ForkOutlook>,
     /// The number of forced queue entries that the other validators know.
     pub(super) shared_forced: watch::Sender<u64>,
+    /// The fee reports that may come next.
+    pub(super) reports: watch::Sender<NextReports>,
     /// The capacity that is left in the next batch.
     pub(super) batch_room: watch::Sender<Option<BatchRoom>>,
 }
@@ -82,7 +84,7 @@ pub(super) async fn open(
     let forks = watch::Sender::new(execution.forks.clone());
     let outlook = watch::Sender::new(fork_watch::outlook(&execution.forks, u64::MAX, None, &[]));
     let shared_forced = watch::Sender::new(0);
-    let batch_room = watch::Sender::default();
+    let (batch_room, reports) = (watch::Sender::default(), watch::Sender::default());
     let chain = Chain::open(ChainParts {
         config: sequencer,
         signer: keys.signer().unwrap_or_default(),
@@ -95,6 +97,7 @@ pub(super) async fn open(
         pool,
         l1: node.l1.clone(),
         shared_forced: shared_forced.subscribe(),
+        reports: reports.subscribe(),
         batch_room: batch_room.subscribe(),
         membership: node.members.clone().map(|members| members as Arc<dyn Membership>),
         metrics: metrics.clone(),
@@ -106,6 +109,7 @@ pub(super) async fn open(
         forks,
         outlook,
         shared_forced,
+        reports,
         batch_room,
     })
 }

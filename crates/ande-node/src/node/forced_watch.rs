@@ -9,7 +9,7 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use alloy_primitives::Address;
 use ande_l1::{L1Config, L1View};
-use ande_peer::{PeerClient, PeerTarget};
+use ande_peer::{Hello, PeerClient, PeerTarget};
 use ande_primitives::Member;
 use ande_store::Store;
 use futures::future::join_all;
@@ -93,10 +93,18 @@ impl ForcedWatch {
         if member.signer == self.signer || self.answers.get(&member.id) == Some(&tail) {
             return Some(tail);
         }
-        let validator = self.l1.borrow().endpoint_of(member)?.clone();
-        let target = PeerTarget::new(validator.node_id, &validator.rpc_endpoint).ok()?;
-        let hello =
-            tokio::time::timeout(HELLO_TIMEOUT, self.client.hello(&target.url, target.node_id));
-        Some(hello.await.ok()?.ok()?.forced.min(tail))
+        Some(hello_of(member, &self.client, &self.l1).await?.forced.min(tail))
     }
+}
+
+/// Requests a member's hello. Returns `None` if its node does not respond in time.
+pub(super) async fn hello_of(
+    member: &Member,
+    client: &PeerClient,
+    l1: &watch::Receiver<L1View>,
+) -> Option<Hello> {
+    let validator = l1.borrow().endpoint_of(member)?.clone();
+    let target = PeerTarget::new(validator.node_id, &validator.rpc_endpoint).ok()?;
+    let hello = tokio::time::timeout(HELLO_TIMEOUT, client.hello(&target.url, target.node_id));
+    hello.await.ok()?.ok()
 }

@@ -6,10 +6,12 @@ use std::sync::Arc;
 use alloy_primitives::Bytes;
 use ande_batcher::CheckpointService;
 use ande_consensus_api::{SubmitError, TransactionIngress};
+use ande_fees::report_hash;
 use ande_forks::ForkOutlook;
 use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, Hello, PeerHandler, PeerRefusal};
 use ande_primitives::{BatchHeader, NodeId, Signature};
+use ande_sequencer::NextReports;
 use ande_store::Store;
 use async_trait::async_trait;
 use tokio::sync::{mpsc, watch};
@@ -22,6 +24,7 @@ pub(super) struct PeerService {
     pub(super) l1: watch::Receiver<L1View>,
     pub(super) store: Store,
     pub(super) forks: watch::Receiver<ForkOutlook>,
+    pub(super) reports: watch::Receiver<NextReports>,
     pub(super) ingress: Arc<dyn TransactionIngress>,
     /// The queue to the consensus engine.
     pub(super) shares: mpsc::Sender<(NodeId, bytes::Bytes)>,
@@ -42,9 +45,10 @@ impl PeerHandler for PeerService {
         let votes_from = self.store.votes_from().await.unwrap_or_default();
         let forks = self.forks.borrow().schedule.known();
         let forced = self.l1.borrow().forced.tail;
+        let reports = self.reports.borrow().known.iter().map(report_hash).collect();
         let height = self.store.latest();
         let (era, time_ms) = (self.store.era_of(height), ande_clock::now_ms());
-        Hello { height, votes_from, era, forks, forced, time_ms, ..self.hello.clone() }
+        Hello { height, votes_from, era, forks, forced, reports, time_ms, ..self.hello.clone() }
     }
 
     async fn transactions(

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use alloy_primitives::B256;
-use ande_config::NodeConfig;
+use ande_config::{Genesis, NodeConfig};
 use ande_l1::{
     DeploymentError, L1Error, L1Reader, Timing, can_stage, check_timing, read_tip, unless_refused,
 };
@@ -184,7 +184,14 @@ async fn missing(
 /// Checks that batches come often enough that one lost batch does not let anybody halt the chain.
 fn check_pauses(config: &NodeConfig, halt_timeout: Duration) -> Result<(), DeploymentError> {
     let batcher = &config.batcher;
-    let pause = batcher.idle_interval.unwrap_or(batcher.interval)
+    let unpaid_ms = match Genesis::read(config) {
+        Ok(Genesis::Evm(genesis, _)) => {
+            genesis.fees().enabled().map(|(_, it)| it.idle_interval_ms).max()
+        }
+        _ => None,
+    };
+    let unpaid = Duration::from_millis(unpaid_ms.unwrap_or_default());
+    let pause = batcher.idle_interval.unwrap_or(batcher.interval).max(unpaid)
         + config.chain.heartbeat
         + batcher.takeover;
     let (pause_secs, halt_secs) = (pause.as_secs(), halt_timeout.as_secs());

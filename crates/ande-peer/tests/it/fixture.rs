@@ -61,6 +61,7 @@ impl PeerHandler for Node {
         Hello {
             forks: Default::default(),
             forced: 0,
+            reports: Vec::new(),
             votes_from: Height(0),
             takes_hints: false,
             takes_shares: false,

@@ -320,6 +320,7 @@ pub(crate) fn hello(id: u8, name: &str, height: u64) -> Hello {
     Hello {
         forks: Default::default(),
         forced: 0,
+        reports: Vec::new(),
         votes_from: Height(0),
         takes_hints: false,
         takes_shares: false,

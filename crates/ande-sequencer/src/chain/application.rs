@@ -63,6 +63,7 @@ impl Application for Chain {
             () = heartbeat => {}
             () = self.parts.pool.wait_for_transactions() => {}
             () = self.wait_for_forced(consumed) => {}
+            () = self.wait_for_report() => {}
         }
     }
 

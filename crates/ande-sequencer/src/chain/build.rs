@@ -6,7 +6,7 @@ use alloy_primitives::{B256, map::B256Set};
 use alloy_rlp::Encodable as _;
 use ande_clock::now_ms;
 use ande_consensus_api::{AppError, Candidate, Turn};
-use ande_execution::{Attributes, Payload};
+use ande_execution::Payload;
 use ande_failpoint::failpoint;
 use ande_forks::Fork;
 use ande_primitives::{Block, Header, Transactions};
@@ -18,6 +18,7 @@ use super::{
     client_block::Material,
     fatal,
     forced_entries::{ForcedPlan, count_included},
+    frame::Frame,
     ordering::{reorder, validate_order},
     pace::{LITTLE_GAS, Pace},
     tip::{Tip, earliest_after},
@@ -83,18 +84,20 @@ impl Chain {
         let config = &self.parts.config;
         let now = now_ms();
         let timestamp_ms = block_timestamp(now, tip.time_before(now), config.own_second);
-        let fork = self.fork_at(timestamp_ms).map_err(AppError::Unavailable)?;
-        let chosen = config.fee_recipient.filter(|_| fork >= Fork::Prague);
+        let rules = self.rules_at(timestamp_ms).map_err(AppError::Unavailable)?;
+        let chosen = config.fee_recipient.filter(|_| rules.fork >= Fork::Prague);
         let attributes = tip.attributes(timestamp_ms, chosen.unwrap_or(self.parts.signer));
-        let (forced, of_forced_only) = self.begin_block(turn, &tip, attributes, fork, pace).await?;
-        let position = forced.position.unwrap_or(tip.forced);
+        let mut frame = Frame { attributes, rules, forced: ForcedPlan::default(), report: None };
+        let of_forced_only = self.begin_block(turn, &tip, &mut frame, pace).await?;
+        let position = frame.forced.position.unwrap_or(tip.forced);
+        if of_forced_only.is_none() && frame.fits_report() {
+            frame.report = self.take_report(turn);
+        }
         failpoint("build-before-execute").await;
         let payload = match (of_forced_only, config.ordering) {
             (Some(payload), _) => payload,
-            (None, Ordering::Arrival) => self.propose_by_arrival(attributes, &forced, pace).await?,
-            (None, Ordering::TipDescending) => {
-                self.propose_by_tip(attributes, &forced, pace).await?
-            }
+            (None, Ordering::Arrival) => self.propose_by_arrival(&frame, pace).await?,
+            (None, Ordering::TipDescending) => self.propose_by_tip(&frame, pace).await?,
         };
         let header = Header {
             l2_chain_id: config.l2_chain_id,
@@ -119,20 +122,21 @@ impl Chain {
         &self,
         turn: &Turn,
         tip: &Tip,
-        attributes: Attributes,
-        fork: Fork,
+        frame: &mut Frame,
         pace: Pace,
-    ) -> Result<(ForcedPlan, Option<Payload>), AppError> {
-        let plan = |at_least| self.next_forced(tip.forced, turn.start.height, at_least, fork);
-        let (mut forced, grows_until) = (plan(0).await?, Instant::now() + pace.time() / 2);
-        while !forced.inputs.is_empty() {
+    ) -> Result<Option<Payload>, AppError> {
+        let rules = frame.rules;
+        let plan = |at_least| self.next_forced(tip.forced, turn.start.height, at_least, rules);
+        frame.forced = plan(0).await?;
+        let grows_until = Instant::now() + pace.time() / 2;
+        while !frame.forced.inputs.is_empty() {
             let begun = Instant::now();
-            let (payload, _) =
-                self.propose(attributes, &forced, Transactions::default(), pace).await?;
+            let (payload, _) = self.propose(frame, Transactions::default(), pace).await?;
+            let forced = &mut frame.forced;
             forced.gas = payload.decode_header().map_err(unavailable)?.gas_used;
             forced.bytes = payload.transactions.length();
             if begun.elapsed() >= pace.time() {
-                return Ok((forced, Some(payload)));
+                return Ok(Some(payload));
             }
             if forced.gas >= LITTLE_GAS || Instant::now() >= grows_until {
                 break;
@@ -143,9 +147,9 @@ impl Chain {
             if longer.inputs.len() <= forced.inputs.len() {
                 break;
             }
-            forced = longer;
+            *forced = longer;
         }
-        Ok((forced, None))
+        Ok(None)
     }
 
     /// Bytes of transactions that a block built now may have.
@@ -189,18 +193,18 @@ impl Chain {
     /// Senders of `passed` ones have only those before them.
     fn next_transactions(
         &self,
-        forced: &ForcedPlan,
+        frame: &Frame,
         base_fee: u128,
         pace: Pace,
         passed: &B256Set,
     ) -> Transactions {
         let pool = &self.parts.pool;
         let best = |room| {
-            let (room, mut has_gas) = (forced.rest_of(pool.room_within(room)), pace.gas_meter());
+            let (room, mut has_gas) = (frame.rest_of(pool.room_within(room)), pace.gas_meter());
             pool.best_for(room, |it| !passed.contains(&it.hash()) && has_gas(it))
         };
         let mut chosen = best(self.room(pace));
-        let wanted = forced.bytes + chosen.iter().map(|it| it.raw().length()).sum::<usize>();
+        let wanted = frame.bytes() + chosen.iter().map(|it| it.raw().length()).sum::<usize>();
         if let Some(room) = self.room_to_fill_batch(wanted) {
             chosen = best(room);
         }
@@ -217,30 +221,25 @@ impl Chain {
     /// Builds a payload; also says how many forced transactions it begins with.
     async fn propose(
         &self,
-        attributes: Attributes,
-        forced: &ForcedPlan,
+        frame: &Frame,
         transactions: Transactions,
         pace: Pace,
     ) -> Result<(Payload, usize), AppError> {
+        let (forced, report) = (frame.forced.inputs.clone(), frame.report.clone());
         let payload = self
             .parts
             .executor
-            .propose_within(pace.time(), attributes, forced.inputs.clone(), transactions)
+            .propose_within(pace.time(), frame.attributes, forced, transactions, report)
             .await
             .map_err(unavailable)?;
         let outcomes = payload.forced_outcomes().map_err(unavailable)?;
         Ok((payload, count_included(&outcomes)))
     }
 
-    async fn propose_by_arrival(
-        &self,
-        attributes: Attributes,
-        forced: &ForcedPlan,
-        pace: Pace,
-    ) -> Result<Payload, AppError> {
+    async fn propose_by_arrival(&self, frame: &Frame, pace: Pace) -> Result<Payload, AppError> {
         let chosen =
-            self.next_transactions(forced, self.parts.pool.base_fee(), pace, &B256Set::default());
-        let (payload, first) = self.propose(attributes, forced, chosen.clone(), pace).await?;
+            self.next_transactions(frame, self.parts.pool.base_fee(), pace, &B256Set::default());
+        let (payload, first) = self.propose(frame, chosen.clone(), pace).await?;
         if payload.transactions.len() - first < chosen.len() {
             self.drop_included(chosen.hashes()).await?;
         }
@@ -249,18 +248,15 @@ impl Chain {
 
     /// Builds a block by tips. While the execution leaves half of it empty, the pool chooses again without those that were
     /// left out: else high tips that are never paid could keep all others out.
-    async fn propose_by_tip(
-        &self,
-        attributes: Attributes,
-        forced: &ForcedPlan,
-        pace: Pace,
-    ) -> Result<Payload, AppError> {
+    async fn propose_by_tip(&self, frame: &Frame, pace: Pace) -> Result<Payload, AppError> {
         let (ordered_at, mut passed) = (self.parts.pool.base_fee(), B256Set::default());
         let waiting = self.parts.pool.status().pending;
-        let mut ordered = self.next_transactions(forced, ordered_at, pace, &passed);
+        let mut ordered = self.next_transactions(frame, ordered_at, pace, &passed);
         // What begins with forced transactions no client knows how to build.
-        let material = match forced.inputs.as_slice() {
-            [] => self.ask_client(&attributes, ordered.clone(), self.room(pace)).await,
+        let material = match frame.forced.inputs.as_slice() {
+            [] if frame.report.is_none() => {
+                self.ask_client(&frame.attributes, ordered.clone(), self.room(pace)).await
+            }
             _ => Material::Transactions(ordered.clone()),
         };
         let mut chosen = match material {
@@ -271,12 +267,11 @@ impl Chain {
         let is_final = ordered.len() >= waiting || chosen != ordered;
         let until = Instant::now() + pace.time() / 2;
         loop {
-            let (payload, first) = self
-                .propose_in_order(attributes, forced, chosen, (&ordered, ordered_at), pace)
-                .await?;
+            let (payload, first) =
+                self.propose_in_order(frame, chosen, (&ordered, ordered_at), pace).await?;
             let header = payload.decode_header().map_err(unavailable)?;
             if is_final
-                || payload.transactions.len() - first >= ordered.len()
+                || frame.rules.of_mempool(&payload.transactions, first).len() >= ordered.len()
                 || header.gas_used > header.gas_limit / 2
                 || payload.transactions.length() > self.room(pace) / 2
                 || Instant::now() >= until
@@ -285,7 +280,7 @@ impl Chain {
             }
             let included: B256Set = payload.transactions.hashes().iter().copied().collect();
             passed.extend(ordered.hashes().iter().filter(|hash| !included.contains(*hash)));
-            ordered = self.next_transactions(forced, ordered_at, pace, &passed);
+            ordered = self.next_transactions(frame, ordered_at, pace, &passed);
             if ordered.hashes().iter().all(|hash| included.contains(hash)) {
                 return Ok(payload);
             }
@@ -297,38 +292,38 @@ impl Chain {
     /// a base fee. What has another order in the end is built again.
     async fn propose_in_order(
         &self,
-        attributes: Attributes,
-        forced: &ForcedPlan,
+        frame: &Frame,
         mut chosen: Transactions,
         (ordered, ordered_at): (&Transactions, u128),
         pace: Pace,
     ) -> Result<(Payload, usize), AppError> {
         let pool = &self.parts.pool;
         for _ in 0..MAX_PROPOSALS {
-            let (payload, first) = self.propose(attributes, forced, chosen.clone(), pace).await?;
+            let (payload, first) = self.propose(frame, chosen.clone(), pace).await?;
             let header = payload.decode_header().map_err(unavailable)?;
-            if payload.transactions.len() - first < chosen.len() {
-                let left_out = refused(chosen.hashes(), payload.transactions.hashes(), first);
-                pool.left_out(&left_out, header.gas_limit.saturating_sub(header.gas_used));
+            let built = frame.rules.of_mempool(&payload.transactions, first);
+            if built.len() < chosen.len() {
+                let hashes = frame.rules.of_mempool(payload.transactions.hashes(), first);
+                let gas_left = frame.gas().saturating_sub(header.gas_used);
+                pool.left_out(&refused(chosen.hashes(), hashes), gas_left);
             }
             let base_fee = u128::from(header.base_fee_per_gas.unwrap_or_default());
-            if base_fee == ordered_at && *ordered == payload.transactions[first..] {
+            if base_fee == ordered_at && *ordered == *built {
                 return Ok((payload, first));
             }
-            let included = pool
+            let known = pool
                 .check_transactions(&payload.transactions)
                 .await
                 .map_err(AppError::Unavailable)?;
-            match validate_order(&included[first..], base_fee) {
+            let known = frame.rules.of_mempool(&known, first);
+            match validate_order(known, base_fee) {
                 Ok(()) => return Ok((payload, first)),
                 Err(reason) => debug!(reason, "rebuilding the block in tip order"),
             }
-            chosen = reorder(&included[first..], &payload.transactions[first..], base_fee)
-                .cloned()
-                .collect();
+            chosen = reorder(known, built, base_fee).cloned().collect();
         }
         warn!("found no valid order for the mempool transactions; the block includes none of them");
-        self.propose(attributes, forced, Transactions::default(), pace).await
+        self.propose(frame, Transactions::default(), pace).await
     }
 
     /// Takes transactions that are already in the chain out of the pool: they came back by gossip
@@ -341,10 +336,10 @@ impl Chain {
     }
 }
 
-/// Those of the chosen that were tried and are not in a block that begins with so many forced ones. After the last one that
-/// is, the block may have been full.
-fn refused(chosen: &[B256], included: &[B256], forced: usize) -> Vec<B256> {
-    let tried = chosen.iter().take_while(|hash| Some(*hash) != included[forced..].last());
+/// Returns the chosen transactions that were tried and are not `included`. After the last included one, the block may
+/// have been full.
+fn refused(chosen: &[B256], included: &[B256]) -> Vec<B256> {
+    let tried = chosen.iter().take_while(|hash| Some(*hash) != included.last());
     let included: B256Set = included.iter().copied().collect();
     tried.filter(|hash| !included.contains(*hash)).copied().collect()
 }

@@ -58,6 +58,9 @@ impl Chain {
         if let Some(membership) = &self.parts.membership {
             membership.follow(&commit.block).await?;
         }
+        if let Some(settlement) = payload.closing_call().and_then(|call| call.settlement) {
+            self.note_report(&settlement.report);
+        }
         self.tip.lock().advance(header);
         let accepted = self.parts.store.heads().borrow().safe;
         {

@@ -6,7 +6,6 @@ use alloy_rlp::Encodable as _;
 use ande_consensus_api::{AppError, Verdict};
 use ande_execution::{COURIER_BYTES, COURIER_GAS, ForcedInput, Payload};
 use ande_failpoint::corrupts;
-use ande_forks::Fork;
 use ande_primitives::{
     ForcedOutcome, ForcedPosition, ForcedTransaction, Header, Height, MAX_FORCED_PER_BATCH,
     with_causes,
@@ -14,7 +13,7 @@ use ande_primitives::{
 use ande_txpool::{BlockRoom, PoolError, PooledTransaction, check_type};
 use parking_lot::Mutex;
 
-use super::{Chain, pace::QUICK_GAS, unavailable, validate::Stage};
+use super::{Chain, frame::BlockRules, pace::QUICK_GAS, unavailable, validate::Stage};
 
 /// How long this node withholds its vote from blocks that omit a due forced transaction, at one
 /// position in the queue. By then an honest proposer has had its turn. If that block was not
@@ -35,15 +34,6 @@ pub(crate) struct ForcedPlan {
 }
 
 impl ForcedPlan {
-    /// Returns the block space that remains after the forced transactions.
-    pub(super) const fn rest_of(&self, room: BlockRoom) -> BlockRoom {
-        BlockRoom {
-            bytes: room.bytes.saturating_sub(self.bytes),
-            gas: room.gas.saturating_sub(self.gas),
-            ..room
-        }
-    }
-
     /// Adds a forced transaction, or returns `false` if it does not fit after the earlier ones. A
     /// transaction that no block could include is consumed without being executed.
     pub(crate) fn take(
@@ -143,7 +133,7 @@ impl Chain {
         &self,
         before: ForcedPosition,
         header: &Header,
-        fork: Fork,
+        rules: BlockRules,
         stage: Stage,
     ) -> Result<Vec<ForcedInput>, Verdict> {
         let from = before.up_to;
@@ -181,7 +171,7 @@ impl Chain {
         }
         let next = entries.get(count).map(|entry| (entry.index, entry.due_at_ms()));
         let mut forced =
-            self.plan_forced(entries, count, fork).await.map_err(Verdict::Unknown)?.inputs;
+            self.plan_forced(entries, count, rules).await.map_err(Verdict::Unknown)?.inputs;
         if forced.len() < count {
             return Err(Verdict::Invalid(format!(
                 "{count} forced transactions do not fit into one block"
@@ -215,12 +205,12 @@ impl Chain {
     }
 
     /// Plans the forced transactions of the next block: see [`plan_forced`](Self::plan_forced).
-    pub(crate) async fn next_forced(
+    pub(super) async fn next_forced(
         &self,
         before: ForcedPosition,
         height: Height,
         at_least: usize,
-        fork: Fork,
+        rules: BlockRules,
     ) -> Result<ForcedPlan, AppError> {
         let escaped = self.parts.store.escaped_up_to(height);
         let waiting =
@@ -236,7 +226,7 @@ impl Chain {
                 format!("forced transaction {next} is in an escape batch and not read from L1 yet");
             return Err(AppError::Unavailable(reason));
         }
-        self.plan_forced(entries, at_least, fork).await.map_err(AppError::Unavailable)
+        self.plan_forced(entries, at_least, rules).await.map_err(AppError::Unavailable)
     }
 
     /// Selects forced transactions without executing them: the longest prefix that fits into one
@@ -247,9 +237,9 @@ impl Chain {
         &self,
         entries: Vec<ForcedTransaction>,
         at_least: usize,
-        fork: Fork,
+        rules: BlockRules,
     ) -> Result<ForcedPlan, String> {
-        let pool = &self.parts.pool;
+        let (pool, BlockRules { fork, room, .. }) = (&self.parts.pool, rules);
         let raws = entries.iter().map(|entry| entry.raw.clone()).collect();
         let recovered = pool.recover_exempt(raws).await?;
         let mut forced = ForcedPlan::default();
@@ -262,9 +252,9 @@ impl Chain {
             let fits = if Some(entry.sender) == self.parts.config.bridge
                 || corrupts("forced-as-messages")
             {
-                forced.take_message(&entry, &pool.room)
+                forced.take_message(&entry, &room)
             } else {
-                forced.take(entry, transaction, &pool.room)
+                forced.take(entry, transaction, &room)
             };
             if !fits || (forced.inputs.len() > at_least.max(1) && forced.gas > QUICK_GAS) {
                 return Ok(before);

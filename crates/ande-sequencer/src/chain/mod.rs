@@ -10,7 +10,9 @@ mod build;
 mod candidate_rules;
 mod client_block;
 mod commit;
+mod fee_reports;
 mod forced_entries;
+mod frame;
 mod omissions;
 mod ordering;
 mod pace;
@@ -26,7 +28,7 @@ use std::sync::Arc;
 use alloy_primitives::Address;
 use ande_consensus_api::{AppError, BatchRoom};
 use ande_execution::Executor;
-use ande_forks::{Fork, ForkOutlook};
+use ande_forks::ForkOutlook;
 use ande_l1::L1View;
 use ande_primitives::{Block, Domain, Era, Height, with_causes};
 use ande_store::Store;
@@ -37,6 +39,7 @@ use tokio::sync::watch;
 use tracing::info;
 
 pub use candidate_rules::ClockTolerance;
+pub use fee_reports::NextReports;
 pub use ordering::Ordering;
 pub use replay::Replay;
 pub use startup::recover;
@@ -82,6 +85,8 @@ pub struct ChainParts {
     pub l1: watch::Receiver<L1View>,
     /// The number of forced transactions that the other validators report having read.
     pub shared_forced: watch::Receiver<u64>,
+    /// The fee reports that may come next.
+    pub reports: watch::Receiver<NextReports>,
     /// The capacity of the next batch, if known.
     pub batch_room: watch::Receiver<Option<BatchRoom>>,
     /// The source of validator sets in the modes without contracts. Its eras reorg no blocks out
@@ -105,6 +110,7 @@ pub struct Chain {
     timely_bytes: Mutex<TimelyBytes>,
     omissions: Mutex<omissions::Omissions>,
     inclusion_grace: InclusionGrace,
+    proposed_report: Mutex<fee_reports::ProposedReport>,
     forced_fault: watch::Sender<Option<String>>,
 }
 
@@ -132,6 +138,7 @@ impl Chain {
             timely_bytes: Mutex::new(TimelyBytes::ANY),
             omissions: Mutex::default(),
             inclusion_grace: InclusionGrace::default(),
+            proposed_report: Mutex::default(),
             forced_fault: watch::Sender::default(),
         })
     }
@@ -141,13 +148,6 @@ impl Chain {
     #[must_use]
     pub fn forced_fault(&self) -> watch::Receiver<Option<String>> {
         self.forced_fault.subscribe()
-    }
-
-    /// Returns the fork that is active at this time. `Err` says why this node cannot take part in
-    /// it.
-    fn fork_at(&self, timestamp_ms: u64) -> Result<Fork, String> {
-        let (forks, timestamp) = (self.parts.forks.borrow(), timestamp_ms / 1_000);
-        forks.refusal(timestamp).map_or_else(|| Ok(forks.schedule.at(timestamp)), Err)
     }
 }
 

@@ -5,6 +5,7 @@ use ande_clock::now_ms;
 use ande_consensus_api::{Candidate, StartHeight, Verdict};
 use ande_execution::{ExecutionError, ForcedInput, Payload, PayloadStatus};
 use ande_failpoint::{corrupts, failpoint};
+use ande_fees::ClosingCall;
 use ande_forks::Fork;
 use ande_primitives::{Block, Header, MAX_FORCED_PER_BATCH, with_causes};
 use ande_store::StoreError;
@@ -14,6 +15,7 @@ use super::{
     Chain, ChainParts, Ordering,
     candidate_rules::{check_candidate, check_time},
     forced_entries::check_outcomes,
+    frame::BlockRules,
     ordering::{base_fee, validate_order},
     tip::{Tip, earliest_after},
 };
@@ -73,7 +75,8 @@ impl Chain {
             self.timely_bytes.lock().note_proposed(start.height, candidate.round, bytes);
         }
         let header = &candidate.block.header;
-        let fork = self.fork_at(header.timestamp_ms).map_err(Verdict::Unknown)?;
+        let rules @ BlockRules { fork, .. } =
+            self.rules_at(header.timestamp_ms).map_err(Verdict::Unknown)?;
         let types = candidate.block.transactions.iter().try_for_each(|raw| check_type(raw, fork));
         types.map_err(|error| Verdict::Invalid(error.to_string()))?;
         let payload = Payload::of_block(&candidate.block);
@@ -86,7 +89,13 @@ impl Chain {
             ));
         }
         let included = check_outcomes(tip.forced, header, &payload).map_err(Verdict::Invalid)?;
-        let check = |forced| self.check_body(&tip, header, &payload, (fork, included), forced);
+        if stage == Stage::Candidate
+            && rules.has_fees
+            && let Some(ClosingCall { settlement: Some(settlement), .. }) = payload.closing_call()
+        {
+            self.validate_report(&settlement, header.proposer)?;
+        }
+        let check = |forced| self.check_body(&tip, header, &payload, (rules, included), forced);
         let check =
             |forced| self.with_verified_senders(&tip, &candidate.block, move || check(forced));
         match stage {
@@ -132,11 +141,11 @@ impl Chain {
         tip: &Tip,
         header: &Header,
         payload: &Payload,
-        (fork, included): (Fork, usize),
+        (rules, included): (BlockRules, usize),
         forced: Option<Stage>,
     ) -> Result<(), Verdict> {
         let forced = match forced {
-            Some(stage) => Some(self.validate_forced(tip.forced, header, fork, stage).await?),
+            Some(stage) => Some(self.validate_forced(tip.forced, header, rules, stage).await?),
             None => None,
         };
         let transactions = self.parts.pool.check_transactions(&payload.transactions).await;
@@ -144,7 +153,8 @@ impl Chain {
         if self.parts.config.ordering == Ordering::TipDescending {
             let base_fee =
                 base_fee(payload).map_err(|error| Verdict::Invalid(error.to_string()))?;
-            validate_order(&transactions[included..], base_fee).map_err(Verdict::Invalid)?;
+            validate_order(rules.of_mempool(&transactions, included), base_fee)
+                .map_err(Verdict::Invalid)?;
         }
         failpoint("validate-before-execute").await;
         self.execute(tip, header, payload, forced).await

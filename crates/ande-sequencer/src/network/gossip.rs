@@ -236,6 +236,7 @@ mod tests {
             Hello {
                 forks: Default::default(),
                 forced: 0,
+                reports: Vec::new(),
                 votes_from: Height(0),
                 takes_hints: false,
                 takes_shares: false,

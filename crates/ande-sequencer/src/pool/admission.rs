@@ -11,6 +11,7 @@ use alloy_rlp::Encodable as _;
 use ande_consensus_api::SubmitError;
 use ande_ecdsa::Hint;
 use ande_failpoint::failpoint;
+use ande_fees::ClosingSpace;
 use ande_keccak::hash_all;
 use ande_store::StoreError;
 use ande_telemetry::PoolRefusalLabels;
@@ -129,7 +130,14 @@ impl TransactionPool {
 
     /// What fits into no block would wait for ever.
     pub(super) fn check_size(&self, raw: &Bytes) -> Result<(), PoolError> {
-        let limit = self.room.bytes;
+        // Only a transaction near the limit takes the lock, to see whether blocks need a closing call.
+        let beside_closing = self.room.bytes.saturating_sub(ClosingSpace::PLAIN.bytes);
+        let has_closing = || self.held.lock().pool.next_block().floor > 0;
+        let limit = if raw.length() > beside_closing && has_closing() {
+            beside_closing
+        } else {
+            self.room.bytes
+        };
         if raw.length() > limit {
             Err(PoolError::Oversized { size: raw.len(), limit })
         } else {

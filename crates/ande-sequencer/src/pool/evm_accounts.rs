@@ -1,9 +1,10 @@
 //! The pool's view of the state.
 
 use alloy_primitives::{Address, B256, map::AddressMap};
+use ande_clock::now_ms;
 use ande_execution::EvmReader;
 use ande_forks::Fork;
-use ande_txpool::{Account, AccountError, AccountSource};
+use ande_txpool::{Account, AccountError, AccountSource, NextBlock};
 use parking_lot::Mutex;
 
 /// Most accounts remembered of one head.
@@ -15,13 +16,15 @@ pub struct EvmAccounts {
     evm: EvmReader,
     /// What was read at the head with this hash: a sender of many asks for each.
     read: Mutex<(B256, AddressMap<Account>)>,
+    /// The last limits that were read, with the head's hash and the second that they are for.
+    next: Mutex<Option<((B256, u64), NextBlock)>>,
 }
 
 impl EvmAccounts {
     /// The accounts of this EVM.
     #[must_use]
     pub fn new(evm: EvmReader) -> Self {
-        Self { evm, read: Mutex::default() }
+        Self { evm, read: Mutex::default(), next: Mutex::default() }
     }
 }
 
@@ -49,5 +52,18 @@ impl AccountSource for EvmAccounts {
 
     fn next_fork(&self) -> Fork {
         self.evm.next_fork()
+    }
+
+    fn next_block(&self) -> Option<NextBlock> {
+        let head = self.evm.head();
+        let key @ (_, timestamp) = (head.hash, (now_ms() / 1_000).max(head.timestamp));
+        let mut next = self.next.lock();
+        // If the state cannot be read, the last limits stay. Block execution applies the right ones.
+        if next.is_none_or(|(known, _)| known != key)
+            && let Ok(terms) = self.evm.terms(timestamp)
+        {
+            *next = Some((key, NextBlock { gas: terms.gas, floor: terms.floor.unwrap_or(0) }));
+        }
+        next.map(|(_, limits)| limits)
     }
 }

@@ -47,13 +47,8 @@ fn limit_before(halt_timeout: Option<Duration>, configured: Duration) -> Duratio
     short.map_or(configured, |timeout| configured.min(timeout / 6 * 5))
 }
 
-/// By the clock of the settlement chain, which goes on when it shows no new block; by the own one before its first.
 fn since_last_batch(view: &L1View) -> Option<Duration> {
-    let now = match view.latest_seen {
-        None => Duration::from_millis(ande_clock::now_ms()),
-        Some(seen) => Duration::from_secs(view.latest_time).saturating_add(seen.elapsed()),
-    };
-    Some(now.saturating_sub(Duration::from_secs(view.accepted_at?)))
+    Some(view.now().saturating_sub(Duration::from_secs(view.accepted_at?)))
 }
 
 #[cfg(test)]

@@ -119,7 +119,7 @@ impl TransactionPool {
                 impossible.extend(held.pool.refresh(&[transaction.sender()]));
                 let explained = !held.pool.is_executable(hash)
                     || transaction.gas_limit() > gas_left
-                    || transaction.max_fee_per_gas() < held.pool.base_fee();
+                    || !held.pool.pays_enough()(&transaction);
                 if explained {
                     continue;
                 }

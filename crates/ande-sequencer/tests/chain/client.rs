@@ -9,8 +9,8 @@ use std::{
 use alloy_primitives::{B256, Bytes};
 use ande_consensus_api::{Application as _, Turn, Verdict};
 use ande_execution::{
-    Attributes, EmbeddedExecutor, ExecHead, ExecutionError, Executor, ForcedInput, Payload,
-    PayloadStatus, Recovery,
+    Attributes, EmbeddedExecutor, ExecHead, ExecutionError, Executor, FeeReport, ForcedInput,
+    Payload, PayloadStatus, Recovery,
 };
 use ande_primitives::{Round, Transactions};
 use ande_sequencer::SequencerConfig;
@@ -53,10 +53,11 @@ impl Executor for WithBuilder {
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Transactions,
+        report: Option<FeeReport>,
     ) -> Result<Payload, ExecutionError> {
         let time =
             if matches!(*self.answer.lock().await, Answer::Slow) { Duration::ZERO } else { time };
-        self.evm.propose_within(time, attributes, forced, transactions).await
+        self.evm.propose_within(time, attributes, forced, transactions, report).await
     }
 
     async fn client_block(

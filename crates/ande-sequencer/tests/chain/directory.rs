@@ -37,6 +37,7 @@ impl PeerHandler for Greeter {
             height: Height(0),
             forks: Default::default(),
             forced: 0,
+            reports: Vec::new(),
             votes_from: Height(0),
             takes_hints: false,
             takes_shares: true,

@@ -191,6 +191,7 @@ pub struct Node {
     pub l1: watch::Sender<L1View>,
     pub forks: watch::Sender<ForkOutlook>,
     pub batch_room: watch::Sender<Option<BatchRoom>>,
+    pub reports: watch::Sender<ande_sequencer::NextReports>,
     pub evm: Option<EvmReader>,
     pub metrics: Metrics,
 }
@@ -244,7 +245,7 @@ impl Node {
         let executor = EmbeddedExecutor::open(config, senders.clone()).unwrap();
         let reader = executor.reader();
         let accounts: Arc<dyn AccountSource> = Arc::new(EvmAccounts::new(reader.clone()));
-        let limits = PoolLimits { block_gas_limit: reader.gas_limit(), ..limits };
+        let limits = PoolLimits { block_gas_limit: reader.gas_limit(0), ..limits };
         let mut pool = Pool::new(limits, accounts);
         if let Some(transaction) = pooled {
             pool.insert(transaction, Duration::ZERO).unwrap();
@@ -288,7 +289,7 @@ impl Node {
         let Self { store, executor, senders, evm, .. } =
             Self::bridged(dir, |evm| Arc::new(evm)).await;
         let reader = evm.clone().unwrap();
-        let limits = PoolLimits { block_gas_limit: reader.gas_limit(), ..PoolLimits::default() };
+        let limits = PoolLimits { block_gas_limit: reader.gas_limit(0), ..PoolLimits::default() };
         let pool = Pool::new(limits, Arc::new(EvmAccounts::new(reader)));
         Self::assemble(store, executor, pool, senders, |it| it.audits_forced = true, evm).await
     }
@@ -322,7 +323,7 @@ impl Node {
         let pool = Arc::new(pool.await.unwrap());
         let (l1, l1_view) = watch::channel(L1View::default());
         let forks = watch::Sender::default();
-        let batch_room = watch::Sender::default();
+        let (batch_room, reports) = (watch::Sender::default(), watch::Sender::default());
         let chain = Chain::open(ChainParts {
             until: None,
             forks: forks.subscribe(),
@@ -335,13 +336,14 @@ impl Node {
             pool: pool.clone(),
             l1: l1_view,
             shared_forced: watch::channel(0).1,
+            reports: reports.subscribe(),
             batch_room: batch_room.subscribe(),
             membership: None,
             metrics: metrics.clone(),
         })
         .await
         .unwrap();
-        Self { store, pool, chain, executor, senders, l1, forks, batch_room, evm, metrics }
+        Self { store, pool, chain, executor, senders, l1, forks, batch_room, reports, evm, metrics }
     }
 
     /// Gives all blocks but the genesis these rules.

@@ -183,6 +183,7 @@ impl PeerHandler for Handler {
         Hello {
             forks: Default::default(),
             forced: 0,
+            reports: Vec::new(),
             votes_from: Height(0),
             takes_hints: false,
             takes_shares: false,
@@ -276,6 +277,7 @@ impl Node {
             L2_CHAIN_ID,
             GENESIS,
             self.config.cut_rules(),
+            <_>::default(),
             self.validator.key.address(),
             room.clone(),
         );
@@ -285,6 +287,7 @@ impl Node {
             Arc::clone(&signer),
             view.clone(),
             layer.clone(),
+            self.config.takeover,
         );
         let allowed: HashSet<NodeId> = everyone.iter().map(|v| v.node.id()).collect();
         let (_allow, allowed) = watch::channel(Arc::new(allowed));

@@ -1,0 +1,109 @@
+//! The parameters of the fee rules.
+
+use std::ops::RangeInclusive;
+
+use alloy_primitives::{Address, U64, U128};
+use serde::{Deserialize, Deserializer};
+
+const GWEI: u64 = 1_000_000_000;
+/// The longest wait of a batch that keeps its forced transactions within their deadline.
+const MAX_IDLE_INTERVAL_MS: u64 = 1_200_000;
+
+/// One entry of `config.fees` in the genesis file. Amounts are in wei.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+pub struct FeeParams {
+    /// The lowest price per gas, which is the price of state.
+    #[serde(deserialize_with = "number")]
+    pub min_fee: u64,
+    /// The gas that pays for one batch.
+    #[serde(deserialize_with = "number")]
+    pub batch_gas: u64,
+    /// The gas per second above which the floor rises.
+    #[serde(deserialize_with = "number")]
+    pub gas_target: u64,
+    /// The transaction bytes per second above which the floor rises.
+    #[serde(deserialize_with = "number")]
+    pub byte_target: u64,
+    /// The seconds of excess load that double the floor.
+    #[serde(deserialize_with = "number")]
+    pub doubling: u64,
+    /// The balance that the fund keeps when it pays a surplus.
+    #[serde(deserialize_with = "amount")]
+    pub reserve: u128,
+    /// The L1 account that receives the surplus. With the zero address the fund keeps it.
+    pub surplus_to: Address,
+    /// The time for which a batch waits for `batch_gas`, in milliseconds.
+    #[serde(deserialize_with = "number")]
+    pub idle_interval_ms: u64,
+    /// The number of L1 blocks in one report.
+    #[serde(deserialize_with = "number")]
+    pub report_blocks: u64,
+    /// The seconds between a report and the effect of its prices.
+    #[serde(deserialize_with = "number")]
+    pub notice: u64,
+    /// The highest L1 tip per gas that is refunded.
+    #[serde(deserialize_with = "number")]
+    pub max_l1_tip: u64,
+}
+
+impl Default for FeeParams {
+    fn default() -> Self {
+        Self {
+            min_fee: GWEI / 100,
+            batch_gas: 15_000_000,
+            gas_target: 10_000_000,
+            byte_target: 32_000,
+            doubling: 120,
+            reserve: 2 * 10u128.pow(18),
+            surplus_to: Address::ZERO,
+            idle_interval_ms: MAX_IDLE_INTERVAL_MS,
+            report_blocks: 32,
+            notice: 60,
+            max_l1_tip: GWEI / 20,
+        }
+    }
+}
+
+impl FeeParams {
+    /// Names the first parameter that is out of its range.
+    pub(crate) fn check(&self) -> Result<(), String> {
+        let ranges: [(&str, u64, RangeInclusive<u64>); 9] = [
+            ("minFee", self.min_fee, 1..=10_000 * GWEI),
+            ("batchGas", self.batch_gas, 21_000..=1_000_000_000),
+            ("gasTarget", self.gas_target, 100_000..=1_000_000_000_000),
+            ("byteTarget", self.byte_target, 1_000..=1_000_000_000),
+            ("doubling", self.doubling, 1..=86_400),
+            ("idleIntervalMs", self.idle_interval_ms, 0..=MAX_IDLE_INTERVAL_MS),
+            ("reportBlocks", self.report_blocks, 1..=1_024),
+            ("notice", self.notice, 0..=3_600),
+            ("maxL1Tip", self.max_l1_tip, 0..=1_000 * GWEI),
+        ];
+        match ranges.into_iter().find(|(_, value, range)| !range.contains(value)) {
+            Some((key, value, range)) => {
+                Err(format!("{key} is {value}; use {} to {}", range.start(), range.end()))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Encodes all parameters, so that nodes can compare a hash of them.
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let Self { min_fee, batch_gas, gas_target, byte_target, doubling, .. } = *self;
+        let Self { idle_interval_ms, report_blocks, notice, max_l1_tip, .. } = *self;
+        let first = [min_fee, batch_gas, gas_target, byte_target, doubling];
+        let numbers =
+            first.into_iter().chain([idle_interval_ms, report_blocks, notice, max_l1_tip]);
+        let rest = self.reserve.to_be_bytes().into_iter().chain(self.surplus_to.into_array());
+        numbers.flat_map(u64::to_be_bytes).chain(rest).collect()
+    }
+}
+
+/// Reads a JSON number, or a decimal or hexadecimal string, like the other fields of a genesis.
+pub(crate) fn number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
+    U64::deserialize(deserializer).map(|number| number.to())
+}
+
+fn amount<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u128, D::Error> {
+    U128::deserialize(deserializer).map(|number| number.to())
+}

@@ -1,0 +1,179 @@
+//! Reads the next fee report from L1, and polls the other validators until they have read the same.
+//!
+//! A validator that has not read a report cannot vote for its block, and the proposer would lose its
+//! window. So this node proposes a report only if a quorum has confirmed it. While some validator
+//! responds without the report, the node waits a little longer, so a false confirmation changes
+//! nothing and a false denial only delays the report.
+
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use alloy_primitives::{Address, B256};
+use ande_batcher::ReportReader;
+use ande_clock::now_ms;
+use ande_execution::{EvmReader, FeeReport, NextFees};
+use ande_fees::{Cursor, Report, report_hash};
+use ande_l1::L1View;
+use ande_peer::PeerClient;
+use ande_primitives::{EpochSet, with_causes};
+use ande_sequencer::NextReports;
+use ande_store::Store;
+use futures::future::join_all;
+use tokio::sync::watch;
+use tracing::{debug, warn};
+
+use super::{
+    Node,
+    chain::ChainServices,
+    forced_watch::{self, hello_of},
+};
+
+/// Maximum number of reports that this node votes for at a time.
+const MAX_KNOWN: usize = 8;
+/// Bounds of the exponential backoff with which a report that stays out of the chain is read again.
+const MIN_REREAD_DELAY: Duration = Duration::from_secs(2);
+const MAX_REREAD_DELAY: Duration = Duration::from_secs(300);
+/// Maximum delay between two polls of the other validators.
+const MAX_POLL_DELAY: Duration = Duration::from_secs(10);
+
+/// Keeps the [`NextReports`] of a validator current.
+pub(super) struct ReportWatch {
+    signer: Address,
+    store: Store,
+    evm: EvmReader,
+    reader: ReportReader,
+    client: Arc<PeerClient>,
+    l1: watch::Receiver<L1View>,
+    /// Whether this validator wants its earnings sent to L1.
+    wants_payout: watch::Receiver<bool>,
+    reports: watch::Sender<NextReports>,
+    settling: Duration,
+    pause: Duration,
+}
+
+/// The progress of the report after one cursor.
+struct Pending {
+    cursor: Cursor,
+    /// The first L1 block of the last read, and the time of the next one.
+    read: Option<(u64, Instant)>,
+    /// When this node first had a report.
+    since: Option<Instant>,
+    poll_at: Instant,
+}
+
+impl Pending {
+    fn after(cursor: Cursor) -> Self {
+        Self { cursor, read: None, since: None, poll_at: Instant::now() }
+    }
+
+    fn age(&self) -> Duration {
+        self.since.map(|since| since.elapsed()).unwrap_or_default()
+    }
+}
+
+impl ReportWatch {
+    pub(super) fn new(
+        node: &Node,
+        chain: &ChainServices,
+        (signer, evm): (Address, EvmReader),
+        reader: ReportReader,
+        wants_payout: watch::Receiver<bool>,
+    ) -> Self {
+        Self {
+            signer,
+            store: node.store.clone(),
+            evm,
+            reader,
+            client: node.peer_client.clone(),
+            l1: node.l1.clone(),
+            wants_payout,
+            reports: chain.reports.clone(),
+            settling: forced_watch::settling(&node.config.l1),
+            pause: node.config.l1.poll_interval / 2,
+        }
+    }
+
+    pub(super) async fn run(self) {
+        let mut pending = Pending::after(Cursor::default());
+        loop {
+            tokio::time::sleep(self.pause).await;
+            let Ok(Some(fees)) = self.evm.next_fees(now_ms() / 1_000) else { continue };
+            if fees.fund.cursor != pending.cursor {
+                pending = Pending::after(fees.fund.cursor);
+                self.reports.send_replace(NextReports::default());
+            }
+            self.read(&fees, &mut pending).await;
+            if pending.since.is_some() && Instant::now() >= pending.poll_at {
+                let confirmed = self.confirmed(pending.age() >= self.settling).await;
+                let payee = if *self.wants_payout.borrow() { self.signer } else { Address::ZERO };
+                let confirmed = confirmed.map(|report| FeeReport { report, payee });
+                self.reports.send_modify(|reports| reports.confirmed = confirmed);
+                pending.poll_at = Instant::now() + (pending.age() / 4).min(MAX_POLL_DELAY);
+            }
+        }
+    }
+
+    /// Reads the report when its range has become final, and again while it stays out of the chain:
+    /// an endpoint may have given a wrong response, or the report may have become late.
+    async fn read(&self, fees: &NextFees, pending: &mut Pending) {
+        let (view, params) = (self.l1.borrow().clone(), &fees.pricing.params);
+        let Some(first) = ReportReader::first_block(params, &pending.cursor, &view) else { return };
+        if !view.is_up()
+            || pending.read.is_some_and(|(known, at)| known == first && Instant::now() < at)
+        {
+            return;
+        }
+        match self.reader.read(first, params, &pending.cursor, &view).await {
+            Ok(Some(report)) => self.reports.send_modify(|NextReports { known, .. }| {
+                known.retain(|other| *other != report);
+                known.insert(0, report);
+                known.truncate(MAX_KNOWN);
+            }),
+            Ok(None) => return,
+            Err(error) if pending.since.is_none() => {
+                debug!(%error, first, "cannot read the fee report yet")
+            }
+            Err(error) => {
+                warn!(error = with_causes(&error), first, "cannot read the fee report, retrying")
+            }
+        }
+        pending.since.get_or_insert_with(Instant::now);
+        let delay = pending.age().clamp(MIN_REREAD_DELAY, MAX_REREAD_DELAY);
+        pending.read = Some((first, Instant::now() + delay));
+    }
+
+    /// Returns the newest known report that the other validators have confirmed.
+    async fn confirmed(&self, has_settled: bool) -> Option<Report> {
+        let known = self.reports.borrow().known.clone();
+        let set = self.store.set_at(self.store.latest().next()).await.ok()??;
+        set.committee.index_of(self.signer).filter(|_| !known.is_empty())?;
+        let own: Vec<B256> = known.iter().map(report_hash).collect();
+        let own = &own;
+        let answers = set.committee.members().iter().map(|member| async move {
+            if member.signer == self.signer {
+                return Some(own.clone());
+            }
+            hello_of(member, &self.client, &self.l1).await.map(|hello| hello.reports)
+        });
+        let answers = join_all(answers).await;
+        let index = own.iter().position(|hash| is_confirmed(hash, &set, &answers, has_settled))?;
+        known.into_iter().nth(index)
+    }
+}
+
+/// `answers` has the report hashes of each member, or `None` for one that did not respond.
+fn is_confirmed(
+    hash: &B256,
+    set: &EpochSet,
+    answers: &[Option<Vec<B256>>],
+    has_settled: bool,
+) -> bool {
+    let members = set.committee.members().iter().zip(answers);
+    let votes =
+        members.filter_map(|(member, known)| Some((member.weight, known.as_ref()?.contains(hash))));
+    let weight = votes.clone().filter(|(_, has)| *has).map(|(weight, _)| weight).sum();
+    set.quorum.is_reached(weight, set.committee.total_weight())
+        && (has_settled || votes.clone().all(|(_, has)| has))
+}
