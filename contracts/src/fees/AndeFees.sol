@@ -200,7 +200,7 @@ contract AndeFees {
         Address.sendValue(to, amount);
     }
 
-    /// @notice The newest withdrawals to an L1 account, newest first.
+    /// @notice The newest withdrawals to an L1 account that a closing call or that account started, newest first.
     /// @param to The recipient on L1.
     /// @param limit The maximum number of results.
     function payouts(address to, uint256 limit) external view returns (Payout[] memory newest) {
@@ -233,14 +233,15 @@ contract AndeFees {
     }
 
     /// @dev Returns the proposer's part of the ether that has arrived since the last closing call.
-    function _close(Closing calldata closing) private returns (uint256) {
+    function _close(Closing calldata closing) private returns (uint256 tips) {
         require(msg.sender == COURIER, Unauthorized(msg.sender));
         uint256 arrived = address(this).balance - available - held;
         uint128 kept = uint128(Math.min(closing.kept, arrived));
-        (excess, closedAt, available) = (closing.excess, uint64(block.timestamp), available + kept);
+        // Ether that was here before the first closing call is a sponsor's, for example in the genesis.
+        tips = closedAt == 0 ? 0 : arrived - kept;
+        (excess, closedAt, available) = (closing.excess, uint64(block.timestamp), available + uint128(arrived - tips));
         income += kept;
         surplus += int128(uint128(Math.min(closing.priced, kept)));
-        return arrived - kept;
     }
 
     function _report(Report calldata report, uint32 notice) private {
@@ -286,7 +287,8 @@ contract AndeFees {
         if (to == address(0) || amount == 0) return false;
         // slither-disable-next-line arbitrary-send-eth
         try AndeGate(GATE).withdraw{value: amount}(to) returns (uint64 number) {
-            _payouts[to].push(Payout(number, amount));
+            // Nodes claim the listed payouts at their own cost, so nobody may add to another account's list.
+            if (msg.sender == COURIER || msg.sender == to) _payouts[to].push(Payout(number, amount));
             emit PaidOut(to, number, amount);
             return true;
         } catch {

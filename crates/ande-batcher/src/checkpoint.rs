@@ -11,7 +11,9 @@ use ande_clock::now_ms;
 use ande_consensus_api::{ConsensusSigner, DataLayer, DataLayerError, SignError};
 use ande_l1::{BlobBundle, L1View};
 use ande_peer::{CheckpointRequest, PeerRefusal};
-use ande_primitives::{BatchHeader, DaKind, DaPointer, EpochSet, Member, NodeId, Signature};
+use ande_primitives::{
+    BatchHeader, CommitSignature, DaKind, DaPointer, EpochSet, Member, NodeId, Signature,
+};
 use tokio::{
     sync::{Mutex, watch},
     time::Instant,
@@ -142,13 +144,14 @@ impl CheckpointService {
         if !attempt::is_allowed(&set.committee, attempt) {
             return Err(PeerRefusal::Invalid(format!("attempt {attempt} is too high")));
         }
-        self.check_turn(&request.header, &set, poster.signer).await
+        self.check_refundable(request, &set, poster.signer).await
     }
 
-    /// With fees on, a poster gets a signature only when its turn has come.
-    async fn check_turn(
+    /// With fees on, the fund refunds what a poster spends. So a poster gets a signature only when
+    /// its turn has come, and only for data that it has not inflated (rule F8).
+    async fn check_refundable(
         &self,
-        header: &BatchHeader,
+        CheckpointRequest { header, da, .. }: &CheckpointRequest,
         set: &EpochSet,
         poster: Address,
     ) -> Result<(), PeerRefusal> {
@@ -156,9 +159,19 @@ impl CheckpointService {
         if self.ledger.fees().at(now / 1_000).is_none() {
             return Ok(());
         }
+        self.compare_with_own(header).await?;
         let own = self.ledger.store().batch_summary(index).await;
         let own = own.map_err(|error| PeerRefusal::Unavailable(error.to_string()))?;
-        let age = Duration::from_millis(own.map_or(0, |it| now.saturating_sub(it.created_at_ms)));
+        let own =
+            own.ok_or_else(|| PeerRefusal::Unavailable("the batch was dropped".to_owned()))?;
+        // The data of two nodes differs only in the certificate of the last block.
+        let most = own.da.size as usize + set.committee.size() * CommitSignature::BYTES;
+        if da.size as usize > most {
+            let reason =
+                format!("batch {index} has {} bytes of data, but needs at most {most}", da.size);
+            return Err(PeerRefusal::Invalid(reason));
+        }
+        let age = Duration::from_millis(now.saturating_sub(own.created_at_ms));
         let (step, idle) = {
             let view = self.view.borrow();
             let before = view.tip.filter(|tip| tip.index + 1 >= index);

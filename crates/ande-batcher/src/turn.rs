@@ -206,4 +206,18 @@ mod tests {
         let ranks = [2, 4, 1, 9].map(|own| accuser_rank(&committee, 1, signer(own), signer(3)));
         assert_eq!(ranks, [0, 1, 2, 3]);
     }
+
+    #[test]
+    fn a_signer_waits_for_each_earlier_poster_but_only_once_for_their_backlog() {
+        let (mut turns, secs) = (TurnCheck::default(), Duration::from_secs);
+        let mut has_come =
+            |batch, rank, age, idle| turns.has_come(batch, rank, secs(60), (secs(age), secs(idle)));
+        assert!(has_come((5, Term(1)), 0, 0, 0));
+        assert!(!has_come((5, Term(1)), 1, 29, 900));
+        assert!(!has_come((5, Term(1)), 1, 900, 29), "a backlog gives nobody a head start");
+        assert!(!has_come((5, Term(1)), 2, 89, 89));
+        assert!(has_come((5, Term(1)), 1, 30, 30));
+        assert!(has_come((6, Term(1)), 1, 30, 0));
+        assert!(!has_come((7, Term(2)), 1, 900, 0), "the next proposer gets its time");
+    }
 }

@@ -15,7 +15,7 @@ mod bindings {
 
 /// The address of [`AndeFees`] on every chain: where the deterministic deployer creates it with a
 /// salt of zero.
-pub const FUND: Address = address!("0x0984D218C6Fd83D34Ea7DB20E38da14CFB716e78");
+pub const FUND: Address = address!("0xB7f83513a34427035E8DEd85cc7Aa2E198E52695");
 
 /// The cost of posting according to one report, in wei.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

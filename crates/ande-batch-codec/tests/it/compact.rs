@@ -133,6 +133,42 @@ proptest! {
     }
 }
 
+/// The tip floor charges a posted byte as 32 gas (rule F2), so calldata must never be cheaper.
+#[test]
+fn calldata_of_any_shape_pays_32_gas_for_each_posted_byte() {
+    type Shape = fn(usize, u8) -> u8;
+    let shapes: [(&str, Shape); 7] = [
+        ("random", |_, dice| dice),
+        ("a tenth zeros", |_, dice| if dice < 26 { 0 } else { dice }),
+        ("half zeros", |at, dice| if keccak256(at.to_be_bytes())[0] < 128 { 0 } else { dice }),
+        ("mostly zeros", |at, dice| if keccak256(at.to_be_bytes())[0] < 230 { 0 } else { dice }),
+        ("addresses", |at, dice| if (at + 28) % 32 < 12 { 0 } else { dice }),
+        ("short numbers", |at, dice| if (at + 28) % 32 < 31 { 0 } else { dice }),
+        ("no zeros", |_, dice| dice.max(1)),
+    ];
+    for ((name, shape), is_creation) in shapes.into_iter().flat_map(|it| [(it, false), (it, true)])
+    {
+        let dice = (0..1_024u32).flat_map(|word| keccak256(word.to_le_bytes()).0).chain([1; 4]);
+        let input: Bytes = dice.enumerate().map(|(at, dice)| shape(at, dice)).collect();
+        // EIP-7623, without the 21,000 gas of the transaction itself.
+        let gas: usize = input.iter().map(|byte| if *byte == 0 { 10 } else { 40 }).sum();
+        let posted = |input: &Bytes| {
+            let to = encode(&[7; 20][..if is_creation { 0 } else { 20 }]);
+            let zero = || encode(0u8);
+            let fields =
+                [encode(L2_CHAIN_ID), zero(), zero(), zero(), zero(), to, zero(), encode(input)];
+            let fields = [fields.concat(), list(&[]), zero(), encode(1u8), encode(1u8)].concat();
+            let transactions = vec![[&[2][..], &list(&fields)].concat()];
+            built(&prague(&[Recipe { transactions, ..Recipe::default() }]), MAX_DATA_BYTES)
+                .data
+                .len()
+        };
+        let gas_per_byte = gas / (posted(&input) - posted(&Bytes::new()));
+        println!("{name}, creation {is_creation}: {gas_per_byte} gas for each posted byte");
+        assert!(gas_per_byte >= 32, "{name}");
+    }
+}
+
 /// Validators of two releases whose sizes differ cut different batches, and sign none of each
 /// other's.
 #[test]

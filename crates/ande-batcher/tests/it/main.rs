@@ -8,6 +8,7 @@ mod celestia;
 mod checkpoint;
 mod common;
 mod crashes;
+mod fees;
 mod hard_times;
 mod in_flight;
 mod keeper;

@@ -63,8 +63,9 @@ impl BlockFees {
         }
         let params = &self.pricing.params;
         let (notice, reserve) = (params.notice as u32, params.reserve);
-        let settlement =
-            Settlement { report, notice, reserve, surplusTo: params.surplus_to, payee };
+        // After a gap, the surplus must wait until the late reports have brought their refunds.
+        let surplus_to = if report.batchCost.is_zero() { Address::ZERO } else { params.surplus_to };
+        let settlement = Settlement { report, notice, reserve, surplusTo: surplus_to, payee };
         Ok(Self { settlement: Some(settlement), ..self })
     }
 
@@ -117,10 +118,10 @@ impl Chain {
         timestamp: u64,
     ) -> Result<Option<NextFees>, ReadError> {
         let Some(params) = self.genesis.fees().at(timestamp) else { return Ok(None) };
+        // Does not compile with a new fork, whose gas costs may exceed the limits of `ClosingSpace`.
+        let fork @ (Fork::Cancun | Fork::Prague | Fork::Osaka) = self.spec(timestamp).fork;
         let account = tip.database.basic_ref(FUND).map_err(unreadable)?;
-        if self.spec(timestamp).fork < Fork::Osaka
-            || account.is_none_or(|it| it.is_empty_code_hash())
-        {
+        if fork < Fork::Osaka || account.is_none_or(|it| it.is_empty_code_hash()) {
             return Ok(None);
         }
         let fund =

@@ -177,3 +177,34 @@ fn is_confirmed(
     set.quorum.is_reached(weight, set.committee.total_weight())
         && (has_settled || votes.clone().all(|(_, has)| has))
 }
+
+#[cfg(test)]
+mod tests {
+    use ande_primitives::{
+        Committee, Epoch, Era, Member, QuorumFraction, ScheduleMode, ScheduleRules,
+    };
+
+    use super::*;
+
+    #[test]
+    fn a_report_needs_a_quorum_and_waits_a_while_for_a_validator_that_lacks_it() {
+        let member = |id: u8| Member { signer: Address::repeat_byte(id), weight: 1, id: id.into() };
+        let set = EpochSet {
+            era: Era(0),
+            epoch: Epoch(0),
+            set_id: 1,
+            seed: B256::ZERO,
+            rules: ScheduleRules::new(ScheduleMode::RoundRobin, 3, 2, 10).unwrap(),
+            quorum: QuorumFraction::TWO_THIRDS,
+            committee: Committee::new((1..=4).map(member).collect()).unwrap(),
+            l1_block: 1,
+        };
+        let hash = B256::repeat_byte(1);
+        let (has, lacks) = (|| Some(vec![hash]), || Some(vec![B256::ZERO]));
+        let confirmed =
+            |answers: [_; 4]| [false, true].map(|late| is_confirmed(&hash, &set, &answers, late));
+        assert_eq!(confirmed([has(), has(), has(), None]), [true, true]);
+        assert_eq!(confirmed([has(), has(), has(), lacks()]), [false, true]);
+        assert_eq!(confirmed([has(), has(), None, lacks()]), [false, false]);
+    }
+}

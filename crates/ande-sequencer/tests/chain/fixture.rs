@@ -21,6 +21,7 @@ use ande_execution::{
     BridgeLink, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, Executor, NoneExecutor,
     NoneGenesis, state::StateOptions,
 };
+use ande_fees::{AndeFees, FUND};
 use ande_forks::{Fork, ForkOutlook, ForkSchedule};
 use ande_l1::L1View;
 use ande_peer::{PeerClient, PeerTimeouts};
@@ -153,6 +154,7 @@ pub fn set(epoch: u64) -> EpochSet {
     }
 }
 
+/// `more` has further accounts. With the fee fund among them, fees are on.
 fn evm_genesis(more: &str) -> EvmGenesis {
     let funded = (0..FUNDED)
         .map(|number| {
@@ -161,6 +163,8 @@ fn evm_genesis(more: &str) -> EvmGenesis {
         .collect::<Vec<_>>()
         .join(",");
     let with_code = wallet(WITH_CODE).address();
+    let fees = r#", "pragueTime": 0, "osakaTime": 0, "fees": [{"time": 0}]"#;
+    let fees = if more.contains(&FUND.to_string()) { fees } else { "" };
     EvmGenesis::from_json(&format!(
         r#"{{
             "config": {{
@@ -168,7 +172,7 @@ fn evm_genesis(more: &str) -> EvmGenesis {
                 "eip158Block": 0, "byzantiumBlock": 0, "constantinopleBlock": 0,
                 "petersburgBlock": 0, "istanbulBlock": 0, "berlinBlock": 0, "londonBlock": 0,
                 "mergeNetsplitBlock": 0, "terminalTotalDifficulty": 0, "shanghaiTime": 0,
-                "cancunTime": 0
+                "cancunTime": 0{fees}
             }},
             "nonce": "0x0", "timestamp": "0x0", "extraData": "0x", "gasLimit": "0x1c9c380",
             "difficulty": "0x0", "coinbase": "0x0000000000000000000000000000000000000000",
@@ -180,6 +184,12 @@ fn evm_genesis(more: &str) -> EvmGenesis {
         }}"#
     ))
     .unwrap()
+}
+
+fn gate() -> String {
+    let link = BridgeLink { l1_chain_id: 1, bridge: BRIDGE };
+    let accounts = link.accounts(AndeGate::DEPLOYED_BYTECODE.clone());
+    accounts.map(|(address, it)| format!(r#""{address}": {},"#, serde_json::json!(it))).concat()
 }
 
 pub struct Node {
@@ -274,14 +284,16 @@ impl Node {
         dir: &Path,
         wrap: impl FnOnce(EmbeddedExecutor) -> Arc<dyn Executor>,
     ) -> Self {
-        let link = BridgeLink { l1_chain_id: 1, bridge: BRIDGE };
-        let accounts = link.accounts(AndeGate::DEPLOYED_BYTECODE.clone());
-        let more =
-            accounts.map(|(address, it)| format!(r#""{address}": {},"#, serde_json::json!(it)));
-        Self::open_evm_with(dir, &more.concat(), PoolLimits::default(), None, wrap)
-            .await
-            .and_sets()
-            .await
+        Self::open_evm_with(dir, &gate(), PoolLimits::default(), None, wrap).await.and_sets().await
+    }
+
+    /// With a bridge and the default fees.
+    pub async fn with_fees(dir: &Path) -> Self {
+        let code = &AndeFees::DEPLOYED_BYTECODE;
+        let accounts = format!(r#"{}"{FUND}": {{"balance": "0x0", "code": "{code}"}},"#, gate());
+        let node =
+            Self::open_evm_with(dir, &accounts, PoolLimits::default(), None, |evm| Arc::new(evm));
+        node.await.and_sets().await.with_fork(Fork::Osaka)
     }
 
     /// Like [`bridged`](Self::bridged), and validates the forced transactions of certified blocks.

@@ -5,6 +5,7 @@ mod bridge;
 mod client;
 mod directory;
 mod evm;
+mod fees;
 mod fixture;
 mod forced;
 mod forks;

@@ -20,6 +20,7 @@ use crate::transactions::{Spec, evicted, insert, key, room};
 pub struct State {
     accounts: Mutex<HashMap<Address, Account>>,
     base_fee: Mutex<u128>,
+    next: Mutex<Option<ande_txpool::NextBlock>>,
     broken: Mutex<bool>,
     fork: Mutex<Option<Fork>>,
 }
@@ -39,6 +40,10 @@ impl AccountSource for State {
 
     fn next_fork(&self) -> Fork {
         self.fork.lock().unwrap().unwrap_or(Fork::Cancun)
+    }
+
+    fn next_block(&self) -> Option<ande_txpool::NextBlock> {
+        *self.next.lock().unwrap()
     }
 }
 
@@ -193,6 +198,36 @@ fn transactions_below_the_base_fee_wait() {
         assert_eq!((nonces(&pool).len(), pool.has_ready()), (open, open > 0));
         assert_eq!(counts(&pool), (3, 0));
     }
+}
+
+#[test]
+fn the_floor_rejects_new_transactions_and_holds_back_accepted_ones() {
+    let (mut pool, state) = pool(PoolLimits::default());
+    let set =
+        |gas, floor| *state.next.lock().unwrap() = Some(ande_txpool::NextBlock { gas, floor });
+    let spec = |sender, nonce, fee, tip| Spec { fee, ..Spec::new(sender, nonce, tip) }.signed();
+    state.set_base_fee(100);
+    pool.update_base_fee();
+    set(1_000_000, 10);
+    for short in [spec(0, 0, 500, 9), spec(0, 0, 109, 50)] {
+        let text = refusal(&mut pool, short);
+        assert!(
+            text.starts_with("transaction underpriced: effective tip 9, minimum needed 10;"),
+            "{text}"
+        );
+    }
+    for tx in [spec(0, 0, 500, 10), spec(0, 1, 500, 90), spec(1, 0, 120, 90)] {
+        insert(&mut pool, tx).unwrap();
+    }
+    // The floor changes with time, so the mempool must follow it without a new block.
+    for (floor, open) in [(11, 1), (21, 0), (10, 3)] {
+        set(1_000_000, floor);
+        assert_eq!((nonces(&pool).len(), pool.has_ready()), (open, open > 0));
+    }
+    set(20_999, 11);
+    assert!(refusal(&mut pool, spec(2, 0, 500, 50)).contains("exceeds block gas limit"));
+    set(1_000_000, 11);
+    assert_eq!(pool.expire(Duration::from_secs(86_400)).len(), 2);
 }
 
 #[test]

@@ -51,6 +51,8 @@ pub struct Chain {
     pub absent: Option<usize>,
     /// Whether blocks have the headers of Prague, and so their batches format 2.
     pub is_prague: bool,
+    /// The closing call with which blocks end. With it, the fund is their beneficiary.
+    pub closing: Option<ande_fees::Closing>,
 }
 
 impl Chain {
@@ -61,6 +63,7 @@ impl Chain {
             windows,
             absent: None,
             is_prague: false,
+            closing: None,
             forced: (0, B256::ZERO),
             parent: GENESIS,
             execution_parent: GENESIS,
@@ -92,9 +95,11 @@ impl Chain {
                 raw.truncate(bytes.max(40));
                 raw.into()
             })
+            .chain(self.closing.clone().map(|it| crate::fees::closing_call(it, self.height)))
             .collect();
         let (hash, number) = (self.is_prague.then_some(B256::ZERO), self.is_prague.then_some(0));
         let execution = alloy_consensus::Header {
+            beneficiary: self.closing.as_ref().map_or(Address::ZERO, |_| ande_fees::FUND),
             base_fee_per_gas: number,
             withdrawals_root: hash,
             blob_gas_used: number,
@@ -221,6 +226,7 @@ impl PeerHandler for Handler {
 /// A running node.
 pub struct Running {
     pub store: Store,
+    pub ledger: Ledger,
     pub service: CheckpointService,
     pub view: watch::Receiver<L1View>,
     pub metrics: Metrics,
@@ -236,6 +242,7 @@ pub struct Node {
     pub index: usize,
     pub validator: TestValidator,
     pub config: BatcherConfig,
+    pub fees: ande_fees::FeeSchedule,
     pub finality: Finality,
     pub resubmit_after: Duration,
     /// The data layer that it knows.
@@ -277,7 +284,7 @@ impl Node {
             L2_CHAIN_ID,
             GENESIS,
             self.config.cut_rules(),
-            <_>::default(),
+            self.fees.clone(),
             self.validator.key.address(),
             room.clone(),
         );
@@ -325,7 +332,7 @@ impl Node {
         let batcher = Batcher::new(
             self.config,
             BatcherParts {
-                ledger,
+                ledger: ledger.clone(),
                 service: service.clone(),
                 signer,
                 peers: PeerClient::new(
@@ -351,6 +358,7 @@ impl Node {
         let batcher = tokio::spawn(batcher.run(shutdown.clone()));
         self.running = Some(Running {
             store,
+            ledger,
             service,
             view,
             metrics,
@@ -469,6 +477,7 @@ impl Cluster {
                 index,
                 validator: validator.clone(),
                 config,
+                fees: <_>::default(),
                 finality: Finality::Finalized,
                 resubmit_after: Duration::from_secs(20),
                 layer: None,

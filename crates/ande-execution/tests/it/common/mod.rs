@@ -73,7 +73,11 @@ pub struct Wallet {
 /// The wallet of a number. Those below [`FUNDED`] have ether in the genesis.
 pub fn wallet(number: u64) -> Wallet {
     let seed = keccak256([b"wallet".as_slice(), &number.to_be_bytes()].concat());
-    let key = SigningKey::from_slice(seed.as_slice()).unwrap();
+    wallet_of(seed)
+}
+
+pub fn wallet_of(secret: B256) -> Wallet {
+    let key = SigningKey::from_slice(secret.as_slice()).unwrap();
     let address = Address::from_public_key(key.verifying_key());
     Wallet { key, address }
 }

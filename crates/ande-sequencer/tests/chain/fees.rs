@@ -1,0 +1,105 @@
+//! Fees in building and voting: the order beside a closing call, and which reports get a vote.
+
+use alloy_primitives::{Address, U256, aliases::U96};
+use ande_consensus_api::{Application as _, Verdict};
+use ande_execution::{FeeReport, Payload};
+use ande_fees::{Refund, Report};
+use ande_primitives::{Block, Round};
+use ande_sequencer::NextReports;
+use futures::FutureExt as _;
+use tempfile::TempDir;
+
+use crate::{
+    fixture::{Admit as _, GWEI, Node, TIPS, candidate, certify, key, wallet},
+    forced::{final_on, now, queue_of, reason, verdict_on},
+};
+
+async fn node() -> (Node, TempDir) {
+    let dir = tempfile::tempdir().unwrap();
+    (Node::with_fees(dir.path()).await, dir)
+}
+
+fn report(amount: u64) -> Report {
+    let refunds = vec![Refund { to: key().address(), amount: U96::from(amount) }];
+    Report { firstBlock: 32, nextBlock: 64, refunds, ..Report::default() }
+}
+
+fn confirm(node: &Node, report: Report, payee: Address) {
+    let (known, confirmed) = (vec![report.clone()], Some(FeeReport { report, payee }));
+    node.reports.send_replace(NextReports { known, confirmed });
+}
+
+fn report_in(block: &Block) -> Option<Report> {
+    Some(Payload::of_block(block).closing_call()?.settlement?.report)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_block_has_forced_transactions_then_those_by_tip_then_the_closing_call() {
+    let ((a, _a), (b, _b)) = (node().await, node().await);
+    let free = wallet(3).tip(0, 0);
+    let rejection = a.pool.admit(free.clone()).await.unwrap_err().to_string();
+    assert!(rejection.contains("minimum needed 10000000"), "{rejection}");
+    let entries = queue_of([(Address::repeat_byte(7), &free)], now());
+    final_on(&a, &entries).await;
+    final_on(&b, &entries).await;
+    let (low, high) = (wallet(1).tip(0, 1), wallet(2).tip(0, 2));
+    for raw in [&low, &high] {
+        a.pool.admit(raw.clone()).await.unwrap();
+    }
+    let (start, block) = a.build(Round(0)).await;
+    assert_eq!((&block.transactions[..3], block.transactions.len()), (&[free, high, low][..], 4));
+    assert_eq!(verdict_on(&b, &start, block.clone()).await, Verdict::Valid);
+    b.chain.commit(certify(block, Round(0))).await.unwrap();
+    assert_eq!(b.account(TIPS).1, U256::from(21_000 * (3 * GWEI - 2 * GWEI / 100)));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_validator_votes_only_for_a_report_that_it_has_read() {
+    let ((a, _a), (b, _b)) = (node().await, node().await);
+    confirm(&a, report(9), key().address());
+    let (start, block) = a.build(Round(0)).await;
+    assert_eq!(report_in(&block), Some(report(9)));
+    // The range is not final for the validator, or the proposer has forged a refund.
+    for known in [vec![], vec![report(1)]] {
+        b.reports.send_replace(NextReports { known, confirmed: None });
+        // Verdicts are cached, so a proposer must not get one by claiming an earlier round.
+        let again = ande_consensus_api::Candidate {
+            valid_round: Some(Round(0)),
+            ..candidate(block.clone(), Round(1))
+        };
+        for verdict in
+            [verdict_on(&b, &start, block.clone()).await, b.chain.validate(&start, &again).await]
+        {
+            let (is_invalid, reason) = reason(verdict);
+            assert!(!is_invalid && reason.contains("report for L1 blocks 32 to 63"), "{reason}");
+        }
+    }
+    assert_eq!(b.chain.adopt(&start, &candidate(block.clone(), Round(0))).await, Verdict::Valid);
+    confirm(&b, report(9), Address::ZERO);
+    assert_eq!(verdict_on(&b, &start, block).await, Verdict::Valid);
+
+    let (thief, _dir) = node().await;
+    confirm(&thief, report(9), TIPS);
+    let (start, block) = thief.build(Round(0)).await;
+    let (is_invalid, reason) = reason(verdict_on(&b, &start, block).await);
+    assert!(is_invalid && reason.contains("not the proposer"), "{reason}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_report_starts_a_block_and_cannot_stall_the_chain() {
+    let (node, _dir) = node().await;
+    let has_work = async || {
+        let parent = node.chain.start_height().await.unwrap().parent;
+        node.chain.work(&parent).now_or_never().is_some()
+    };
+    assert!(!has_work().await);
+    confirm(&node, report(9), Address::ZERO);
+    assert!(has_work().await);
+    assert_eq!(report_in(&node.build(Round(1)).await.1), None, "only round 0 has a report");
+    assert!(report_in(&node.build(Round(0)).await.1).is_some());
+    // The others have rejected that block, and certify a later round's.
+    let (_, plain) = node.build(Round(2)).await;
+    node.chain.commit(certify(plain, Round(2))).await.unwrap();
+    assert!(!has_work().await);
+    assert_eq!(report_in(&node.decide().await.block), None, "the next try waits");
+}
