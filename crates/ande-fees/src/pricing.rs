@@ -146,7 +146,7 @@ mod tests {
             ..FundState::default()
         };
         let (before, after) = (pricing(&state, 159), pricing(&state, 160));
-        assert_eq!((before.floor, after.floor), (10_181_304, 1_018_130_393));
+        assert_eq!((before.floor, after.floor), (10_181_303, 1_018_130_393));
         assert!(before.suggested >= after.floor, "a suggestion must survive the change");
     }
 

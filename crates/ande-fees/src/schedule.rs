@@ -185,7 +185,7 @@ mod tests {
         let plain = hash(json!({ "time": 0 }));
         assert_eq!(plain, hash(json!({ "time": 50, "enabled": true, "doubling": "0x78" })));
         // Nodes of different releases compare this value.
-        assert_eq!(plain, "HASH");
+        assert_eq!(plain, "1321ed15e833");
         let mut others = vec![json!({ "time": 51 }), json!({ "time": 0, "enabled": false })];
         others.push(json!({ "time": 0, "surplusTo": crate::FUND }));
         let keys = ["minFee", "batchGas", "gasTarget", "byteTarget", "reserve", "idleIntervalMs"];

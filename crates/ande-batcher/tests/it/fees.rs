@@ -172,10 +172,10 @@ async fn a_poster_that_inflates_its_cost_loses_money() {
     };
     let listed: Change = |it| it.access_list(AccessList(vec![AccessListItem::default()]));
     let honest: Change = |it| it;
-    // Anvil sells blobs for nothing, so even the smallest calldata loses a little.
+    // Anvil sells blobs for nothing, so even this little calldata uses up the bounty.
     for (name, key, signers, bytes, change, expected) in [
-        ("honest", &own, 3, 40, honest, 1.0..1.125),
-        ("copied by a stranger", &stranger, 3, 40, honest, 1.0..1.125),
+        ("honest", &own, 3, 40, honest, 0.95..1.05),
+        ("copied by a stranger", &stranger, 3, 40, honest, 0.95..1.05),
         ("padded", &own, 3, 40, padded, 0.0..f64::EPSILON),
         ("with an access list", &own, 3, 40, listed, 0.0..f64::EPSILON),
         ("with a needless signature", &own, 4, 40, honest, 0.0..f64::EPSILON),
@@ -186,7 +186,7 @@ async fn a_poster_that_inflates_its_cost_loses_money() {
             3,
             40,
             |it| it.max_priority_fee_per_gas(10 * GWEI),
-            0.5..0.57,
+            0.45..0.55,
         ),
         ("in the more expensive place", &own, 3, 10_000, honest, 0.05..0.15),
     ] {
@@ -198,7 +198,7 @@ async fn a_poster_that_inflates_its_cost_loses_money() {
     cluster.pay(5_000_000, 0);
     let request = cluster.next_posting(3, 40).await;
     let unpaid = cluster.refunded(&own, request).await;
-    assert!((0.88..=1.0).contains(&unpaid), "a batch that paid nothing has no bounty: {unpaid}");
+    assert!((0.8..0.92).contains(&unpaid), "a batch that paid nothing has no bounty: {unpaid}");
 
     let request = cluster.next_posting(3, 40).await;
     let (block, cost) = cluster.send(&stranger, request).await;

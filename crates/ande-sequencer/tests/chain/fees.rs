@@ -3,7 +3,7 @@
 use alloy_primitives::{Address, U256, aliases::U96};
 use ande_consensus_api::{Application as _, Verdict};
 use ande_execution::{FeeReport, Payload};
-use ande_fees::{Refund, Report};
+use ande_fees::{FUND, Refund, Report};
 use ande_primitives::{Block, Round};
 use ande_sequencer::NextReports;
 use futures::FutureExt as _;
@@ -50,7 +50,14 @@ async fn a_block_has_forced_transactions_then_those_by_tip_then_the_closing_call
     assert_eq!((&block.transactions[..3], block.transactions.len()), (&[free, high, low][..], 4));
     assert_eq!(verdict_on(&b, &start, block.clone()).await, Verdict::Valid);
     b.chain.commit(certify(block, Round(0))).await.unwrap();
-    assert_eq!(b.account(TIPS).1, U256::from(21_000 * (3 * GWEI - 2 * GWEI / 100)));
+    assert_eq!(
+        b.account(FUND).1,
+        U256::from(21_000 * 3 * GWEI),
+        "the first closing call keeps all"
+    );
+    b.pool.admit(wallet(1).tip(1, 1)).await.unwrap();
+    b.decide().await;
+    assert_eq!(b.account(TIPS).1, U256::from(21_000 * (GWEI - GWEI / 100)));
 }
 
 #[tokio::test(flavor = "multi_thread")]
