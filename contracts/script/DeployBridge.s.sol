@@ -8,13 +8,15 @@ import {AndeBridge} from "../src/bridge/AndeBridge.sol";
 import {AndeExit} from "../src/bridge/AndeExit.sol";
 import {AndeTokenFactory} from "../src/bridge/AndeTokenFactory.sol";
 import {ITimelock} from "../src/consensus/AndeConsensusMainnet.sol";
+import {AndeSurplus} from "../src/fees/AndeSurplus.sol";
 import {IAndeConsensus} from "../src/interfaces/IAndeConsensus.sol";
 import {AndeRewards} from "../src/rewards/AndeRewards.sol";
 import {Parts} from "./Parts.sol";
 import {SCRIPT_VM} from "./ScriptVm.sol";
 
 /// @title DeployBridge
-/// @notice Deploys the bridge that the genesis names, the rewards contract and the token factory.
+/// @notice Deploys the bridge that the genesis names, the rewards contract, the token factory and the recipient of the
+///         fee fund's surplus.
 /// @dev forge script contracts/script/DeployBridge.s.sol --sig 'run(address,address,uint64,uint256)' CONSENSUS BRIDGE
 ///      DELAY WEI_PER_TOKEN --broadcast --rpc-url URL --private-key KEY
 ///      ANDE_ATTESTERS and ANDE_ATTESTER_URLS list the committee, separated by commas. ANDE_ATTESTER_THRESHOLD defaults to
@@ -39,9 +41,10 @@ contract DeployBridge is Parts {
     /// @param weiPerToken The deposit cap, in wei per whole staked token.
     /// @return bridge The bridge. Its `tokenFactory()`, `verifier()` and `exit()` name the other contracts.
     /// @return rewards The rewards contract.
+    /// @return surplusTo `AndeSurplus`. Its address belongs in `surplusTo` of `config.fees` in the genesis file.
     function run(address consensus, address named, uint64 delay, uint256 weiPerToken)
         external
-        returns (address bridge, address rewards)
+        returns (address bridge, address rewards, address surplusTo)
     {
         Committee memory attesters = _attesters();
         check(IAndeConsensus(consensus), attesters);
@@ -51,6 +54,7 @@ contract DeployBridge is Parts {
         require(bridge == named, NotTheBridgeOfTheGenesis(bridge));
         rewards = address(new AndeRewards(consensus));
         assert(address(new AndeTokenFactory(AndeBridge(bridge))) == factory);
+        surplusTo = address(new AndeSurplus(consensus, rewards));
         SCRIPT_VM.stopBroadcast();
     }
 

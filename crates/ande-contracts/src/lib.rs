@@ -26,6 +26,7 @@ pub use bindings::{
     payloads::{self, PayloadLog},
     rewards::AndeRewards,
     running_chain::{self, RunningChainCoordinator},
+    surplus::AndeSurplus,
     token::{self, AndeToken},
     token_bridge::AndeTokenBridge,
     token_factory::AndeTokenFactory,

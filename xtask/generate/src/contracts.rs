@@ -35,7 +35,7 @@ const GAS_PAGE: &str = "contracts/GAS.md";
 const PROFILE_DIR: &str = "contracts/snapshots/abi";
 
 /// The contracts that the node deploys or calls, with their sources below `src`.
-const CONTRACTS: [(&str, &str); 17] = [
+const CONTRACTS: [(&str, &str); 18] = [
     ("AndeToken", "token/AndeToken.sol"),
     ("AndeConsensus", "consensus/AndeConsensus.sol"),
     ("AndeSequencerCoordinator", "consensus/AndeSequencerCoordinator.sol"),
@@ -52,6 +52,7 @@ const CONTRACTS: [(&str, &str); 17] = [
     ("AndeLastState", "bridge/AndeLastState.sol"),
     ("AndeRewards", "rewards/AndeRewards.sol"),
     ("AndeFees", "fees/AndeFees.sol"),
+    ("AndeSurplus", "fees/AndeSurplus.sol"),
     ("PayloadLog", "payloads/PayloadLog.sol"),
 ];
 
