@@ -35,7 +35,6 @@ use crate::common::{Cluster, config, log, request};
 
 const GWEI: u128 = 1_000_000_000;
 const RECIPIENT: Address = Address::repeat_byte(0x71);
-const FORWARDER: Address = Address::repeat_byte(0xf0);
 
 /// The batcher does not recover the sender of a closing call.
 pub fn closing_call(closing: Closing, nonce: u64) -> Bytes {
@@ -116,7 +115,7 @@ impl Cluster {
     }
 
     /// Returns the report of these L1 blocks, after checking that all nodes read the same.
-    async fn report(&self, first: u64, count: u64) -> Report {
+    pub async fn report(&self, first: u64, count: u64) -> Report {
         self.l1.mine(3).await;
         let params = FeeParams { report_blocks: count, ..FeeParams::default() };
         let cursor = Cursor { next_block: first, height: 1, ..Cursor::default() };
@@ -138,7 +137,7 @@ impl Cluster {
         let (block, cost) = self.send(key, request).await;
         let refunds = self.report(block, 1).await.refunds;
         assert!(refunds.iter().all(|it| it.to == self.nodes[0].validator.key.address()));
-        refunds.iter().map(|it| f64::from(it.amount)).sum::<f64>() / cost as f64
+        refunds.iter().map(|it| it.amount.to::<u128>()).sum::<u128>() as f64 / cost as f64
     }
 }
 
@@ -161,9 +160,6 @@ async fn a_poster_that_inflates_its_cost_loses_money() {
     let mut cluster = with_fees(4, BatcherConfig { enabled: false, ..config() }).await;
     let (own, stranger) = (cluster.nodes[0].validator.key.clone(), TestValidator::new(9, "").key);
     cluster.l1.fund(stranger.address()).await;
-    // CALLDATACOPY(0, 0, CALLDATASIZE); CALL(GAS, coordinator, 0, 0, CALLDATASIZE, 0, 0)
-    let code = format!("0x365f5f375f5f365f5f73{:x}5af1", cluster.l1.coordinator);
-    cluster.l1.rpc("anvil_setCode", (FORWARDER, code)).await;
 
     type Change = fn(TransactionRequest) -> TransactionRequest;
     let padded: Change = |it| {
@@ -179,7 +175,6 @@ async fn a_poster_that_inflates_its_cost_loses_money() {
         ("padded", &own, 3, 40, padded, 0.0..f64::EPSILON),
         ("with an access list", &own, 3, 40, listed, 0.0..f64::EPSILON),
         ("with a needless signature", &own, 4, 40, honest, 0.0..f64::EPSILON),
-        ("relayed", &own, 3, 40, |it| it.with_to(FORWARDER), 0.0..f64::EPSILON),
         (
             "with a tip of 10 gwei",
             &own,

@@ -89,6 +89,7 @@ async fn relay(
         (cluster.postings().await == index).then_some(())
     })
     .await;
+    assert_eq!(cluster.report(outcome.block, 1).await.refunds, [], "it earns no refund (F8)");
 }
 
 #[tokio::test]

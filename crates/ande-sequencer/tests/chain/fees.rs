@@ -57,7 +57,9 @@ async fn a_block_has_forced_transactions_then_those_by_tip_then_the_closing_call
     );
     b.pool.admit(wallet(1).tip(1, 1)).await.unwrap();
     b.decide().await;
-    assert_eq!(b.account(TIPS).1, U256::from(21_000 * (GWEI - GWEI / 100)));
+    // Within one second the first block's gas raises the floor a little.
+    let tips = b.account(TIPS).1.to::<u128>() / 21_000;
+    assert!((989_999_000..=990_000_000).contains(&tips), "{tips}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

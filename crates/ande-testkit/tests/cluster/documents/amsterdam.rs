@@ -1,5 +1,6 @@
 //! Follows the manual on an L1 with Amsterdam's gas rules, under which deploying code costs seven
-//! times as much (EIP-8037): deploys the contracts, starts a validator and waits for a batch.
+//! times as much (EIP-8037): deploys the contracts, starts a validator and waits for batches.
+//! A fee report must then follow the cost of those batches.
 
 use std::{
     collections::BTreeMap,
@@ -9,11 +10,15 @@ use std::{
 };
 
 use alloy::primitives::{Address, B256};
+use ande_batcher::{BatcherConfig, Ledger, ReportReader};
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
 use ande_devnet::{
     Account, BANK_KEY, CREATE2_FACTORY, CREATE2_FACTORY_CODE, Executor, L2_CHAIN_ID, Launch,
     NodeKeys, OnOrphan, Process, fund, in_path, wait_until, write_genesis,
 };
+use ande_fees::{Cursor, FeeParams, FeeSchedule};
+use ande_l1::{BridgeView, Coordinators, L1Client, L1View};
+use ande_store::{ChainIdentity, Store};
 use ande_testkit::ExecutionClient;
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use serde_json::{Map, Value, json};
@@ -25,6 +30,8 @@ use super::{
 };
 
 const L1_CHAIN_ID: u64 = 31_338;
+/// A batch that opens no epoch.
+const REPORTED_BATCH: u64 = 2;
 /// The page that documents [`DEPLOY`].
 const DEPLOY_PAGE: &str = "docs/chain-owners/deploy-contracts.md";
 /// The command that deploys the contracts of a test network.
@@ -145,7 +152,7 @@ async fn contracts_a_validator_and_a_batch_get_onto_a_chain_with_amsterdams_rule
     ] {
         variables.insert(key.to_owned(), value.to_owned());
     }
-    let _newcomer = Newcomer(&newcomer);
+    let running = Newcomer(&newcomer);
     // Keys, configuration, registration, start.
     for (number, block) in fenced(&tutorial).into_iter().take(4).enumerate() {
         run(block, &variables, &newcomer).await.wrap_err_with(|| log(&newcomer))?;
@@ -159,7 +166,7 @@ async fn contracts_a_validator_and_a_batch_get_onto_a_chain_with_amsterdams_rule
     let coordinator = AndeSequencerCoordinator::new(network.coordinator, bank.provider());
     let accepted = wait_until("a batch is accepted", Duration::from_secs(120), async || {
         let tip = coordinator.tip().call().await?;
-        Ok((tip.batchIndex > 0).then_some(tip.endHeight))
+        Ok((tip.batchIndex > REPORTED_BATCH + 1).then_some(tip.endHeight))
     });
     let height = accepted.await.wrap_err_with(|| log(&newcomer))?;
     println!("a batch up to block {height} is on a chain with Amsterdam's rules");
@@ -167,5 +174,62 @@ async fn contracts_a_validator_and_a_batch_get_onto_a_chain_with_amsterdams_rule
     let logged = fs::read_to_string(newcomer.join("node.log"))?;
     let is_brief = logged.contains("block certified") && !logged.contains("Received vote");
     ensure!(is_brief, "the default log has a line for blocks, not for votes; {}", log(&newcomer));
+    drop(running);
+    check_report(&network, genesis, &newcomer.join("data")).await
+}
+
+/// Reads the report of one batch's L1 block with the data directory of the stopped validator.
+async fn check_report(network: &Network, genesis_hash: B256, data: &Path) -> Result<()> {
+    let Network { l1_chain_id, consensus, coordinator, .. } = *network;
+    let identity = ChainIdentity {
+        l1_chain_id,
+        consensus,
+        coordinator,
+        l2_chain_id: L2_CHAIN_ID,
+        genesis_hash,
+    };
+    let open = async || Ok(Store::open(data, identity).await.ok());
+    let store = wait_until("the data directory is free", LIMIT, open).await?;
+    let posted = store.batch(REPORTED_BATCH).await?.and_then(|row| row.l1_tx);
+    let client = L1Client::new(&[network.l1.parse()?], l1_chain_id, LIMIT)?;
+    let receipt =
+        client.receipt(posted.wrap_err("the batch is posted")?).await?.wrap_err("a receipt")?;
+    let block = receipt.block_number.wrap_err("a block")?;
+
+    let (rules, room) = (BatcherConfig::default().cut_rules(), <_>::default());
+    let ledger = Ledger::new(
+        store,
+        L2_CHAIN_ID,
+        genesis_hash,
+        rules,
+        FeeSchedule::default(),
+        Address::ZERO,
+        room,
+    );
+    let (bridge, coordinators) = (Some(BridgeView::default()), Coordinators::first(coordinator));
+    let view = L1View { bridge, coordinators, final_block: block, ..L1View::default() };
+    let params = FeeParams { report_blocks: 1, max_l1_tip: u64::MAX, ..FeeParams::default() };
+    let cursor = Cursor { next_block: block, height: 1, ..Cursor::default() };
+    let report =
+        ReportReader::new(&client, ledger, consensus).read(block, &params, &cursor, &view).await?;
+    let report = report.wrap_err("a report")?;
+
+    let blob =
+        |gas: Option<u64>, price: Option<u128>| u128::from(gas.unwrap_or(0)) * price.unwrap_or(0);
+    let cost = u128::from(receipt.gas_used) * receipt.effective_gas_price
+        + blob(receipt.blob_gas_used, receipt.blob_gas_price);
+    let refund: u128 = report.refunds.iter().map(|refund| refund.amount.to::<u128>()).sum();
+    let priced_gas = (report.batchCost.to::<u128>()
+        - blob(Some(131_072), Some(report.blobFee.to())))
+        / report.baseFee.to::<u128>();
+    println!(
+        "a batch used {} gas and cost {cost} wei; the report prices {priced_gas} gas and refunds {refund} wei",
+        receipt.gas_used
+    );
+    ensure!(refund >= cost * 9 / 10, "the refund does not follow Amsterdam's costs");
+    ensure!(
+        priced_gas.abs_diff(receipt.gas_used.into()) < priced_gas / 8,
+        "the price does not follow Amsterdam's costs"
+    );
     Ok(())
 }
