@@ -265,8 +265,9 @@ metrics! {
     batcher_cutting_failed: Gauge = "ande_da_cutting_failed", "flag",
         "1 while the node fails to create the next batch from its blocks";
     batcher_interval: FloatGauge = "ande_da_interval_seconds", "seconds",
-        "Maximum expected time between two batches: `batcher.interval_ms` plus one takeover delay \
-         for each L1 transaction of the largest batch";
+        "Maximum expected time between two batches: `batcher.interval_ms`, or the fees' \
+         `idleIntervalMs` if longer, plus one takeover delay for each L1 transaction of the \
+         largest batch";
 
     // External execution client.
     client_up: Gauge = "ande_execution_client_up", "flag",
@@ -304,6 +305,13 @@ metrics! {
         "Time since the last successful L1 read";
     l1_signer_balance: FloatGauge = "ande_l1_signer_balance_wei", "wei",
         "L1 balance of the account that pays for this node's batches";
+    l1_signer_spent: FloatGauge = "ande_l1_signer_spent_wei", "wei",
+        "Sum of the decreases of that account's balance that this node has seen, across restarts";
+    l1_signer_daily_spending: FloatGauge = "ande_l1_signer_daily_spending_wei", "wei",
+        "Spending of the posting account per day, or NaN during the first hour of measurement";
+    l1_signer_runway: FloatGauge = "ande_l1_signer_runway_seconds", "seconds",
+        "Time for which the posting account lasts without refunds or top-ups, or NaN if its \
+         spending is unknown or zero";
     l1_validators: GaugeFamily<ValidatorStatusLabels> = "ande_l1_validators", "validators",
         "Validators registered in the contract by status";
     l1_active_stake: FloatGauge = "ande_l1_active_stake_wei", "wei",
@@ -311,10 +319,11 @@ metrics! {
     l1_frozen_epoch: Gauge = "ande_l1_frozen_epoch", "epoch",
         "Highest epoch whose validator set is final on L1";
     fork_unready_time: GaugeFamily<ValidatorLabels> = "ande_fork_unready_timestamp_seconds", "seconds",
-        "Activation time of the first hard fork that a validator is not ready for, or 0 if there \
-         is none";
+        "Activation time of the first hard fork, or change of fees or gas limit, that a validator \
+         is not ready for, or 0 if there is none";
     fork_stop_time: Gauge = "ande_fork_stop_timestamp_seconds", "seconds",
-        "Time at which this node stops voting because of a hard fork, or 0 if there is none";
+        "Time at which this node stops voting because of a hard fork or a change of fees or gas \
+         limit, or 0 if there is none";
     bridge_deposits: Counter = "ande_bridge_deposits_total", "messages",
         "Deposits and other bridge messages from L1 that arrived on the rollup";
     bridge_undelivered: Gauge = "ande_bridge_undelivered", "messages",
@@ -353,6 +362,42 @@ metrics! {
         "Forced transactions in blocks committed since startup";
     forced_skipped: Counter = "ande_forced_skipped_total", "transactions",
         "Forced transactions that committed blocks skipped because they cannot be executed";
+
+    // Fees. The amounts are 0 while fees are off.
+    fees_active: Gauge = "ande_fees_active", "flag",
+        "1 if the fee rules apply to the next block";
+    fees_fund_missing: Gauge = "ande_fees_fund_missing", "flag",
+        "1 if the genesis file schedules fees and the fee fund is not deployed";
+    fees_floor: FloatGauge = "ande_fees_floor_wei", "wei per gas",
+        "Lowest tip of a mempool transaction in the next block";
+    fees_price: FloatGauge = "ande_fees_price_wei", "wei per gas",
+        "The floor without congestion";
+    fees_l1_base_fee: FloatGauge = "ande_fees_l1_base_fee_wei", "wei per gas",
+        "Mean L1 base fee in the last fee report with prices";
+    fees_l1_blob_fee: FloatGauge = "ande_fees_l1_blob_fee_wei", "wei per blob gas",
+        "Mean L1 blob base fee in the last fee report with prices";
+    fees_report_age: FloatGauge = "ande_fees_report_age_seconds", "seconds",
+        "Age of the block with the last fee report, or NaN if this node has no such block";
+    fees_report_due: Gauge = "ande_fees_report_due", "flag",
+        "1 if the L1 blocks of the next fee report are final";
+    fees_fund_available: FloatGauge = "ande_fees_fund_available_wei", "wei",
+        "Ether that the fee fund can spend on refunds";
+    fees_fund_debt: FloatGauge = "ande_fees_fund_debt_wei", "wei",
+        "Refunds that wait until the fee fund has ether";
+    fees_fund_income: FloatGauge = "ande_fees_fund_income_wei", "wei",
+        "All tips that the fee fund has kept";
+    fees_fund_refunds: FloatGauge = "ande_fees_fund_refunds_wei", "wei",
+        "All refunds that reports have named";
+    fees_fund_runway: FloatGauge = "ande_fees_fund_runway_seconds", "seconds",
+        "Time for which the fee fund lasts, or NaN if that is unknown or income covers refunds";
+    fees_validator_tips: FloatGauge = "ande_fees_validator_tips_wei", "wei",
+        "All tips that the fee fund has passed on to this validator's fee recipient";
+    fees_validator_refunds: FloatGauge = "ande_fees_validator_refunds_wei", "wei",
+        "All refunds that reports have named for this validator";
+    fees_validator_earned: FloatGauge = "ande_fees_validator_earned_wei", "wei",
+        "Refunds that this validator can collect from the fee fund";
+    fees_validator_owed: FloatGauge = "ande_fees_validator_owed_wei", "wei",
+        "Refunds of this validator that wait until the fee fund has ether";
 
     // JSON-RPC and peer requests.
     rpc_requests: CounterFamily<MethodLabels> = "ande_rpc_requests_total", "calls",

@@ -3,7 +3,7 @@
 use std::{num::NonZeroUsize, sync::Arc};
 
 use alloy::{
-    consensus::Transaction as _,
+    consensus::{Header, Transaction as _},
     eips::{eip1559::BaseFeeParams, eip7840::BlobParams},
     rpc::types::FeeHistory,
 };
@@ -13,9 +13,12 @@ use ande_primitives::Height;
 use lru::LruCache;
 use parking_lot::Mutex;
 
-use super::args::{Args, missing};
+use super::{
+    args::{Args, missing},
+    least_tip::LeastTip,
+};
 use crate::{
-    RpcError, RpcLimits,
+    RpcError,
     chain::{Body, Reference, blocking, envelope},
     context::Context,
 };
@@ -28,12 +31,15 @@ const MAX_PERCENTILES: usize = 100;
 const SAMPLED_BLOCKS: u64 = 20;
 /// Lowest tips taken from each of them.
 const SAMPLES: usize = 3;
-/// Tips below this are no samples, as in geth: Foundry offers 1 wei where it sees none.
+/// Tips below this are no samples, as in geth: Foundry offers 1 wei where it sees none. Closing
+/// calls and deposits have no tip, so this excludes them too.
 const LOWEST_SAMPLE: u128 = 2;
 /// Percentile of the samples that is suggested.
 const PERCENTILE: usize = 60;
-/// Highest suggestion in wei, as in geth.
+/// Highest suggestion from samples in wei, as in geth. The floor is not limited.
 const MAX_TIP: u128 = 500_000_000_000;
+/// A block is full if it uses this percentage of its gas limit.
+const FULL_PERCENT: u64 = 90;
 /// Blocks whose tips are kept.
 const CACHED_BLOCKS: NonZeroUsize = NonZeroUsize::MIN.saturating_add(63);
 
@@ -44,16 +50,17 @@ struct Paid {
     gas: u64,
 }
 
-/// Tips of blocks, which never change, and the last suggestion.
+/// Tips of blocks, which never change, and the last result of sampling them.
 #[derive(Debug)]
 pub(crate) struct FeeCache {
     paid: Mutex<LruCache<u64, Arc<[Paid]>>>,
-    suggested: Mutex<Option<(u64, u128)>>,
+    /// By the latest block and by whether fees are on.
+    sampled: Mutex<Option<((u64, bool), u128)>>,
 }
 
 impl Default for FeeCache {
     fn default() -> Self {
-        Self { paid: Mutex::new(LruCache::new(CACHED_BLOCKS)), suggested: Mutex::default() }
+        Self { paid: Mutex::new(LruCache::new(CACHED_BLOCKS)), sampled: Mutex::default() }
     }
 }
 
@@ -85,31 +92,58 @@ fn tips(body: &Body, receipts: &BlockReceipts) -> Result<Arc<[Paid]>, RpcError> 
     Ok(paid.into())
 }
 
-/// The tip that gets a transaction into a block in time: geth's oracle, but that an empty block counts as the default
-/// and not as the last suggestion, which so comes down again.
+/// Returns the tip that gets a transaction into a block in time.
 pub(super) async fn suggested_tip(context: &Context) -> Result<u128, RpcError> {
+    let least = LeastTip::read(context).await?;
+    Ok(sampled_tip(context, least.has_floor).await?.max(least.tip))
+}
+
+/// geth's gas price oracle, except that an empty block counts as the default tip and not as the
+/// last suggestion, so that the suggestion falls again. With a floor, a block that is not full
+/// counts as zero: its tips show an earlier floor, not competition (rule F12).
+async fn sampled_tip(context: &Context, has_floor: bool) -> Result<u128, RpcError> {
     let latest = context.heads().latest.0;
-    if let Some((at, tip)) = *context.fees.suggested.lock()
-        && at == latest
+    if let Some((key, tip)) = *context.fees.sampled.lock()
+        && key == (latest, has_floor)
     {
         return Ok(tip);
     }
     let first = latest.saturating_sub(SAMPLED_BLOCKS - 1).max(1);
-    let RpcLimits { default_tip, min_tip, .. } = context.services.limits;
+    let default_tip = if has_floor { 0 } else { context.services.limits.default_tip.into() };
     let mut samples = Vec::new();
     for number in first..=latest {
-        let paid = match paid(context, number).await {
+        let paid = match sampled_block(context, number, has_floor).await {
             // A node that began with a state has no receipts before it.
             Err(RpcError::Pruned(_)) => continue,
             paid => paid?,
         };
         let mut tips = paid.iter().map(|paid| paid.tip).filter(|tip| *tip >= LOWEST_SAMPLE);
-        samples.push(tips.next().unwrap_or(default_tip.into()));
+        samples.push(tips.next().unwrap_or(default_tip));
         samples.extend(tips.take(SAMPLES - 1));
     }
-    let tip = percentile(&mut samples).unwrap_or(default_tip.into()).min(MAX_TIP).max(min_tip);
-    *context.fees.suggested.lock() = Some((latest, tip));
+    let tip = percentile(&mut samples).unwrap_or(default_tip).min(MAX_TIP);
+    *context.fees.sampled.lock() = Some(((latest, has_floor), tip));
     Ok(tip)
+}
+
+/// Returns the transactions of a block whose tips say something about the next block.
+async fn sampled_block(
+    context: &Context,
+    number: u64,
+    has_floor: bool,
+) -> Result<Arc<[Paid]>, RpcError> {
+    if !has_floor {
+        return paid(context, number).await;
+    }
+    if !context.sealed(Height(number)).await?.is_some_and(|sealed| is_full(&sealed.header)) {
+        return Ok(Arc::default());
+    }
+    let paid = paid(context, number).await?;
+    Ok(paid.iter().filter(|paid| paid.tip >= LOWEST_SAMPLE).copied().collect())
+}
+
+const fn is_full(header: &Header) -> bool {
+    header.gas_used >= header.gas_limit / 100 * FULL_PERCENT
 }
 
 fn percentile(samples: &mut [u128]) -> Option<u128> {
@@ -190,18 +224,16 @@ pub(crate) async fn fee_history(context: Arc<Context>, args: Args) -> Result<Fee
         history.base_fee_per_blob_gas.push(next.unwrap_or_default());
     }
     if let Some(percentiles) = percentiles.filter(|percentiles| !percentiles.is_empty()) {
+        // Clients derive their tip from the rewards, so none may be too low for the next block.
+        let LeastTip { tip, has_floor } = LeastTip::read(&context).await?;
+        let least = if has_floor { suggested_tip(&context).await? } else { tip };
         let mut rows = Vec::with_capacity(headers.len());
         for sealed in &headers {
-            let header = &sealed.header;
-            let row = if header.gas_used == 0 {
-                vec![0; percentiles.len()]
-            } else {
-                rewards(&paid(&context, header.number).await?, header.gas_used, &percentiles)
+            let paid = match sealed.header.gas_used {
+                0 => Arc::default(),
+                _ => sampled_block(&context, sealed.header.number, has_floor).await?,
             };
-            // Clients make their offer of these.
-            rows.push(
-                row.into_iter().map(|tip| tip.max(context.services.limits.min_tip)).collect(),
-            );
+            rows.push(rewards(&paid, &percentiles).into_iter().map(|tip| tip.max(least)).collect());
         }
         history.reward = Some(rows);
     }
@@ -227,7 +259,8 @@ fn check_percentiles(percentiles: &[f64]) -> Result<(), RpcError> {
 }
 
 /// Tips at percentiles of the gas of a block.
-fn rewards(paid: &[Paid], gas_used: u64, percentiles: &[f64]) -> Vec<u128> {
+fn rewards(paid: &[Paid], percentiles: &[f64]) -> Vec<u128> {
+    let gas_used: u64 = paid.iter().map(|paid| paid.gas).sum();
     let mut entries = paid.iter().peekable();
     let mut tip = 0;
     let mut below = 0u64;
@@ -262,10 +295,10 @@ mod tests {
     #[test]
     fn rewards_follow_the_gas() {
         let paid = [(1, 30), (2, 50), (10, 20)].map(|(tip, gas)| Paid { tip, gas });
-        let at = |percentiles: &[f64]| rewards(&paid, 100, percentiles);
+        let at = |percentiles: &[f64]| rewards(&paid, percentiles);
         assert_eq!(at(&[0.0, 30.0, 31.0, 80.0, 81.0, 100.0]), [1, 1, 2, 2, 10, 10]);
         assert_eq!(at(&[100.0]), [10]);
-        assert_eq!(rewards(&[], 0, &[50.0]), [0]);
+        assert_eq!(rewards(&[], &[50.0]), [0]);
     }
 
     #[test]

@@ -13,6 +13,7 @@ mod fees;
 mod fill;
 mod filters;
 mod forced;
+mod least_tip;
 mod logs;
 mod node;
 mod openrpc;
