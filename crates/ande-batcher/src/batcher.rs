@@ -31,7 +31,7 @@ use crate::{
 
 /// Maximum interval between two iterations of a loop when nothing changes.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Interval between checks of the posting key's balance and pending transactions.
+/// Interval between checks of the posting key's pending transactions.
 const HOUSEKEEPING_INTERVAL: Duration = Duration::from_secs(30);
 /// Retention of checkpoint signatures. It exceeds the time for which the production profile accepts
 /// evidence after an epoch has ended.
@@ -103,8 +103,6 @@ impl Batcher {
             "batcher started"
         );
         let Self { config, parts } = self;
-        // NaN prevents a low-balance alert before the first read, and on nodes that do not post.
-        parts.metrics.l1_signer_balance.set(f64::NAN);
         let tracked = until_shutdown(&shutdown, track(config, parts.clone()));
         if !config.enabled {
             tracked.await?;
@@ -162,7 +160,7 @@ async fn track(config: BatcherConfig, parts: BatcherParts) -> Result<(), Batcher
         };
         if housekeeping.is_none_or(|at| at.elapsed() >= HOUSEKEEPING_INTERVAL) && seen.is_up() {
             housekeeping = Some(Instant::now());
-            keep_house(&transactions, config.enabled, &seen, &metrics).await?;
+            keep_house(&transactions, &seen, &metrics).await?;
             let kept = u64::try_from(SIGNATURE_RETENTION.as_millis()).unwrap_or(u64::MAX);
             ledger.store().forget_checkpoints(now_ms().saturating_sub(kept)).await?;
             ledger.store().forget_ended_l1_txs().await?;
@@ -293,7 +291,6 @@ fn tick(config: &BatcherConfig) -> Duration {
 
 async fn keep_house(
     transactions: &TxManager,
-    pays: bool,
     view: &L1View,
     metrics: &Metrics,
 ) -> Result<(), BatcherError> {
@@ -301,13 +298,6 @@ async fn keep_house(
         Ok(()) => metrics.last_reconcile.set(now_ms()),
         Err(ande_l1::TxError::Journal(error)) => return Err(error.into()),
         Err(error) => warn!(%error, "cannot check the pending L1 transactions"),
-    }
-    if !pays {
-        return Ok(());
-    }
-    match transactions.client().balance(transactions.address()).await {
-        Ok(balance) => metrics.l1_signer_balance.set(f64::from(balance)),
-        Err(error) => warn!(%error, "cannot read the balance of the posting key"),
     }
     Ok(())
 }

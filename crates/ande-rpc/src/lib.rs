@@ -34,7 +34,7 @@
 //! | `chain` | reads of blocks, transactions, logs and state in Ethereum's JSON form |
 //! | `views` | ANDE's own response types, such as status, readiness and certificates |
 //! | `context` | the state shared by all methods |
-//! | `services`, `attestation`, `namespaces`, `draining` | inputs from the node |
+//! | `services`, `attestation`, `finances`, `namespaces`, `draining` | inputs from the node |
 //! | `error`, `error_codes` | JSON-RPC errors |
 
 mod attestation;
@@ -43,6 +43,7 @@ mod context;
 mod draining;
 mod error;
 mod error_codes;
+mod finances;
 mod methods;
 mod namespaces;
 mod server;
@@ -53,11 +54,15 @@ pub use ande_http::{IpNet, private_networks};
 pub use attestation::{AttestationSource, Unattested};
 pub use draining::Draining;
 pub use error_codes::{ERROR_CODES, ErrorCode};
-pub use methods::openrpc;
+pub use finances::{Finances, Poster, runway_days};
+pub use methods::{needs_fund, openrpc};
 pub use namespaces::{Namespace, RpcApis, UnknownNamespace};
 #[cfg(feature = "fuzzing")]
 pub use server::fuzzing;
 pub use server::{HEADER_NODE, HEADER_PROPOSER, OpsAccess, Threads, serve_ops, serve_public};
 pub use services::{NodeInfo, PeerBook, RpcLimits, RpcServices};
+pub use views::{
+    AnnouncedPrice, FeeFund, FeePricing, Fees, LastReport, ScheduledChange, ValidatorFees,
+};
 
 use error::RpcError;

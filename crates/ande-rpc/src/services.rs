@@ -14,7 +14,7 @@ use ande_store::Store;
 use ande_telemetry::Metrics;
 use tokio::sync::watch;
 
-use crate::{AttestationSource, Draining, OpsAccess, RpcApis};
+use crate::{AttestationSource, Draining, Finances, OpsAccess, RpcApis};
 
 /// What other nodes last said of themselves.
 pub type PeerBook = watch::Receiver<BTreeMap<NodeId, Hello>>;
@@ -146,7 +146,7 @@ pub struct RpcLimits {
     pub max_sync_wait: Duration,
     /// Clients that wait at the same time.
     pub sync_waits: usize,
-    /// Tip in wei that an empty block counts for in the suggestion.
+    /// Tip in wei that an empty block counts for in the suggestion, while fees are off.
     pub default_tip: u64,
     /// Lowest tip that the pool takes; nothing lower is suggested.
     pub min_tip: u128,
@@ -207,6 +207,8 @@ pub struct RpcServices {
     pub peers: PeerBook,
     /// The rules to come, and who is ready for them.
     pub forks: watch::Receiver<ForkOutlook>,
+    /// The node's posting account and its measurements of spending.
+    pub finances: watch::Receiver<Finances>,
     /// State, receipts and execution; none with an executor that has no state. Methods that need
     /// it are then unknown.
     pub evm: Option<EvmReader>,

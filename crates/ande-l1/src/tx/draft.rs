@@ -9,6 +9,7 @@ use alloy::{
     },
     eips::{
         Decodable2718 as _, Encodable2718 as _,
+        eip4844::DATA_GAS_PER_BLOB,
         eip7594::{BlobTransactionSidecarVariant as Sidecar, CELLS_PER_EXT_BLOB},
     },
     network::TxSignerSync as _,
@@ -83,6 +84,14 @@ impl Draft {
             }
         }
         self
+    }
+
+    /// Returns the balance that L1 requires of the sender.
+    pub(super) fn max_cost(&self) -> U256 {
+        let blobs = self.blobs.as_ref().map_or(0, |blobs| blobs.versioned_hashes().count());
+        let blob_gas = U256::from(blobs as u64 * DATA_GAS_PER_BLOB);
+        U256::from(self.gas) * U256::from(self.fees.cap)
+            + blob_gas * U256::from(self.fees.blob_cap.unwrap_or_default())
     }
 
     /// Hash and bytes of the signed transaction, as pools take it.

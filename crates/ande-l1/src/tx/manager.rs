@@ -7,11 +7,13 @@ use std::{
 };
 
 use alloy::{
-    primitives::Address, rpc::types::TransactionReceipt, signers::local::PrivateKeySigner,
+    primitives::{Address, U256},
+    rpc::types::TransactionReceipt,
+    signers::local::PrivateKeySigner,
 };
 use ande_primitives::ValidatorKey;
 use ande_store::{L1TxRow, L1TxState, Store};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, watch};
 use tracing::{debug, warn};
 
 use super::{
@@ -63,6 +65,7 @@ pub(super) struct Inner {
     pub(super) store: Store,
     pub(super) signer: PrivateKeySigner,
     pub(super) config: TxConfig,
+    pub(super) unaffordable: watch::Sender<Option<U256>>,
     /// Lock held by the caller that may use the next nonces.
     turn: Mutex<()>,
 }
@@ -75,7 +78,15 @@ impl TxManager {
     #[must_use]
     pub fn new(client: L1Client, store: Store, key: &ValidatorKey, config: TxConfig) -> Self {
         let signer = PrivateKeySigner::from_signing_key(key.signing_key().clone());
-        Self { inner: Arc::new(Inner { client, store, signer, config, turn: Mutex::new(()) }) }
+        let (unaffordable, turn) = Default::default();
+        Self { inner: Arc::new(Inner { client, store, signer, config, unaffordable, turn }) }
+    }
+
+    /// Watches the balance that the last new transaction needed, if L1 rejected that transaction
+    /// for lack of funds.
+    #[must_use]
+    pub fn unaffordable(&self) -> watch::Receiver<Option<U256>> {
+        self.inner.unaffordable.subscribe()
     }
 
     /// The paying account.

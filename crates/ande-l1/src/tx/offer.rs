@@ -190,6 +190,8 @@ impl TxManager {
         );
         let outgoing = Outgoing { hash, raw: &row.raw, is_repeated: false };
         let answer = self.inner.client.broadcast(outgoing).await;
+        let needed = matches!(answer, Broadcast::InsufficientFunds(_)).then(|| draft.max_cost());
+        self.inner.unaffordable.send_if_modified(|last| std::mem::replace(last, needed) != needed);
         self.note(&mut row, &answer).await?;
         Ok(row)
     }

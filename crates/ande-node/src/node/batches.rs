@@ -20,7 +20,7 @@ use futures::FutureExt as _;
 use super::{
     Node, attester::Attester, attester_watch::AttesterWatch, bridge_watch::BridgeWatch,
     chain::ChainServices, forced_watch::ForcedWatch, fork_contract, fraud_alarm::FraudAlarm,
-    l1::Settlement, payouts::Payouts, report_watch::ReportWatch, services::Services,
+    l1::Settlement, payouts::Payouts, report_watch::ReportWatch, services::Services, spending,
 };
 use crate::error::NodeError;
 
@@ -90,6 +90,7 @@ pub(super) async fn start(
         let bytes = config.batcher.max_request_bytes();
         let probes = client.clone().watch_size_limits(bytes, node.stop.clone());
         services.spawn_steady("L1 size limits", probes);
+        spending::watch_poster(node, transactions.clone(), services);
     }
     if let Some(signer) = voter {
         let reader = ReportReader::new(&client, ledger.clone(), config.l1.consensus);

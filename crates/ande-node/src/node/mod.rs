@@ -7,6 +7,7 @@ mod bridge_watch;
 mod chain;
 mod consensus;
 mod crypto;
+mod daily_rate;
 mod follower;
 mod forced_watch;
 mod fork_contract;
@@ -24,6 +25,7 @@ mod services;
 mod share_links;
 mod shutdown;
 mod slashing_protection;
+mod spending;
 mod storage;
 mod tx_relay;
 
@@ -40,6 +42,7 @@ use ande_membership::{
 };
 use ande_peer::{PeerClient, PeerTimeouts};
 use ande_primitives::{Era, NodeId, with_causes};
+use ande_rpc::Finances;
 use ande_sequencer::PeerDirectory;
 use ande_store::{GuardedSigner, Store};
 use ande_sync::{LastFailure, data_dir::remove_wal, is_held, pruner};
@@ -201,6 +204,7 @@ fn start_steady(
     let observed = Observed::of(node, chain, view);
     services.spawn_steady("observer", observe(observed, stop.clone()));
     services.spawn_steady("forks", ForkWatch::of(node, chain).run(stop.clone()));
+    spending::watch_fund(node, chain.execution.reader(), services);
     if let (Some(retention), ExecutorConfig::Evm { blocks, .. }) =
         (chain.execution.retention(&node.config, &node.store), &node.config.chain.executor)
     {
@@ -280,6 +284,7 @@ struct Node {
     /// Receives the block shares that other nodes send.
     shares: mpsc::Sender<(NodeId, Bytes)>,
     metrics: Metrics,
+    finances: watch::Sender<Finances>,
     /// Asks the consensus engine to hand over the lead.
     transfer: Transfer,
     /// Stops the consensus engine alone.
@@ -306,6 +311,7 @@ impl Node {
         let peer_client = Arc::new(PeerClient::new(key, l2_chain_id, PeerTimeouts::default())?);
         let directory =
             PeerDirectory::new(keys.node.id(), keys.signer(), peer_client.clone(), store.clone());
+        let fee_recipient = keys.signer().map(|signer| config.fee_recipient.unwrap_or(signer));
         Ok(Self {
             config,
             keys,
@@ -319,6 +325,7 @@ impl Node {
             directory: Arc::new(directory),
             shares,
             metrics: Metrics::new(),
+            finances: watch::Sender::new(Finances { fee_recipient, ..Finances::default() }),
             transfer: Transfer::default(),
             freeze: stop.child_token(),
             stop,

@@ -40,6 +40,7 @@ pub(super) fn start(
         l1: node.l1.clone(),
         peers: node.directory.book(),
         forks: chain.outlook.subscribe(),
+        finances: node.finances.subscribe(),
         evm: chain.execution.reader(),
         client: chain.execution.client(),
         attester,

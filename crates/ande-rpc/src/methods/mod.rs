@@ -9,6 +9,7 @@ mod conditional;
 mod debug;
 mod eth;
 mod execution;
+mod fee_summary;
 mod fees;
 mod fill;
 mod filters;
@@ -31,10 +32,11 @@ use jsonrpsee::{RpcModule, server::RegisterMethodError, types::ErrorObjectOwned}
 use serde::Serialize;
 
 use self::args::Args;
-pub use self::openrpc::openrpc;
 pub(crate) use self::{
-    args::MAX_VALUES, fees::FeeCache, filters::Filters, submit::counted, subscriptions::HexIds,
+    args::MAX_VALUES, fee_summary::summary as fee_summary, fees::FeeCache, filters::Filters,
+    submit::counted, subscriptions::HexIds,
 };
+pub use self::{fee_summary::needs_fund, openrpc::openrpc};
 use crate::{Namespace, RpcError, context::Context};
 
 /// Opens a subscription.
@@ -142,6 +144,7 @@ impl Table {
         self.add("ande_getMessageProof", 1, bridge::get_message_proof)?;
         self.add("ande_getBridgeRecord", 1, bridge::get_bridge_record)?;
         self.add("ande_getAttestation", 1, bridge::get_attestation)?;
+        self.add("ande_getFees", 0, fee_summary::get_fees)?;
         self.add("admin_nodeInfo", 0, admin::node_info)?;
         self.add("admin_peers", 0, admin::peers)?;
         self.add("admin_drain", 0, admin::drain)?;

@@ -1,5 +1,7 @@
 //! The OpenRPC document of the `ande_*` methods.
 
+mod fees;
+
 use serde_json::{Map, Value, json};
 
 /// Version of the described interface: raised when a method or a field changes or goes.
@@ -11,17 +13,22 @@ type Field = (&'static str, Value, bool);
 /// The [OpenRPC](https://spec.open-rpc.org) description of every `ande_*` method.
 #[must_use]
 pub fn openrpc() -> Value {
+    let mut schemas = schemas();
+    for (name, schema) in fees::schemas() {
+        schemas[name] = schema;
+    }
     json!({
         "openrpc": "1.3.2",
         "info": {
             "title": "ANDE JSON-RPC",
             "description": "ANDE's extensions to Ethereum's JSON-RPC: certificates, validator \
-                sets, the proposer schedule, L1 batches, forced transactions and bridge messages.",
+                sets, the proposer schedule, L1 batches, forced transactions, bridge messages and \
+                fees.",
             "version": VERSION,
             "license": { "name": "MIT OR Apache-2.0" },
         },
         "methods": methods(),
-        "components": { "schemas": schemas() },
+        "components": { "schemas": schemas },
     })
 }
 
@@ -136,6 +143,7 @@ fn methods() -> Vec<Value> {
             &[("index", "Batch index", component("Count"), true)],
             nullable(component("Attestation")),
         ),
+        fees::get_fees(),
     ]
 }
 
@@ -393,6 +401,7 @@ fn schemas() -> Value {
             ("batches", list(any()), true),
             ("forced", any(), false),
             ("batcher", any(), true),
+            ("poster", component("Poster"), false),
             ("settlement", any(), true),
             ("l1", any(), true),
         ]),

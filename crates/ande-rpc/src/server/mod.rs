@@ -3,6 +3,7 @@
 
 mod access;
 mod call_ids;
+mod fee_metrics;
 mod front;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;

@@ -16,7 +16,7 @@ use tokio::{net::TcpListener, runtime::Handle};
 use tokio_util::sync::CancellationToken;
 use tower::ServiceBuilder;
 
-use super::{front::Front, health, json_rpc::json_rpc, page, serve, timeout};
+use super::{fee_metrics, front::Front, health, json_rpc::json_rpc, page, serve, timeout};
 use crate::{
     RpcServices,
     context::Context,
@@ -66,6 +66,7 @@ async fn metrics(State(context): State<Arc<Context>>) -> Response {
     services.metrics.chain_sync_lag.set(readiness.lag_blocks);
     services.metrics.node_draining.set_flag(readiness.checks.draining);
     services.metrics.node_time.set(now_ms() as f64 / 1_000.0);
+    fee_metrics::update(&context).await;
     let engine = services.engine_metrics.map(|export| export()).unwrap_or_default();
     ([(header::CONTENT_TYPE, METRICS_CONTENT_TYPE)], services.metrics.render(&engine))
         .into_response()

@@ -4,12 +4,16 @@ mod batch;
 mod bridge;
 mod certificate;
 mod committee;
+mod fees;
 mod forced;
 mod readiness;
 mod recent_blocks;
 mod status;
 mod turn;
 
+pub use self::fees::{
+    AnnouncedPrice, FeeFund, FeePricing, Fees, LastReport, ScheduledChange, ValidatorFees,
+};
 pub(crate) use self::{
     batch::{BatchView, TransactionProof, state_name},
     bridge::{DepositView, MessageProof, MessageState, MessageView},

@@ -48,6 +48,7 @@ pub(crate) async fn status(context: &Context) -> Value {
     };
     let mode = info.mode(set.as_deref());
     let forks = services.forks.borrow().clone();
+    let poster = services.finances.borrow().poster.clone();
     let fork = services.evm.as_ref().map(|evm| forks.schedule.at(evm.head().timestamp).name());
     json!({
         "time_ms": now_ms(),
@@ -135,6 +136,7 @@ pub(crate) async fn status(context: &Context) -> Value {
         "forced": forced(context).await,
         "batcher": batches.batcher,
         "posting": batches.posting,
+        "poster": poster,
         "settlement": batches.settlement,
         "l1": l1(context),
         "peers": peers,

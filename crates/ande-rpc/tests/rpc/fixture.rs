@@ -21,8 +21,8 @@ use ande_consensus_api::{
     View,
 };
 use ande_execution::{
-    Attributes, EmbeddedExecutor, EvmConfig, EvmGenesis, Executor as _, ForcedInput, NoSenders,
-    state::StateOptions,
+    Attributes, EmbeddedExecutor, EvmConfig, EvmGenesis, Executor as _, FeeReport, ForcedInput,
+    NoSenders, state::StateOptions,
 };
 use ande_l1::{L1View, ValidatorInfo, ValidatorStatus};
 use ande_peer::{CheckpointRequest, Hello, PeerAuth, PeerHandler, PeerRefusal};
@@ -142,6 +142,10 @@ pub(crate) fn wallet(sender: u8) -> PrivateKeySigner {
 }
 
 pub(crate) fn evm_genesis() -> EvmGenesis {
+    EvmGenesis::from_json(&genesis_file().to_string()).unwrap()
+}
+
+pub(crate) fn genesis_file() -> Value {
     let mut alloc = serde_json::Map::new();
     for sender in 11..20 {
         let balance = format!("{FUNDS:#x}");
@@ -150,7 +154,7 @@ pub(crate) fn evm_genesis() -> EvmGenesis {
     for (address, code) in [(LOGGER, LOGGER_CODE), (REVERTER, REVERTER_CODE), (LOOP, LOOP_CODE)] {
         alloc.insert(address.to_string(), json!({ "balance": "0x0", "code": code }));
     }
-    let json = json!({
+    json!({
         "config": {
             "chainId": CHAIN, "homesteadBlock": 0, "eip150Block": 0, "eip155Block": 0,
             "eip158Block": 0, "byzantiumBlock": 0, "constantinopleBlock": 0,
@@ -161,8 +165,7 @@ pub(crate) fn evm_genesis() -> EvmGenesis {
         "nonce": "0x0", "timestamp": "0x0", "extraData": "0x", "gasLimit": "0x1c9c380",
         "difficulty": "0x0", "coinbase": "0x0000000000000000000000000000000000000000",
         "baseFeePerGas": "0x3b9aca00", "alloc": alloc,
-    });
-    EvmGenesis::from_json(&json.to_string()).unwrap()
+    })
 }
 
 /// A signed call or, without `to`, a create, that pays a tip of `tip` gwei.
@@ -344,6 +347,11 @@ pub(crate) struct Node {
     pub(crate) l1: watch::Sender<L1View>,
     pub(crate) peers: watch::Sender<BTreeMap<NodeId, Hello>>,
     pub(crate) forks: watch::Sender<ande_forks::ForkOutlook>,
+    pub(crate) finances: watch::Sender<ande_rpc::Finances>,
+    /// The Unix time of the next block, less its height.
+    pub(crate) time: u64,
+    /// The fee report of the next block.
+    pub(crate) report: Option<FeeReport>,
     pub(crate) metrics: Metrics,
     pub(crate) draining: Draining,
     pub(crate) transfer: Transfer,
@@ -381,21 +389,28 @@ impl Node {
         Self::assemble(RpcLimits::default(), RpcApis::default(), Some(state)).await
     }
 
+    /// Starts a node that executes the chain of this genesis file.
+    pub(crate) async fn start_chain(limits: RpcLimits, file: &Value) -> Self {
+        let genesis = EvmGenesis::from_json(&file.to_string()).unwrap();
+        let executes = Some((genesis, StateOptions::default()));
+        Self::assemble_on(limits, RpcApis::default(), executes, Vec::new(), Handle::current()).await
+    }
+
     async fn assemble(limits: RpcLimits, apis: RpcApis, executes: Option<StateOptions>) -> Self {
+        let executes = executes.map(|state| (evm_genesis(), state));
         Self::assemble_on(limits, apis, executes, private_networks(), Handle::current()).await
     }
 
     pub(crate) async fn assemble_on(
         limits: RpcLimits,
         apis: RpcApis,
-        executes: Option<StateOptions>,
+        executes: Option<(EvmGenesis, StateOptions)>,
         trusted_proxies: Vec<IpNet>,
         clients: Handle,
     ) -> Self {
         ande_http_client::install_tls();
         let dir = tempfile::tempdir().unwrap();
-        let (evm, genesis) = if let Some(state) = executes {
-            let genesis = evm_genesis();
+        let (evm, genesis) = if let Some((genesis, state)) = executes {
             let config = EvmConfig { genesis: genesis.clone(), dir: dir.path().join("evm"), state };
             let evm = EmbeddedExecutor::open(config, Arc::new(NoSenders)).unwrap();
             (Some(evm), genesis.header().clone())
@@ -433,11 +448,12 @@ impl Node {
         let metrics = Metrics::new();
         let (draining, stop) = (Draining::default(), CancellationToken::new());
         let transfer = Transfer::default();
-        let forks = watch::Sender::default();
+        let (forks, finances) = (watch::Sender::default(), watch::Sender::default());
         let services = RpcServices {
             attester: None,
             access: ande_rpc::OpsAccess::default(),
             forks: forks.subscribe(),
+            finances: finances.subscribe(),
             info: NodeInfo {
                 former_contract: None,
                 name: "node-1".into(),
@@ -501,6 +517,9 @@ impl Node {
             l1,
             peers,
             forks,
+            finances,
+            time: 1_000,
+            report: None,
             metrics,
             draining,
             transfer,
@@ -533,7 +552,7 @@ impl Node {
             None => (self.genesis.hash_slow(), self.genesis.hash_slow()),
         };
         let set = set(0);
-        let timestamp = 1_000 + height.0;
+        let timestamp = self.time + height.0;
         let proposer = set.proposer_address(height, Skip(0));
         let before = self.commits.last().map_or(0, |parent| parent.block.header.forced_up_to);
         let forced_up_to = before + forced.len() as u64;
@@ -546,9 +565,10 @@ impl Node {
                     parent_execution_hash: parent_execution,
                     parent_consensus_hash: parent_hash,
                 };
-                let payload =
-                    evm.propose_forced(attributes, forced, transactions.clone()).await.unwrap();
-                let given = payload.transactions.ends_with(&transactions);
+                let (offered, report) = (transactions.clone().into(), self.report.take());
+                let built = evm.propose_within(Duration::MAX, attributes, forced, offered, report);
+                let payload = built.await.unwrap();
+                let given = transactions.iter().all(|raw| payload.transactions.contains(raw));
                 assert!(given, "a transaction was left out");
                 transactions = payload.transactions.to_vec();
                 payload.header

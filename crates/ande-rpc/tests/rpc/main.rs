@@ -5,6 +5,7 @@
 mod ande;
 mod eth;
 mod execution;
+mod fees;
 mod filters;
 mod fixture;
 mod fuzz;

@@ -73,6 +73,7 @@ async fn the_document_describes_what_is_served() {
         "ande_getMessageProof",
         "ande_getBridgeRecord",
         "ande_getAttestation",
+        "ande_getFees",
     ];
     assert_eq!(described, BTreeSet::from(names));
 }
