@@ -9,7 +9,7 @@ use eyre::Result;
 use crate::{
     commands::{
         BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
-        EvidenceArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
+        EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
         PauseArgs, PayloadsArgs, RestoreArgs, ScheduleArgs, SnapshotCommand, StatusArgs,
         TransferArgs, TxArgs, ValidatorCommand, VerifyL1Args, WhyStalledArgs,
     },
@@ -104,6 +104,13 @@ enum Command {
         chain: ChainArgs,
         #[command(flatten)]
         args: EvidenceArgs,
+    },
+    /// Show fees, the fee fund and the validators' income and spending; manage the fund
+    Fees {
+        #[command(flatten)]
+        chain: ChainArgs,
+        #[command(flatten)]
+        args: FeesArgs,
     },
     /// Deposit and withdraw ether through the bridge
     Bridge(BridgeArgs),
@@ -206,6 +213,7 @@ fn run(cli: Cli) -> Result<()> {
             Command::WhyStalled { chain, args } => args.run(&chain, output).await,
             Command::Doctor(args) => args.run(output).await,
             Command::Evidence { chain, args } => args.run(&chain, output).await,
+            Command::Fees { chain, args } => args.run(&chain, output).await,
             Command::Bridge(args) => args.run(output).await,
             Command::Tx(args) => args.run(output).await,
             Command::Config(command) => command.run(output).await,

@@ -78,6 +78,21 @@ impl ChainArgs {
         Ok(Some(node))
     }
 
+    /// Returns `--l1-rpc`, or else the first L1 endpoint of the node's configuration.
+    ///
+    /// # Errors
+    /// Neither names an endpoint.
+    pub(crate) fn l1_url(&self, node: Option<&NodeConfig>) -> Result<Url> {
+        match (&self.l1_rpc, node.and_then(NodeConfig::contracts)) {
+            (Some(url), _) => Ok(url.clone()),
+            (None, Some(l1)) => {
+                let first = l1.rpc_urls.first().cloned();
+                first.wrap_err("the configuration has no L1 endpoint (l1.rpc_urls)")
+            }
+            (None, None) => bail!("no L1 endpoint: pass --config or --l1-rpc"),
+        }
+    }
+
     /// Connects to the contract and checks that it is `AndeConsensus`. Flags override the
     /// configuration.
     ///
@@ -92,15 +107,7 @@ impl ChainArgs {
             }
             None => None,
         };
-        let url = match (&self.l1_rpc, l1) {
-            (Some(url), _) => url.clone(),
-            (None, Some(l1)) => l1
-                .rpc_urls
-                .first()
-                .cloned()
-                .wrap_err("the configuration has no L1 endpoint (l1.rpc_urls)")?,
-            (None, None) => bail!("no L1 endpoint: pass --config or --l1-rpc"),
-        };
+        let url = self.l1_url(node.as_ref())?;
         let address = self
             .consensus
             .or(l1.map(|l1| l1.consensus))

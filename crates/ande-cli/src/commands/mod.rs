@@ -8,6 +8,7 @@ mod devnet;
 mod doctor;
 mod drain;
 mod evidence;
+mod fees;
 mod haproxy;
 mod healthcheck;
 mod init;
@@ -29,8 +30,9 @@ mod why_stalled;
 pub(crate) use self::{
     batches::BatchesArgs, bridge::BridgeArgs, cluster::ClusterCommand, config::ConfigCommand,
     devnet::DevnetArgs, doctor::DoctorArgs, drain::DrainArgs, evidence::EvidenceArgs,
-    haproxy::HaproxyCommand, healthcheck::HealthcheckArgs, init::InitCommand, keys::KeysCommand,
-    leadership_transfer::TransferArgs, man::ManArgs, pause::PauseArgs, payloads::PayloadsArgs,
-    restore::RestoreArgs, schedule::ScheduleArgs, snapshot::SnapshotCommand, status::StatusArgs,
-    tx::TxArgs, validator::ValidatorCommand, verify_l1::VerifyL1Args, why_stalled::WhyStalledArgs,
+    fees::FeesArgs, haproxy::HaproxyCommand, healthcheck::HealthcheckArgs, init::InitCommand,
+    keys::KeysCommand, leadership_transfer::TransferArgs, man::ManArgs, pause::PauseArgs,
+    payloads::PayloadsArgs, restore::RestoreArgs, schedule::ScheduleArgs,
+    snapshot::SnapshotCommand, status::StatusArgs, tx::TxArgs, validator::ValidatorCommand,
+    verify_l1::VerifyL1Args, why_stalled::WhyStalledArgs,
 };

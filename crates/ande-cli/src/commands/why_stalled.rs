@@ -14,8 +14,9 @@ use crate::{
 };
 
 #[derive(Debug, Args)]
-#[command(after_help = "Prints the cause, the missing validators, the round and the running \
-    timeout. Exits with code 0 if the chain produces blocks or was paused by its operators, and \
+#[command(after_help = "Prints the cause, the missing validators, the round, the running \
+    timeout, and any posting account that lacks ether. \
+    Exits with code 0 if the chain produces blocks or was paused by its operators, and \
     with 3 if it has stalled.\n\n\
     Examples:\n  \
     ande why-stalled --config node.toml\n  \

@@ -18,6 +18,8 @@ pub(crate) enum Cause {
     WaitingForSet,
     /// The contract takes no batches, and freezes no set without them.
     BatchesRefused,
+    /// No posting account can pay for the batch that would freeze the next set.
+    PosterUnfunded,
     /// The contract ended the era and has no sets before it is relaunched.
     ContractHalted,
     /// Engines refuse to go on.

@@ -5,6 +5,7 @@ mod clocks;
 mod facts;
 mod format;
 mod missing;
+mod posters;
 mod stalled;
 #[cfg(test)]
 mod tests;
@@ -114,6 +115,10 @@ fn not_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> String {
     }
     if let Some(l1) = best.l1.as_ref().filter(|l1| !l1.up) {
         let _ = write!(text, "; but L1 does not respond: {}", trouble(l1));
+    }
+    if let Some(unfunded) = posters::unfunded(facts.answers) {
+        let waiting = best.posting.as_ref().map_or(0, |posting| posting.pending);
+        let _ = write!(text, "; but {unfunded}; batches waiting: {waiting}");
     }
     if let Some(skew) = facts.clock_skew() {
         let _ = write!(text, "; but clocks differ: {skew}");

@@ -8,6 +8,7 @@ use super::{
     facts::Facts,
     format::{named, time, trouble},
     missing::Missing,
+    posters,
 };
 use crate::{
     nodes::{Phase, Validator},
@@ -154,8 +155,17 @@ fn waiting_for_set(facts: &Facts<'_>, since: &str) -> (Cause, String) {
         );
         return (Cause::BatchesRefused, reason);
     }
+    let unfunded = posters::unfunded(facts.answers);
+    if let Some(unfunded) = unfunded.as_ref().filter(|_| posters::block_posting(facts.answers)) {
+        let reason = format!(
+            "no ether for posting: {wait}, and the contract freezes the next set only when it \
+             accepts a batch: {unfunded}"
+        );
+        return (Cause::PosterUnfunded, reason);
+    }
     let (latest, last) = (l1.latest, l1.final_block);
-    let reason =
+    let mut reason =
         format!("waiting for validator set: {wait}; L1 is at block {latest}, final {last}");
+    reason.extend(unfunded.map(|unfunded| format!("; {unfunded}")));
     (Cause::WaitingForSet, reason)
 }

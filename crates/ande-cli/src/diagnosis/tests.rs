@@ -49,12 +49,12 @@ fn answered(document: Value) -> Asked {
     let answer =
         serde_json::from_value::<NodeStatus>(document.clone()).unwrap().with_peers_by_key();
     let url = format!("http://{}:8545/", document["node"]["name"].as_str().unwrap());
-    Asked { url, answer: Ok(answer), document: Some(document) }
+    Asked { url, answer: Ok(answer), document: Some(document), client: None }
 }
 
 fn silent(id: u8) -> Asked {
     let answer = Err("connection refused".to_owned());
-    Asked { url: format!("http://node-{id}:8545/"), answer, document: None }
+    Asked { url: format!("http://node-{id}:8545/"), answer, document: None, client: None }
 }
 
 /// Four nodes, changed.
@@ -175,6 +175,7 @@ fn a_frozen_node_is_still_connected_but_does_not_answer() {
             url: format!("http://10.0.0.{id}:9090/"),
             answer: Err("timeout".into()),
             document: None,
+            client: None,
         };
     }
     expect(&all, Cause::QuorumMissing, &["validator 2 (node-2) does not respond"]);
@@ -387,7 +388,8 @@ fn a_block_behind_is_not_behind() {
 fn a_document_of_anything_is_diagnosed() {
     for document in [json!({}), json!({ "validators": [] }), json!({ "consensus": {} })] {
         let answer = serde_json::from_value(document).unwrap();
-        let asked = Asked { url: "http://a/".into(), answer: Ok(answer), document: None };
+        let asked =
+            Asked { url: "http://a/".into(), answer: Ok(answer), document: None, client: None };
         let _ = diagnose(&[asked], PATIENCE);
     }
 }

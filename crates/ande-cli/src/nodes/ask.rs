@@ -45,9 +45,16 @@ pub(crate) struct Asked {
     pub(crate) answer: Result<NodeStatus, String>,
     /// The unparsed status document.
     pub(crate) document: Option<Value>,
+    /// The client for further requests, which keeps to the addresses that were checked.
+    pub(crate) client: Option<reqwest::Client>,
 }
 
 impl NodeArgs {
+    /// Whether the command line has `--node`.
+    pub(crate) const fn are_named(&self) -> bool {
+        !self.nodes.is_empty()
+    }
+
     /// Queries all nodes concurrently. Keeps the responses for the configured chain, or else for
     /// the most common chain.
     ///
@@ -155,7 +162,7 @@ pub(crate) async fn ask_all(
     join_all(urls.into_iter().map(|url| async move {
         let document = ask(http, &url).await;
         let answer = document.clone().and_then(read);
-        Asked { url: plain(&url), answer, document: document.ok() }
+        Asked { url: plain(&url), answer, document: document.ok(), client: Some(http.clone()) }
     }))
     .await
 }

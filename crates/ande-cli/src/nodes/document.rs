@@ -4,6 +4,7 @@
 use alloy::primitives::Address;
 use ande_forks::ForkOutlook;
 use ande_primitives::{NodeId, QuorumFraction};
+use ande_rpc::Poster;
 use serde::Deserialize;
 
 /// What a node says of itself: `ande_status`, `/status`.
@@ -27,6 +28,7 @@ pub(crate) struct NodeStatus {
     pub(crate) blocks: Vec<Block>,
     pub(crate) queue: Queue,
     pub(crate) posting: Option<Posting>,
+    pub(crate) poster: Option<Poster>,
     pub(crate) settlement: Option<Posted>,
     pub(crate) forced: Option<Forced>,
     /// None where the chain is not settled.

@@ -115,7 +115,7 @@ impl<'a> Fitness<'a> {
 
 /// Queries the other validators of a node's current set.
 pub(crate) async fn ask_peers(own: &NodeStatus) -> Result<Vec<Asked>> {
-    let own = Asked { url: String::new(), answer: Ok(own.clone()), document: None };
+    let own = Asked { url: String::new(), answer: Ok(own.clone()), document: None, client: None };
     Registered::beside(&[own]).ask(PEER_TIMEOUT).await
 }
 

@@ -2,6 +2,7 @@
 
 mod ask;
 mod document;
+mod fees;
 mod fitness;
 mod ops;
 mod registered;
@@ -10,5 +11,6 @@ pub(crate) mod test_support;
 
 pub(crate) use ask::{Asked, NodeArgs, ask_all, ask_one, call_node, direct_client};
 pub(crate) use document::{NodeStatus, Phase, Settlement, Validator};
+pub(crate) use fees::ask_fees;
 pub(crate) use fitness::{Fitness, Role, ask_peers, patiently};
 pub(crate) use ops::{OpsArgs, OpsEndpoint};

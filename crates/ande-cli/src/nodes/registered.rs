@@ -72,7 +72,12 @@ impl Registered {
                 }
                 Err(error) => {
                     let answer = Err(plain(&error.to_string()));
-                    skipped.push(Asked { url: plain(&endpoint), answer, document: None });
+                    skipped.push(Asked {
+                        url: plain(&endpoint),
+                        answer,
+                        document: None,
+                        client: None,
+                    });
                 }
             }
         }

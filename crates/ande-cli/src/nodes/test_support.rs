@@ -29,7 +29,12 @@ pub(crate) fn status(id: u8, change: Value) -> NodeStatus {
 
 /// The response of [`status`] at `http://node-ID/`.
 pub(crate) fn asked(id: u8, change: Value) -> Asked {
-    Asked { url: format!("http://node-{id}/"), answer: Ok(status(id, change)), document: None }
+    Asked {
+        url: format!("http://node-{id}/"),
+        answer: Ok(status(id, change)),
+        document: None,
+        client: None,
+    }
 }
 
 fn merge(document: &mut Value, change: Value) {

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub)]
 
 mod doctor;
+mod fees;
 mod haproxy;
 mod init;
 mod keys;

@@ -82,6 +82,7 @@ async fn the_chain_and_each_of_its_stalls_are_shown() -> Result<()> {
                 Some(clock) => names_clocks_that_went_back(cluster, clock).await?,
                 None => cluster.say("faketime is not installed: wrong clocks are left out"),
             }
+            names_empty_posting_accounts(cluster).await?;
             names_what_the_contracts_do(cluster).await?;
             load.finish().await.map(|_| ())
         })
@@ -185,6 +186,18 @@ async fn names_clocks_that_went_back(cluster: &TestCluster, clock: &WrongClock) 
     cluster.wait_height(0, height + 3, BUSY).await?;
     clock.set(0)?;
     wait_cause(cluster, "clock_skew", &["clocks went back", "round"]).await?;
+    wait_cause(cluster, "not_stalled", &[]).await.map(|_| ())
+}
+
+/// The posting accounts run out of ether, on a chain without fees.
+async fn names_empty_posting_accounts(cluster: &TestCluster) -> Result<()> {
+    let poster = cluster.node(0)?.address().to_string();
+    let (code, text) = ande(cluster, &["fees"], &ALL).await?;
+    ensure!(code == 0 && text.contains("off:") && text.contains(&poster), "{text}");
+    cluster.fund_nodes(0).await?;
+    let account = format!("the posting account {poster} of node-1 has 0 ether and needs 0.");
+    wait_cause(cluster, "poster_unfunded", &["for the validator set of epoch", &account]).await?;
+    cluster.fund_nodes(100).await?;
     wait_cause(cluster, "not_stalled", &[]).await.map(|_| ())
 }
 

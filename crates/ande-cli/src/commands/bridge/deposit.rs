@@ -18,7 +18,7 @@ use super::{
     outlook::Outlook,
     sender::{Done, poll_again},
     token::{Pair, erc20},
-    transfer::{TransferArgs, check_balance},
+    transfer::{TransferArgs, check_accepts_ether, check_balance},
 };
 use crate::{
     amount::parse_tokens,
@@ -68,7 +68,7 @@ impl TransferArgs {
         steps: &mut Vec<Step>,
     ) -> Result<Option<TransactionReceipt>> {
         let amount = parse_tokens(&self.amount)?;
-        self.check_accepts_ether((gate.provider(), *gate.address()), to, amount).await?;
+        check_accepts_ether((gate.provider(), *gate.address()), to, amount, self.force).await?;
         let value = amount.saturating_add(bridge.fee().call().await?);
         let words = [to.to_string(), "--value".to_owned(), value.to_string()];
         let l1 = &self.sender.endpoints.l1_rpc;

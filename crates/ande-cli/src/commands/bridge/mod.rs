@@ -35,6 +35,11 @@ use self::{
     status::StatusArgs,
     transfer::TransferArgs,
 };
+pub(super) use self::{
+    payer::Payer,
+    sender::cast_raw,
+    withdraw::{WITHDRAWAL_GAS, check_ether_withdrawal},
+};
 use crate::output::Output;
 
 #[derive(Debug, Args)]

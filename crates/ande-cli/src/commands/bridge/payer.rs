@@ -10,7 +10,7 @@ use crate::{deployment::signer, password::Password};
 
 /// The paying account.
 #[derive(Debug, Args)]
-pub(super) struct Payer {
+pub(crate) struct Payer {
     /// Key file of the paying account
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
@@ -23,7 +23,7 @@ pub(super) struct Payer {
 
 impl Payer {
     /// Reads the key. Only a dry run may have none.
-    pub(super) fn key(&self, dry_run: bool) -> Result<Option<PrivateKeySigner>> {
+    pub(crate) fn key(&self, dry_run: bool) -> Result<Option<PrivateKeySigner>> {
         let key = match (&self.key, &self.keystore) {
             (Some(file), _) => Some(ande_keys::read_validator_key(file)?),
             (None, Some(keystore)) => Some(self.password.open(keystore)?),

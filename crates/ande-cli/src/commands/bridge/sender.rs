@@ -71,7 +71,7 @@ impl Sender {
 }
 
 /// Formats the `cast send` command for encoded calldata.
-pub(super) fn cast_raw(to: Address, input: &Bytes, url: &Url) -> String {
+pub(crate) fn cast_raw(to: Address, input: &Bytes, url: &Url) -> String {
     format!("cast send {to} {input} --rpc-url {}", quoted(url.as_str()))
 }
 

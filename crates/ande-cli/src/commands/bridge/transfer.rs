@@ -68,25 +68,6 @@ impl TransferArgs {
         Ok(to)
     }
 
-    /// Checks that the recipient accepts ether from the bridge's contract on the other chain.
-    pub(super) async fn check_accepts_ether(
-        &self,
-        (there, payer): (&DynProvider, Address),
-        to: Address,
-        amount: U256,
-    ) -> Result<()> {
-        let payment = TransactionRequest::default().from(payer).to(to).value(amount);
-        let is_refused = there.call(payment).await.is_err_and(|error| {
-            error.as_error_resp().is_some_and(|error| error.message.contains("revert"))
-        });
-        ensure!(
-            self.force || !is_refused,
-            "{to} rejects ether on the other chain, so the ether would be lost; --force sends it \
-             anyway"
-        );
-        Ok(())
-    }
-
     /// Returns a token's complete pair and the amount in the token's smallest unit.
     pub(super) async fn tokens(
         &self,
@@ -118,6 +99,25 @@ impl TransferArgs {
             _ => Ok(()),
         }
     }
+}
+
+/// Checks that the recipient accepts ether from the bridge's contract on the other chain.
+pub(super) async fn check_accepts_ether(
+    (there, payer): (&DynProvider, Address),
+    to: Address,
+    amount: U256,
+    force: bool,
+) -> Result<()> {
+    let payment = TransactionRequest::default().from(payer).to(to).value(amount);
+    let is_refused = there.call(payment).await.is_err_and(|error| {
+        error.as_error_resp().is_some_and(|error| error.message.contains("revert"))
+    });
+    ensure!(
+        force || !is_refused,
+        "{to} rejects ether on the other chain, so the ether would be lost; --force sends it \
+         anyway"
+    );
+    Ok(())
 }
 
 /// Checks that the sender holds the amount of a pair's token on one chain.

@@ -10,13 +10,14 @@ use alloy::{
 };
 use ande_contracts::{AndeGate, AndeTokenGate};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
+use url::Url;
 
 use super::{
-    client::{BridgeClient, unless_failed},
+    client::{BridgeClient, Endpoints, unless_failed},
     outlook::Outlook,
     sender::{Done, poll_again},
     token::erc20,
-    transfer::{TransferArgs, check_balance},
+    transfer::{TransferArgs, check_accepts_ether, check_balance},
     withdrawal_status::{State, Withdrawal},
 };
 use crate::{
@@ -27,7 +28,7 @@ use crate::{
 
 /// Gas limit that suffices for any withdrawal number. An estimate would hold only for the next
 /// number, which another transaction may take first.
-const WITHDRAWAL_GAS: u64 = 1_000_000;
+pub(crate) const WITHDRAWAL_GAS: u64 = 1_000_000;
 
 /// The rollup transaction that starts a withdrawal.
 struct Call {
@@ -74,7 +75,7 @@ impl TransferArgs {
 
     async fn ether_withdrawal(&self, client: &BridgeClient, to: Address) -> Result<Call> {
         let (BridgeClient { bridge, gate }, value) = (client, parse_tokens(&self.amount)?);
-        self.check_accepts_ether((bridge.provider(), *bridge.address()), to, value).await?;
+        check_accepts_ether((bridge.provider(), *bridge.address()), to, value, self.force).await?;
         let held = bridge.provider().get_balance(*bridge.address()).await?;
         ensure!(
             value <= held,
@@ -118,6 +119,19 @@ impl TransferArgs {
         let limit = ["--gas-limit".to_owned(), WITHDRAWAL_GAS.to_string()];
         cast_line(contract, signature, &[words, &limit].concat(), &self.sender.endpoints.node)
     }
+}
+
+/// Checks that ether which a contract withdraws from the rollup at `node` can arrive on L1.
+pub(crate) async fn check_ether_withdrawal(
+    (node, l1_rpc): (Url, Url),
+    to: Address,
+    amount: U256,
+    force: bool,
+) -> Result<()> {
+    let client = Endpoints { node, l1_rpc }.open().await?;
+    Outlook::read(&client).await?.check_withdrawal(force)?;
+    check_accepts_ether((client.bridge.provider(), *client.bridge.address()), to, amount, force)
+        .await
 }
 
 /// Waits until a transaction's withdrawal is in a batch, after which its number is fixed.

@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use ande_forks::{ChangeList, Upgrade};
+
 use crate::{
     diagnosis::{Diagnosis, named, time},
     nodes::{Asked, NodeStatus, Phase, Settlement},
@@ -52,7 +54,7 @@ fn chain(best: &NodeStatus) -> String {
         best.fault_tolerance.unwrap_or(0)
     );
     for upgrade in &best.forks.upgrades {
-        let _ = writeln!(text, "{}", printable(&upgrade.to_string()));
+        let _ = writeln!(text, "{}", printable(&readiness(upgrade)));
     }
     text.push_str(
         &best
@@ -62,6 +64,13 @@ fn chain(best: &NodeStatus) -> String {
     );
     text.push('\n');
     text
+}
+
+/// Nodes compare an entry of a list in the genesis file like a fork, under a name with its hash.
+fn readiness(upgrade: &Upgrade) -> String {
+    let Some(list) = ChangeList::of(&upgrade.fork) else { return upgrade.to_string() };
+    let fork = format!("the entry of config.{} ({})", list.key(), upgrade.fork);
+    Upgrade { fork, ..upgrade.clone() }.to_string()
 }
 
 fn settlement(best: &NodeStatus, l1: &Settlement) -> String {
@@ -145,4 +154,16 @@ fn state(node: &NodeStatus) -> String {
         let _ = write!(text, "; {}", plain(warning));
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_change_of_fees_is_not_called_a_fork() {
+        let line = |fork: &str| readiness(&Upgrade { fork: fork.into(), ..Upgrade::default() });
+        assert!(line("fees3fa2").contains("ready for the entry of config.fees (fees3fa2) at"));
+        assert!(line("osaka").contains("ready for osaka at"));
+    }
 }

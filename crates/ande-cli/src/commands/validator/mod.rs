@@ -2,6 +2,7 @@
 
 mod checks;
 mod owner;
+mod show;
 
 use std::path::PathBuf;
 
@@ -13,25 +14,23 @@ use serde::Serialize;
 use self::{
     checks::Checks,
     owner::{Duty, Owner, OwnerKey, node_key},
+    show::ShowArgs,
 };
 use crate::{
     address::parse_address,
     amount::parse_tokens,
     deployment::ChainArgs,
     output::{Output, note},
-    send::{Step, describe, refused},
-    validators::{RegisteredValidator, find, list, rows},
+    send::{Step, describe},
+    validators::{RegisteredValidator, list, rows},
 };
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ValidatorCommand {
     /// List all validators, of any status
     List,
-    /// Show one validator
-    Show {
-        /// Validator ID, or the address of its signer or owner
-        who: String,
-    },
+    /// Show one validator; with --config or --node, also its income, spending and runway
+    Show(ShowArgs),
     /// Approve the stake and register a validator
     #[command(after_help = "Example:\n  \
         ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000")]
@@ -179,12 +178,7 @@ impl ValidatorCommand {
         let mut new_key_from_epoch = None;
         let (owner, steps) = match self {
             Self::List => return output.show(&list(&chain.open().await?).await?, |all| rows(all)),
-            Self::Show { who } => {
-                let deployment = chain.open().await?;
-                let id = find(&deployment, &who).await?;
-                let view = deployment.consensus.getValidator(id).call().await.map_err(refused)?;
-                return output.show(&RegisteredValidator::of(&view), RegisteredValidator::lines);
-            }
+            Self::Show(args) => return args.run(chain, output).await,
             Self::Register { key, checks, node, stake, signer_key } => {
                 let node_id = node.id(chain)?;
                 let voting = match (signer_key, chain.node()?) {

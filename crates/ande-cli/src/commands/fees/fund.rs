@@ -1,0 +1,241 @@
+//! The commands that send a transaction to the fee fund.
+
+use alloy::{
+    contract::RawCallBuilder,
+    primitives::{Address, B256, Bytes, U256},
+    providers::{DynProvider, Provider as _},
+    rpc::types::TransactionReceipt,
+    signers::local::PrivateKeySigner,
+    sol_types::SolCall as _,
+};
+use ande_devnet::CREATE2_FACTORY;
+use ande_fees::{AndeFees, FUND};
+use clap::{Args, Subcommand};
+use eyre::{Context as _, ContextCompat as _, Result, ensure};
+use serde::Serialize;
+use url::Url;
+
+use crate::{
+    address::parse_address,
+    amount::{format_tokens, parse_tokens},
+    commands::bridge::{Payer, WITHDRAWAL_GAS, cast_raw, check_ether_withdrawal},
+    config_file::local_url,
+    deployment::{ChainArgs, provider},
+    output::Output,
+    send::{Step, cast_line, describe, send_for_receipt},
+};
+
+#[derive(Debug, Subcommand)]
+pub(super) enum FundCommand {
+    /// Deploy the fee fund on a running rollup, unless it exists
+    ///
+    /// Any account can do this. Scheduled fees apply only once the fund is deployed.
+    #[command(
+        after_help = "Example:\n  ande fees deploy --node https://rollup.example --key my.key"
+    )]
+    Deploy(SendArgs),
+    /// Give the fee fund ether on the rollup; it pays refunds and cannot be taken back
+    #[command(after_help = "Example:\n  ande fees sponsor 0.5 --config node.toml --key my.key")]
+    Sponsor {
+        /// Amount in ether, for example 2 or 0.5
+        #[arg(value_name = "ETHER", value_parser = parse_tokens)]
+        amount: U256,
+        #[command(flatten)]
+        send: SendArgs,
+    },
+    /// Take an account's earnings out of the fee fund, to L1 or on the rollup
+    ///
+    /// The fund credits refunds to the validator key, which needs ether on the rollup for this
+    /// transaction. A running validator collects its refunds automatically.
+    #[command(after_help = "Examples:\n  \
+        ande fees collect --config node.toml --key keys/validator.key\n  \
+        ande fees collect --node https://rollup.example --key my.key --on-rollup --dry-run")]
+    Collect(CollectArgs),
+}
+
+/// The paying account and the node to send to.
+#[derive(Debug, Args)]
+pub(super) struct SendArgs {
+    /// JSON-RPC endpoint of a rollup node [default: the configured node]
+    #[arg(long, value_name = "URL")]
+    node: Option<Url>,
+    #[command(flatten)]
+    payer: Payer,
+    /// Print the transaction as a `cast` command instead of sending it
+    #[arg(long)]
+    dry_run: bool,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct CollectArgs {
+    #[command(flatten)]
+    send: SendArgs,
+    /// Recipient [default: the key's own address]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
+    to: Option<Address>,
+    /// Pay on the rollup at once, instead of withdrawing to L1
+    #[arg(long)]
+    on_rollup: bool,
+    /// Withdraw to L1 even if the ether may not arrive
+    #[arg(long, conflicts_with = "on_rollup")]
+    force: bool,
+}
+
+/// The result of a command.
+#[derive(Debug, Default, Serialize)]
+struct Done {
+    steps: Vec<Step>,
+    /// The number of the withdrawal to L1, if the command started one.
+    number: Option<u64>,
+    /// Empty after a dry run.
+    state: String,
+}
+
+/// A connection to the rollup, with the paying key.
+struct Rollup {
+    url: Url,
+    provider: DynProvider,
+    key: Option<PrivateKeySigner>,
+    dry_run: bool,
+    has_fund: bool,
+}
+
+impl FundCommand {
+    pub(super) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
+        let done = match self {
+            Self::Deploy(send) => send.open(chain).await?.deploy().await?,
+            Self::Sponsor { amount, send } => send.open(chain).await?.sponsor(amount).await?,
+            Self::Collect(args) => args.collect(chain).await?,
+        };
+        output.show(&done, |done| match done.state.as_str() {
+            "" => describe(&done.steps),
+            state => format!("{}{state}\n", describe(&done.steps)),
+        })
+    }
+}
+
+impl SendArgs {
+    async fn open(&self, chain: &ChainArgs) -> Result<Rollup> {
+        let key = self.payer.key(self.dry_run)?;
+        let url = match &self.node {
+            Some(url) => url.clone(),
+            None => {
+                let config = chain.node()?.wrap_err("no rollup node: pass --node or --config")?;
+                local_url(config.ops_listen).parse()?
+            }
+        };
+        let provider = provider(&url)?;
+        let code = provider.get_code_at(FUND).await;
+        let code = code.wrap_err_with(|| format!("the rollup node at {url} does not respond"))?;
+        Ok(Rollup { url, provider, key, dry_run: self.dry_run, has_fund: !code.is_empty() })
+    }
+}
+
+impl CollectArgs {
+    async fn collect(self, chain: &ChainArgs) -> Result<Done> {
+        let rollup = self.send.open(chain).await?;
+        rollup.check_fund()?;
+        let account = rollup.key.as_ref().map(PrivateKeySigner::address);
+        let to = self.to.or(account).wrap_err("no recipient: pass --to, --key or --keystore")?;
+        ensure!(!to.is_zero(), "the recipient is the zero address; pass another one with --to");
+        let earned = match account {
+            Some(account) => rollup.earned(account).await?,
+            None => U256::ZERO,
+        };
+        let (signature, input) = if self.on_rollup {
+            (AndeFees::withdrawCall::SIGNATURE, AndeFees::withdrawCall { to }.abi_encode())
+        } else {
+            let urls = (rollup.url.clone(), chain.l1_url(chain.node()?.as_ref())?);
+            check_ether_withdrawal(urls, to, earned, self.force).await?;
+            (AndeFees::collectCall::SIGNATURE, AndeFees::collectCall { to }.abi_encode())
+        };
+        let words = [to.to_string(), "--gas-limit".to_owned(), WITHDRAWAL_GAS.to_string()];
+        let cast = cast_line(FUND, signature, &words, &rollup.url);
+        let (mut done, receipt) =
+            rollup.send(rollup.call(FUND, input).gas(WITHDRAWAL_GAS), cast).await?;
+        if let Some(paid) = receipt.as_ref().and_then(|it| it.decoded_log::<AndeFees::PaidOut>()) {
+            let (ether, number) = (format_tokens(paid.amount), paid.number);
+            done.number = Some(number);
+            done.state = format!(
+                "withdrew {ether} ether to {to}; after the delay, run: ande bridge claim {number}"
+            );
+        } else if let Some(paid) = receipt.and_then(|it| it.decoded_log::<AndeFees::Withdrawn>()) {
+            done.state = format!("paid {} ether to {to} on the rollup", format_tokens(paid.amount));
+        }
+        Ok(done)
+    }
+}
+
+impl Rollup {
+    async fn deploy(&self) -> Result<Done> {
+        if self.has_fund {
+            let state = format!("the fee fund is already deployed at {FUND}");
+            return Ok(Done { state, ..Done::default() });
+        }
+        ensure!(
+            !self.provider.get_code_at(CREATE2_FACTORY).await?.is_empty(),
+            "the chain lacks the deterministic deployer at {CREATE2_FACTORY}; create it with its \
+             presigned transaction (github.com/Arachnid/deterministic-deployment-proxy), which \
+             needs \"unprotectedTransactions\": true in the genesis file's config, and run this \
+             command again"
+        );
+        let input = [B256::ZERO.as_slice(), &AndeFees::BYTECODE].concat();
+        let cast = cast_raw(CREATE2_FACTORY, &Bytes::from(input.clone()), &self.url);
+        let (mut done, receipt) = self.send(self.call(CREATE2_FACTORY, input), cast).await?;
+        done.state.extend(receipt.map(|_| format!("deployed the fee fund at {FUND}")));
+        Ok(done)
+    }
+
+    async fn sponsor(&self, amount: U256) -> Result<Done> {
+        self.check_fund()?;
+        let words = ["--value".to_owned(), amount.to_string()];
+        let cast = cast_line(FUND, AndeFees::fundCall::SIGNATURE, &words, &self.url);
+        let call = self.call(FUND, AndeFees::fundCall {}.abi_encode()).value(amount);
+        let (mut done, receipt) = self.send(call, cast).await?;
+        done.state
+            .extend(receipt.map(|_| format!("gave the fee fund {} ether", format_tokens(amount))));
+        Ok(done)
+    }
+
+    fn check_fund(&self) -> Result<()> {
+        ensure!(
+            self.has_fund,
+            "the chain at {} has no fee fund; run `ande fees deploy` first",
+            self.url
+        );
+        Ok(())
+    }
+
+    /// Returns an account's earnings, and fails if it has none.
+    async fn earned(&self, account: Address) -> Result<U256> {
+        let call = self.call(FUND, AndeFees::accountsCall { account }.abi_encode());
+        let found = AndeFees::accountsCall::abi_decode_returns(&call.call().await?)?;
+        ensure!(
+            found.earned != 0,
+            "{account} has nothing to collect, and the fund owes it {} ether; the fund credits \
+             refunds to the validator key",
+            format_tokens(U256::from(found.owed))
+        );
+        Ok(U256::from(found.earned))
+    }
+
+    fn call(&self, to: Address, input: Vec<u8>) -> RawCallBuilder<&DynProvider> {
+        RawCallBuilder::new_raw(&self.provider, input.into()).to(to)
+    }
+
+    /// Sends a call. A dry run only describes it, and has no receipt.
+    async fn send(
+        &self,
+        call: RawCallBuilder<&DynProvider>,
+        cast: String,
+    ) -> Result<(Done, Option<TransactionReceipt>)> {
+        let (step, receipt) = match self.key.as_ref().filter(|_| !self.dry_run) {
+            Some(key) => {
+                let receipt = send_for_receipt(call, key).await?;
+                (Step::done(&cast, &receipt), Some(receipt))
+            }
+            None => (Step::planned(cast), None),
+        };
+        Ok((Done { steps: vec![step], ..Done::default() }, receipt))
+    }
+}
