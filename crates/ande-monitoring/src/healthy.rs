@@ -67,6 +67,13 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_forced_oldest_age_seconds", "", "0"),
     ("ande_forced_due_in_seconds", "", "3000"),
     ("ande_l1_signer_balance_wei", "", "1e18"),
+    ("ande_l1_signer_runway_seconds", "", "5000000"),
+    ("ande_fees_active", "", "0"),
+    ("ande_fees_fund_missing", "", "0"),
+    ("ande_fees_fund_debt_wei", "", "0"),
+    ("ande_fees_fund_runway_seconds", "", "5000000"),
+    ("ande_fees_report_due", "", "0"),
+    ("ande_fees_report_age_seconds", "", "200"),
     ("ande_l1_validators", "status=\"active\"", "4"),
     ("ande_l1_validators", "status=\"jailed\"", "0"),
     ("ande_l1_validators", "status=\"tombstoned\"", "0"),
@@ -126,6 +133,11 @@ pub(crate) const LOOKALIKES: &[(&str, &[(&str, &str)])] = &[
             ("ande_da_waiting_seconds{job=\"sequencer\",instance=\"node-4\"}", "0+15x200"),
             ("ande_l1_view_age_seconds{job=\"sequencer\",instance=\"node-4\"}", "0+15x200"),
         ],
+    ),
+    // With fees on, a forced transaction waits for L1 finality and then for an unpaid batch.
+    (
+        "AndeForcedLate",
+        &[("ande_fees_active", "1x200"), ("ande_forced_due_in_seconds", "1080x200")],
     ),
     (
         "AndeLbErrors",

@@ -55,6 +55,12 @@ pub const RECORDINGS: &[Recording] = &[
         "(ande:validators:missing > bool ande:validators:tolerated) \
          * (delta(ande:chain_height:max[20s]) <= bool 0 or vector(1))",
     ),
+    // With fees on, the interval includes the wait of an unpaid batch, which precedes the cut.
+    rule(
+        "ande:batch:lag_limit_seconds",
+        "3 * (max(clamp_max(ande_da_interval_seconds, 300) and ande_fees_active == 1) \
+         or max(ande_da_interval_seconds))",
+    ),
     rule("ande:batch:age_seconds", "time() - max(ande_da_last_posted_timestamp_seconds > 0)"),
     rule(
         "ande:rpc_errors:ratio5m",

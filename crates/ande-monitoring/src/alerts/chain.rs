@@ -486,6 +486,8 @@ pub(super) const ALERTS: &[Alert] = &[
             "Check whether the other nodes have pending transactions too.",
             "If only this node has them, its gossip does not reach the other nodes. See \
              AndeFewPeers and AndePeerRequestsFail.",
+            "With fees on, transactions wait while the floor is above their tip. `ande fees` shows \
+             the floor.",
         ],
         hides: &[],
         case: Case {

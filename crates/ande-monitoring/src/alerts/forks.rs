@@ -2,6 +2,11 @@
 
 use crate::{Alert, Case, Severity::*};
 
+const CHANGES: &str = "A name such as `fees3fa29c1d77e0` or `gaslimit3fa29c1d77e0` is no Ethereum \
+                       fork. It is the hash of the entry of `config.fees` or `config.gasLimits` \
+                       with that time. Give all nodes the same lists in their genesis files, and a \
+                       version that supports them. `ande fees` shows a node's future entries.";
+
 pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeForkNotReady",
@@ -12,10 +17,12 @@ pub(super) const ALERTS: &[Alert] = &[
                   week",
         meaning: "The validator's version does not support the fork, or its genesis file has a \
                   different activation time or none. The validator will stop voting at the fork, \
-                  which reduces fault tolerance.",
+                  which reduces fault tolerance. A scheduled change of fees or of the gas limit \
+                  counts as a fork.",
         look: &["curl -s $OPS/status | jq .forks.upgrades"],
         act: &[
             "Tell the validator's operator. `ande doctor` on that machine reports what is missing.",
+            CHANGES,
             "If `has_quorum` is false, a fork that is scheduled in the genesis file will stall the \
              chain. Postpone or remove the fork in the genesis file of every node. A fork that the \
              contract announced waits for a quorum by itself. See [Hard \
@@ -42,12 +49,14 @@ pub(super) const ALERTS: &[Alert] = &[
                   already stopped",
         meaning: "The node's version does not support the fork, or too few validators share the \
                   node's rules after the fork. The node accepts no block from the activation time \
-                  on. It loses no data.",
+                  on. It loses no data. A scheduled change of fees or of the gas limit counts as a \
+                  fork.",
         look: &["curl -s $OPS/status | jq .forks"],
         act: &[
             "Read `stop.reason` in the node's status.",
             "Do what it says: install a newer version, or set the same activation times in all \
              genesis files.",
+            CHANGES,
             "Restart the node. It catches up automatically.",
         ],
         hides: &[],

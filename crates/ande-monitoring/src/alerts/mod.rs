@@ -4,6 +4,7 @@ mod attesters;
 mod bridge;
 mod chain;
 mod edge;
+mod fees;
 mod forks;
 mod nodes;
 mod security;
@@ -17,6 +18,7 @@ pub const ALERTS: &[(&str, &[Alert])] = &[
     ("chain", chain::ALERTS),
     ("forks", forks::ALERTS),
     ("settlement", settlement::ALERTS),
+    ("fees", fees::ALERTS),
     ("bridge", bridge::ALERTS),
     ("attesters", attesters::ALERTS),
     ("security", security::ALERTS),

@@ -223,13 +223,15 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeForcedLate",
         severity: Page,
-        expr: "min(ande_forced_due_in_seconds) < 1200",
+        expr: "min(ande_forced_due_in_seconds) < 900 \
+               or (min(ande_forced_due_in_seconds) < 1200 unless max(ande_fees_active) == 1)",
         hold: "1m",
         summary: "a forced transaction is due within 20 minutes and is not in an accepted batch",
         meaning: "A forced transaction is due one hour after it was queued on L1, or later if many \
                   were queued together. After that the contract rejects batches that omit it, \
                   except while posting catches up after an outage. One day later anyone can force \
-                  its inclusion, which reorgs out all blocks after the last batch.",
+                  its inclusion, which reorgs out all blocks after the last batch. With fees on, a \
+                  batch can wait 20 minutes, so the alert fires only 15 minutes before the deadline.",
         look: &[
             "promtool query instant $PROM 'ande_forced_waiting'",
             "cast call $COORDINATOR 'forcedState()(uint64,uint64,uint64,uint256)' --rpc-url $L1",
@@ -261,15 +263,15 @@ pub(super) const ALERTS: &[Alert] = &[
         name: "AndeBatchLag",
         severity: Page,
         expr: "max(ande_da_waiting_seconds and ande_l1_view_age_seconds < 60) \
-               > 3 * max(ande_da_interval_seconds) \
+               > ande:batch:lag_limit_seconds \
                unless on () (max_over_time(ande:validators:too_few[1m]) == 1) \
                unless on () (max(avg_over_time(ande_l1_up[1m])) < 0.8)",
         hold: "15s",
         summary: "a batch has waited three times as long as expected to be accepted on L1",
         meaning: "The nodes create batches and can read L1, but the contract has accepted no batch \
-                  for three times the sum of `batcher.interval_ms` and `batcher.takeover_ms`. The \
-                  `safe` and `finalized` heads do not advance. After two epochs the chain stalls \
-                  because it has no next validator set.",
+                  for three times the sum of `batcher.interval_ms` and `batcher.takeover_ms`, or \
+                  with fees on for at most 15 minutes. The `safe` and `finalized` heads do not \
+                  advance. After two epochs the chain stalls because it has no next validator set.",
         look: &[
             "curl -s $OPS/status | jq '.posting, .settlement'",
             "cast call $COORDINATOR 'tip()((uint64,uint64,uint64,uint64))' --rpc-url $L1",

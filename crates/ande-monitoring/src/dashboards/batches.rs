@@ -1,6 +1,6 @@
-//! The batches dashboard: posting to L1, the bridge and forced transactions.
+//! The batches dashboard: posting to L1, fees, the bridge and forced transactions.
 
-use super::{Dashboard, Row, lines, q, stat, states};
+use super::{Dashboard, Row, fees, lines, q, stat, states};
 
 pub(super) const DASHBOARD: Dashboard = Dashboard {
     uid: "ande-batches",
@@ -65,7 +65,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     "s",
                     &[
                         q("ande_da_waiting_seconds{instance=~\"$instance\"}", "{{instance}}"),
-                        q("3 * max(ande_da_interval_seconds)", "alert threshold"),
+                        q("ande:batch:lag_limit_seconds", "alert threshold"),
                     ],
                 ),
                 states(
@@ -170,6 +170,7 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                 ),
             ],
         },
+        fees::ROW,
         Row {
             title: "Bridge",
             panels: &[

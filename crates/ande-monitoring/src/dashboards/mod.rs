@@ -3,6 +3,7 @@
 mod batches;
 mod consensus;
 mod edge;
+mod fees;
 mod overview;
 mod render;
 mod validators;
