@@ -23,10 +23,17 @@ pub(crate) async fn get_fees(context: Arc<Context>, _: Args) -> Result<Fees, Rpc
         .filter(|it| it.status != ValidatorStatus::Exited)
         .map(|it| ValidatorFees { id: it.id, signer: it.signer, ..ValidatorFees::default() })
         .collect();
-    summary(&context, validators).await
+    let mut summary = summary(&context, validators).await?;
+    if let Some(pricing) = &mut summary.pricing {
+        pricing.suggested_tip = U256::from(fees::suggested_tip(&context).await?);
+        let gas_price = U256::from(fees::suggested_price(&context).await?);
+        pricing.transfer_cost = gas_price * U256::from(TRANSFER_GAS);
+    }
+    Ok(summary)
 }
 
-/// Reads the fees of the next block, and fills in the figures of these validators.
+/// Reads the fees of the next block, and fills in the figures of these validators. The suggested tip
+/// and the cost of a transfer stay zero, because sampling blocks is too expensive for each scrape.
 pub(crate) async fn summary(
     context: &Context,
     mut validators: Vec<ValidatorFees>,
@@ -55,7 +62,7 @@ pub(crate) async fn summary(
     };
     let (mut fees, next) = context.read(read).await?;
     if let Some(next) = next {
-        fees.pricing = Some(pricing(context, &next, now).await?);
+        fees.pricing = Some(pricing(&next, now));
         fees.report = Some(last_report(context, &next, now).await?);
     }
     Ok(fees)
@@ -119,17 +126,17 @@ fn read_fund(
     Ok(())
 }
 
-async fn pricing(context: &Context, next: &NextFees, now: u64) -> Result<FeePricing, RpcError> {
+fn pricing(next: &NextFees, now: u64) -> FeePricing {
     let (NextFees { pricing, fund }, from) = (next, next.fund.announced.from);
     let announced = U256::from(Pricing::new(pricing.params, fund, from).price);
-    Ok(FeePricing {
+    FeePricing {
         floor: U256::from(pricing.floor),
         price: U256::from(pricing.price),
-        suggested_tip: U256::from(fees::suggested_tip(context).await?),
-        transfer_cost: U256::from(fees::suggested_price(context).await?) * U256::from(TRANSFER_GAS),
+        suggested_tip: U256::ZERO,
+        transfer_cost: U256::ZERO,
         congestion_ms: pricing.excess_ms,
         announced: (from > now).then_some(AnnouncedPrice { price: announced, from }),
-    })
+    }
 }
 
 async fn last_report(context: &Context, next: &NextFees, now: u64) -> Result<LastReport, RpcError> {
