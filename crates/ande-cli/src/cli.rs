@@ -105,7 +105,7 @@ enum Command {
         #[command(flatten)]
         args: EvidenceArgs,
     },
-    /// Show fees, the fee fund and the validators' income and spending; manage the fund
+    /// Show fees, income and spending, or manage the fee fund
     Fees {
         #[command(flatten)]
         chain: ChainArgs,
