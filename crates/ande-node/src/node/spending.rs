@@ -19,6 +19,8 @@ use tracing::warn;
 use super::{Node, daily_rate::DailyRate, services::Services};
 
 const INTERVAL: Duration = Duration::from_secs(30);
+/// An unfunded account is read more often, so that a top-up shows soon.
+const UNFUNDED_INTERVAL: Duration = Duration::from_secs(5);
 /// The warning about a missing fund is repeated after this many intervals.
 const INTERVALS_PER_WARNING: u64 = 120;
 
@@ -111,7 +113,9 @@ async fn sample_poster(
             }
             Err(error) => warn!(%error, "cannot read the balance of the posting key"),
         }
-        drop(tokio::time::timeout(INTERVAL, unaffordable.changed()).await);
+        let is_unfunded = finances.borrow().poster.as_ref().is_some_and(Poster::is_unfunded);
+        let interval = if is_unfunded { UNFUNDED_INTERVAL } else { INTERVAL };
+        drop(tokio::time::timeout(interval, unaffordable.changed()).await);
     }
 }
 
