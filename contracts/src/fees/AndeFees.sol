@@ -61,6 +61,8 @@ contract AndeFees {
         address surplusTo;
         /// The proposer, if it wants its earnings sent to L1, or zero.
         address payee;
+        /// The L1 account that receives those earnings: the one that pays for the proposer's L1 transactions.
+        address payTo;
     }
 
     struct Costs {
@@ -83,6 +85,7 @@ contract AndeFees {
     struct Payout {
         /// The number of the gate's message.
         uint64 number;
+        address to;
         uint128 amount;
     }
 
@@ -139,7 +142,7 @@ contract AndeFees {
     /// @notice The balances of each validator and fee recipient.
     mapping(address account => Account) public accounts;
     mapping(uint64 index => Refund) private _queue;
-    mapping(address to => Payout[]) private _payouts;
+    mapping(address account => Payout[]) private _payouts;
 
     /// @notice Somebody gave the fund ether for refunds.
     event Sponsored(address indexed from, uint256 amount);
@@ -180,7 +183,7 @@ contract AndeFees {
         _report(settlement.report, settlement.notice);
         payRefunds();
         _paySurplus(settlement.surplusTo, settlement.reserve);
-        _collect(settlement.payee, settlement.payee);
+        _collect(settlement.payee, settlement.payTo);
         _tip(closing.recipient, tips);
     }
 
@@ -200,11 +203,12 @@ contract AndeFees {
         Address.sendValue(to, amount);
     }
 
-    /// @notice The newest withdrawals to an L1 account that a closing call or that account started, newest first.
-    /// @param to The recipient on L1.
+    /// @notice The newest withdrawals of an account's earnings, or of the surplus to that account, newest first.
+    /// @dev Nodes claim these at their own cost, so nobody can add to the list of another account.
+    /// @param account The account that earned the ether.
     /// @param limit The maximum number of results.
-    function payouts(address to, uint256 limit) external view returns (Payout[] memory newest) {
-        Payout[] storage all = _payouts[to];
+    function payouts(address account, uint256 limit) external view returns (Payout[] memory newest) {
+        Payout[] storage all = _payouts[account];
         newest = new Payout[](Math.min(limit, all.length));
         for (uint256 i = 0; i < newest.length; ++i) {
             newest[i] = all[all.length - 1 - i];
@@ -271,24 +275,23 @@ contract AndeFees {
         if (surplus <= 0 || block.timestamp < surplusAt + SURPLUS_INTERVAL) return;
         uint256 spare = Math.saturatingSub(available, uint256(reserve) + debt);
         uint128 amount = uint128(Math.min(uint128(surplus), spare));
-        if (amount < MIN_SURPLUS_GAS * baseFee || !_payOut(to, amount)) return;
+        if (amount < MIN_SURPLUS_GAS * baseFee || !_payOut(to, to, amount)) return;
         (available, surplus, surplusAt) = (available - amount, surplus - int128(amount), uint64(block.timestamp));
     }
 
     function _collect(address account, address to) private returns (bool) {
         uint128 amount = accounts[account].earned;
-        if (!_payOut(to, amount)) return false;
+        if (!_payOut(account, to, amount)) return false;
         (accounts[account].earned, held) = (0, held - amount);
         return true;
     }
 
     /// @dev The gate calls no other contract here, so callers may update their state afterwards.
-    function _payOut(address to, uint128 amount) private returns (bool) {
+    function _payOut(address account, address to, uint128 amount) private returns (bool) {
         if (to == address(0) || amount == 0) return false;
         // slither-disable-next-line arbitrary-send-eth
         try AndeGate(GATE).withdraw{value: amount}(to) returns (uint64 number) {
-            // Nodes claim the listed payouts at their own cost, so nobody may add to another account's list.
-            if (msg.sender == COURIER || msg.sender == to) _payouts[to].push(Payout(number, amount));
+            _payouts[account].push(Payout(number, to, amount));
             emit PaidOut(to, number, amount);
             return true;
         } catch {

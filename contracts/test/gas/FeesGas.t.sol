@@ -58,7 +58,7 @@ contract FeesGasTest is FeesFixture, GasFixture {
         settleBlock(s);
         VM.store(GATE, SENT_SLOT, bytes32(uint256(2 ** 31 - 1)));
         s = refunding(64, 64, 0.01 ether);
-        (s.surplusTo, s.payee) = (SURPLUS_TO, poster(0));
+        (s.surplusTo, s.payee, s.payTo) = (SURPLUS_TO, poster(0), poster(0));
         addTips(12 ether);
         settleBlock(closing(BURNER, 10 ether, 10 ether), s);
         _report("fees_settle_worstCase", SETTLE_GAS);

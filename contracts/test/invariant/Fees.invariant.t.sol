@@ -51,6 +51,7 @@ contract FeesHandler is FeesFixture {
         }
         (s.surplusTo, s.reserve) = (SURPLUS_TO, uint128(_draw(seed, "reserve", 1 ether)));
         if (_draw(seed, "collects", 2) == 0) s.payee = _party(_draw(seed, "payee", PARTIES));
+        s.payTo = _party(_draw(seed, "payTo", PARTIES));
         elapse(_draw(seed, "time", 1 days));
 
         (uint256 before, uint256 lastAt) = (paidOut(SURPLUS_TO), fees.surplusAt());

@@ -172,7 +172,7 @@ contract FeesTest is FeesFixture {
     /// R162, R165.
     function test_emptyFund_owesAndPaysInOrder() external {
         AndeFees.Settlement memory s = refunding(0, 3, 100);
-        (s.payee, s.surplusTo) = (poster(0), SURPLUS_TO);
+        (s.payee, s.payTo, s.surplusTo) = (poster(0), poster(0), SURPLUS_TO);
         settleBlock(s);
         assertEq(fees.debt(), 300, "debt of an empty fund");
         assertEq(AndeGate(GATE).sent(), 0, "withdrawals of an empty fund");
@@ -209,9 +209,9 @@ contract FeesTest is FeesFixture {
     function test_earnings_leaveThroughTheGateOnce() external {
         fees.fund{value: 1000}();
         AndeFees.Settlement memory s = refunding(0, 2, 100);
-        s.payee = poster(0);
+        (s.payee, s.payTo) = (poster(0), poster(9));
         VM.expectEmit(true, true, true, true, GATE);
-        emit AndeGate.Sent(0, address(fees), poster(0), 100, "");
+        emit AndeGate.Sent(0, address(fees), poster(9), 100, "");
         settleBlock(s);
         _assertAccount(0, 0, 0);
         _assertAccount(1, 100, 0);
@@ -224,6 +224,7 @@ contract FeesTest is FeesFixture {
         VM.stopPrank();
         assertEq(GATE.balance, 107, "ether at the gate");
         assertEq(fees.payouts(poster(0), 5).length, 2, "payouts");
+        assertTrue(fees.payouts(poster(0), 5)[1].to == poster(9), "the proposer chose the recipient");
         AndeFees.Payout[] memory newest = fees.payouts(poster(0), 1);
         assertTrue(newest.length == 1 && newest[0].number == 1 && newest[0].amount == 7, "the newest payout");
     }
@@ -244,7 +245,7 @@ contract FeesTest is FeesFixture {
         addIncome(1 ether, 1 ether);
         AndeFees.Settlement memory s = settlement(1);
         s.report.refunds[0] = AndeFees.Refund(L1_BRIDGE, 100);
-        (s.payee, s.surplusTo) = (L1_BRIDGE, L1_BRIDGE);
+        (s.payee, s.payTo, s.surplusTo) = (L1_BRIDGE, L1_BRIDGE, L1_BRIDGE);
         settleBlock(s);
         VM.startPrank(L1_BRIDGE);
         VM.expectRevert(AndeFees.NothingPaid.selector);

@@ -100,9 +100,9 @@ abstract contract FeesFixture is TestBase {
         (it.earned, it.owed, it.refunds, it.tips) = fees.accounts(who);
     }
 
-    /// @notice The sum of the listed withdrawals to an L1 account.
-    function paidOut(address to) internal view returns (uint256 sum) {
-        AndeFees.Payout[] memory all = fees.payouts(to, type(uint256).max);
+    /// @notice The sum of the listed withdrawals of an account.
+    function paidOut(address account) internal view returns (uint256 sum) {
+        AndeFees.Payout[] memory all = fees.payouts(account, type(uint256).max);
         for (uint256 i = 0; i < all.length; ++i) {
             sum += all[i].amount;
         }

@@ -57,6 +57,8 @@ pub struct FeeReport {
     pub report: Report,
     /// The proposer, if it wants its earnings sent to L1, or the zero address.
     pub payee: Address,
+    /// The L1 account that receives those earnings.
+    pub pay_to: Address,
 }
 
 /// What the next block offers to transactions.

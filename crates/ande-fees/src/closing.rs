@@ -26,7 +26,7 @@ impl ClosingSpace {
     /// The space of a closing call without a report.
     pub const PLAIN: Self = Self { gas: 300_000, bytes: 320 };
     /// The space of a closing call with the largest report.
-    pub const WITH_REPORT: Self = Self { gas: 8_000_000, bytes: 832 + 64 * MAX_REFUNDS };
+    pub const WITH_REPORT: Self = Self { gas: 8_000_000, bytes: 864 + 64 * MAX_REFUNDS };
 
     /// Returns the space of a closing call with or without a report.
     #[must_use]

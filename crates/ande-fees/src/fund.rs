@@ -15,7 +15,7 @@ mod bindings {
 
 /// The address of [`AndeFees`] on every chain: where the deterministic deployer creates it with a
 /// salt of zero.
-pub const FUND: Address = address!("0xB7f83513a34427035E8DEd85cc7Aa2E198E52695");
+pub const FUND: Address = address!("0xE94105EA5F5228b1E94D1a8Fdf4a7B51490FBDE3");
 
 /// The cost of posting according to one report, in wei.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

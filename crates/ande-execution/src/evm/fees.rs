@@ -51,7 +51,7 @@ impl BlockFees {
     /// Adds a report, if it is the next one (rule F6).
     pub(super) fn with_report(
         self,
-        FeeReport { report, payee }: FeeReport,
+        FeeReport { report, payee, pay_to }: FeeReport,
     ) -> Result<Self, String> {
         let Report { firstBlock: first, nextBlock: next, .. } = report;
         let expected = self.cursor.next_block;
@@ -65,7 +65,8 @@ impl BlockFees {
         let (notice, reserve) = (params.notice as u32, params.reserve);
         // After a gap, the surplus must wait until the late reports have brought their refunds.
         let surplus_to = if report.batchCost.is_zero() { Address::ZERO } else { params.surplus_to };
-        let settlement = Settlement { report, notice, reserve, surplusTo: surplus_to, payee };
+        let settlement =
+            Settlement { report, notice, reserve, surplusTo: surplus_to, payee, payTo: pay_to };
         Ok(Self { settlement: Some(settlement), ..self })
     }
 
@@ -81,8 +82,8 @@ impl BlockFees {
             .ok_or("the block does not end with a closing call")?;
         self.recipient = call.closing.recipient;
         match call.settlement {
-            Some(Settlement { report, payee, .. }) => {
-                Ok((self.with_report(FeeReport { report, payee })?, before))
+            Some(Settlement { report, payee, payTo: pay_to, .. }) => {
+                Ok((self.with_report(FeeReport { report, payee, pay_to })?, before))
             }
             None => Ok((self, before)),
         }

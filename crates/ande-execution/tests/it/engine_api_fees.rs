@@ -27,8 +27,11 @@ async fn accepts_the_blocks(client: impl Fn() -> ExecutionClient) {
     let executor = joined(&node, client(), Vec::new());
     let (poster, mut gas_limits) = (Address::repeat_byte(0x90), Vec::new());
     for number in 1..=7 {
-        let report = (number > 3)
-            .then(|| FeeReport { payee: poster, ..report(32 * number, &[(poster, GWEI)]) });
+        let report = (number > 3).then(|| FeeReport {
+            payee: poster,
+            pay_to: poster,
+            ..report(32 * number, &[(poster, GWEI)])
+        });
         let (forced, pooled) =
             (vec![deposit(number - 1, FUND, 5)], vec![paying(0, number - 1, 2 * GWEI)]);
         // The executor fails unless the client finds the block valid.

@@ -63,7 +63,7 @@ pub fn report(first: u64, refunds: &[(Address, u128)]) -> FeeReport {
         refunds: refunds.iter().map(refund).collect(),
         ..Report::default()
     };
-    FeeReport { report, payee: Address::ZERO }
+    FeeReport { report, payee: Address::ZERO, pay_to: Address::ZERO }
 }
 
 pub fn deposit(number: u64, to: Address, amount: u128) -> ForcedInput {
@@ -230,7 +230,7 @@ async fn a_reported_price_applies_after_the_notice_and_the_largest_report_fits()
     let node = node(json!({ "notice": 4 }));
     let posters: Vec<_> =
         (0..MAX_REFUNDS as u8).map(|it| (Address::repeat_byte(0x10 + it), GWEI)).collect();
-    let largest = FeeReport { payee: posters[0].0, ..report(32, &posters) };
+    let largest = FeeReport { payee: posters[0].0, pay_to: POSTER, ..report(32, &posters) };
     let block = build(&node, &[deposit(0, FUND, 63 * GWEI)], Vec::new(), Some(largest)).await;
     node.commit(&block).await;
     assert!(node.outcomes().iter().all(|(success, _)| *success));

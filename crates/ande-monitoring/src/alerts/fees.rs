@@ -19,8 +19,7 @@ pub(super) const ALERTS: &[Alert] = &[
         look: &[SHOW_FEES, "cast balance --ether $POSTER --rpc-url $L1"],
         act: &[
             "Send ether to the posting key on L1: `cast send $POSTER --value 1ether --rpc-url $L1`.",
-            "With fees on, refunds arrive at the validator key, after the withdrawal delay. If \
-             `keys.poster` is another key, forward them to it.",
+            "With fees on, refunds arrive at the posting key after the withdrawal delay.",
             "If the fund owes this validator refunds, see AndeFundOwesRefunds.",
             "Any other transfer from the account counts as spending for a day.",
         ],

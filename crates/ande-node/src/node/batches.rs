@@ -169,8 +169,7 @@ fn start_fees(
     let has_fees = |evm: &EvmReader| evm.fee_schedule().enabled().next().is_some();
     let Some(evm) = chain.execution.reader().filter(has_fees) else { return };
     let payouts = Payouts::new(node, (signer, evm.clone()), transactions);
-    let watch =
-        ReportWatch::new(node, chain, (signer, evm), reader, payouts.wants_payout.subscribe());
+    let watch = ReportWatch::new(node, chain, (signer, evm), reader, payouts.pay_to.subscribe());
     let watching = node.stop.clone().run_until_cancelled_owned(watch.run());
     services.spawn_steady("fee reports", watching.map(drop));
     if node.config.batcher.enabled {

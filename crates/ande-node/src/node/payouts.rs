@@ -1,4 +1,4 @@
-//! Brings the fund's refunds to this validator's L1 account (rule F9), and the surplus to its
+//! Brings the fund's refunds to this validator's posting account (rule F9), and the surplus to its
 //! recipient (rule F10). A closing call starts the withdrawal, and this service claims it on L1.
 
 use std::{collections::BTreeSet, time::Duration};
@@ -55,7 +55,8 @@ pub(super) struct Payouts {
     min_poll_interval: Duration,
     /// The numbers of the messages that are known to be claimed in a final L1 block.
     claimed: BTreeSet<u64>,
-    pub(super) wants_payout: watch::Sender<bool>,
+    /// The posting account, while the validator should withdraw its earnings to it.
+    pub(super) pay_to: watch::Sender<Option<Address>>,
 }
 
 impl Payouts {
@@ -72,7 +73,7 @@ impl Payouts {
             l1: node.l1.clone(),
             min_poll_interval: node.config.l1.idle_interval,
             claimed: BTreeSet::new(),
-            wants_payout: watch::Sender::default(),
+            pay_to: watch::Sender::default(),
         }
     }
 
@@ -86,7 +87,7 @@ impl Payouts {
                 warn!(error = with_causes(&error), "cannot claim the fee fund's payouts, retrying");
                 false
             });
-            self.wants_payout.send_replace(wants_payout);
+            self.pay_to.send_replace(wants_payout.then(|| self.transactions.address()));
             tokio::time::sleep(pause).await;
         }
     }
@@ -112,8 +113,8 @@ impl Payouts {
             return Ok(false);
         }
         let base_fee = self.evm.ask(FUND, head, &AndeFees::baseFeeCall {})?.to();
-        let balance = self.transactions.client().balance(self.signer).await?.saturating_to();
-        Ok(is_worth_collecting(earned, base_fee, balance))
+        let balance = self.transactions.client().balance(self.transactions.address()).await?;
+        Ok(is_worth_collecting(earned, base_fee, balance.saturating_to()))
     }
 
     /// The members take turns to claim the surplus, so that they do not all pay for one claim.
@@ -123,26 +124,24 @@ impl Payouts {
         Ok(set.committee.index_of(self.signer) == Some(index as usize))
     }
 
-    /// Claims the fund's withdrawals to an account. Returns whether any was unclaimed.
+    /// Claims the payouts that the fund lists for an account. Returns whether any was unclaimed.
     async fn claim_all(
         &mut self,
-        to: Address,
+        account: Address,
         view: &L1View,
         bridge: &BridgeView,
     ) -> Result<bool, PayoutError> {
         let (client, head) = (self.transactions.client().clone(), self.evm.head().number);
-        let newest = AndeFees::payoutsCall { to, limit: U256::from(CHECKED_PAYOUTS) };
+        let newest = AndeFees::payoutsCall { account, limit: U256::from(CHECKED_PAYOUTS) };
         let (payouts, mut was_unclaimed) = (self.evm.ask(FUND, head, &newest)?, false);
-        for payout in payouts
-            .iter()
-            .filter(|it| !self.claimed.contains(&it.number))
-            .cloned()
-            .collect::<Vec<_>>()
-        {
+        for payout in &payouts {
+            if self.claimed.contains(&payout.number) {
+                continue;
+            }
             let is_claimed = AndeBridge::claimedCall { number: payout.number };
             if !client.call(bridge.address, &is_claimed, BlockId::latest()).await? {
                 was_unclaimed = true;
-                if let Some(claim) = self.claim_call(to, &payout, view, bridge)? {
+                if let Some(claim) = self.claim_call(payout, view, bridge)? {
                     let purpose = format!("payout:{}:{}", payout.number, view.latest);
                     self.send(bridge, &purpose, claim).await?;
                 }
@@ -151,9 +150,11 @@ impl Payouts {
             }
         }
         // The bridge's daily limit may have left part of a claim as a debt.
-        let owed = AndeBridge::owedCall { to };
-        if !payouts.is_empty()
-            && !client.call(bridge.address, &owed, BlockId::latest()).await?.is_zero()
+        if let Some(&AndeFees::Payout { to, .. }) = payouts.first()
+            && !client
+                .call(bridge.address, &AndeBridge::owedCall { to }, BlockId::latest())
+                .await?
+                .is_zero()
         {
             let purpose = format!("payout-debt:{to}:{}", view.latest_time / DAY);
             self.send(bridge, &purpose, AndeBridge::collectCall { to }.abi_encode().into()).await?;
@@ -164,8 +165,7 @@ impl Payouts {
     /// Returns the input of `claim`, or `None` until a ready record of this chain has the payout.
     fn claim_call(
         &self,
-        to: Address,
-        &AndeFees::Payout { number, amount }: &AndeFees::Payout,
+        &AndeFees::Payout { number, to, amount }: &AndeFees::Payout,
         view: &L1View,
         bridge: &BridgeView,
     ) -> Result<Option<Bytes>, CallError> {

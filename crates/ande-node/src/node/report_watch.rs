@@ -46,8 +46,8 @@ pub(super) struct ReportWatch {
     reader: ReportReader,
     client: Arc<PeerClient>,
     l1: watch::Receiver<L1View>,
-    /// Whether this validator wants its earnings sent to L1.
-    wants_payout: watch::Receiver<bool>,
+    /// The L1 account to which this validator wants its earnings sent now, if any.
+    pay_to: watch::Receiver<Option<Address>>,
     reports: watch::Sender<NextReports>,
     settling: Duration,
     pause: Duration,
@@ -79,7 +79,7 @@ impl ReportWatch {
         chain: &ChainServices,
         (signer, evm): (Address, EvmReader),
         reader: ReportReader,
-        wants_payout: watch::Receiver<bool>,
+        pay_to: watch::Receiver<Option<Address>>,
     ) -> Self {
         Self {
             signer,
@@ -88,7 +88,7 @@ impl ReportWatch {
             reader,
             client: node.peer_client.clone(),
             l1: node.l1.clone(),
-            wants_payout,
+            pay_to,
             reports: chain.reports.clone(),
             settling: forced_watch::settling(&node.config.l1),
             pause: node.config.l1.poll_interval / 2,
@@ -107,8 +107,9 @@ impl ReportWatch {
             self.read(&fees, &mut pending).await;
             if pending.since.is_some() && Instant::now() >= pending.poll_at {
                 let confirmed = self.confirmed(pending.age() >= self.settling).await;
-                let payee = if *self.wants_payout.borrow() { self.signer } else { Address::ZERO };
-                let confirmed = confirmed.map(|report| FeeReport { report, payee });
+                let (payee, pay_to) =
+                    self.pay_to.borrow().map(|to| (self.signer, to)).unwrap_or_default();
+                let confirmed = confirmed.map(|report| FeeReport { report, payee, pay_to });
                 self.reports.send_modify(|reports| reports.confirmed = confirmed);
                 pending.poll_at = Instant::now() + (pending.age() / 4).min(MAX_POLL_DELAY);
             }

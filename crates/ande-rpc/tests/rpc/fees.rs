@@ -102,7 +102,7 @@ fn expensive_report() -> FeeReport {
         refunds: vec![Refund { to: key(1).address(), amount: U96::from(GWEI * GWEI) }],
         ..Report::default()
     };
-    FeeReport { report, payee: Address::ZERO }
+    FeeReport { report, payee: Address::ZERO, pay_to: Address::ZERO }
 }
 
 #[tokio::test]

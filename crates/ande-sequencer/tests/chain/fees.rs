@@ -25,7 +25,8 @@ fn report(amount: u64) -> Report {
 }
 
 fn confirm(node: &Node, report: Report, payee: Address) {
-    let (known, confirmed) = (vec![report.clone()], Some(FeeReport { report, payee }));
+    let (known, confirmed) =
+        (vec![report.clone()], Some(FeeReport { report, payee, pay_to: TIPS }));
     node.reports.send_replace(NextReports { known, confirmed });
 }
 
