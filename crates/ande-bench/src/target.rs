@@ -98,6 +98,9 @@ pub(crate) fn config(
 ) -> Result<ClusterConfig> {
     Ok(ClusterConfig {
         fork: ande_devnet::Fork::LATEST,
+        gas_limit: ande_devnet::LOCAL_GAS_LIMIT,
+        fees: None,
+        fee_schedule: None,
         mode,
         settles: mode == Mode::Contract,
         dir: dir.to_path_buf(),

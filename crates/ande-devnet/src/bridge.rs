@@ -1,11 +1,11 @@
 //! Adds the gate to a new chain's genesis, and deploys the bridge, its token factory and the
 //! rewards on a local L1.
 
-use std::{fs, path::Path};
+use std::path::Path;
 
 use alloy::primitives::{Address, B256, Bytes, U256};
 use ande_contracts::{AndeBridge, AndeConsensus, AndeGate, AndeRewards, AndeTokenFactory};
-use ande_execution::{BridgeLink, EvmGenesis, GATE};
+use ande_execution::{BridgeLink, GATE};
 use eyre::{Context as _, ContextCompat as _, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -15,7 +15,7 @@ use crate::{
     anvil::BANK_KEY,
     contracts::{STEPS, wei},
     deployment::Deployment,
-    genesis::{CREATE2_FACTORY, CREATE2_FACTORY_CODE, genesis_file, read_genesis},
+    genesis::{CREATE2_FACTORY, CREATE2_FACTORY_CODE, edit_genesis, editable, read_genesis},
     testnet::Testnet,
 };
 
@@ -30,6 +30,7 @@ const BRIDGE_STEP: u64 = STEPS;
 const REWARDS_STEP: u64 = STEPS + 1;
 const GUARDIAN_STEP: u64 = STEPS + 2;
 const FACTORY_STEP: u64 = STEPS + 3;
+const SURPLUS_STEP: u64 = STEPS + 4;
 
 /// Addresses of the bridge and rewards contracts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,17 +82,10 @@ fn has_gate(dir: &Path) -> Result<bool> {
 /// # Errors
 /// The text is not a genesis, or it has other contracts at these addresses.
 pub fn with_gate(genesis: &str, link: BridgeLink) -> Result<String> {
-    let before = EvmGenesis::of_new_chain(genesis)?;
+    let (mut genesis, before) = editable(genesis)?;
     eyre::ensure!(
         before.bridge().is_none(),
         "the genesis already has a gate contract; use the file without it"
-    );
-    let mut genesis: Value = serde_json::from_str(genesis)?;
-    // Large numbers without quotes do not come through whole.
-    let is_whole = EvmGenesis::from_json(&genesis.to_string()).is_ok_and(|it| it == before);
-    eyre::ensure!(
-        is_whole,
-        "write the genesis balances as quoted strings: large JSON numbers lose precision"
     );
     let alloc = genesis["alloc"].as_object_mut().wrap_err("the genesis has no `alloc`")?;
     for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
@@ -123,9 +117,15 @@ fn add_deployer(alloc: &mut Map<String, Value>) -> Result<()> {
 /// Adds the gate to the genesis in `dir`, and returns the new hash of block 0.
 pub(crate) fn add_gate(dir: &Path, l1_chain_id: u64) -> Result<B256> {
     let link = BridgeLink { l1_chain_id, bridge: created_at(BRIDGE_STEP)? };
-    let text = with_gate(&fs::read_to_string(genesis_file(dir))?, link)?;
-    fs::write(genesis_file(dir), &text)?;
-    Ok(EvmGenesis::from_json(&text)?.hash())
+    edit_genesis(dir, |text| with_gate(text, link))
+}
+
+/// Returns the L1 address that `AndeSurplus` gets on a local network with fees.
+///
+/// # Errors
+/// Never, because the bank's key is a constant.
+pub fn local_surplus() -> Result<Address> {
+    created_at(SURPLUS_STEP)
 }
 
 /// Deploys the contracts that the genesis in `dir` names, with the bank as guardian. `attesters` has
@@ -173,8 +173,10 @@ pub(crate) async fn deploy_bridge(
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
-    use crate::genesis::{Executor, write_genesis};
+    use crate::genesis::{Executor, genesis_file, write_genesis};
 
     /// Adds the gate to a genesis that has `account` in place of the deterministic deployer.
     fn deployer_after(account: Option<Value>) -> Result<Value> {

@@ -9,6 +9,7 @@ use eyre::{Context as _, Result};
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    fees::Fees,
     genesis::Executor,
     node_config::{ChainConfig, Members, Validators},
     ports::{NodePorts, Ports},
@@ -37,6 +38,9 @@ pub struct Deployment {
     pub executor: Executor,
     /// Hash of the L2 genesis block.
     pub genesis_hash: B256,
+    /// The fee policy that the chain was created with, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fees: Option<Fees>,
     /// Heights per window.
     pub rotation: u32,
     /// Windows per epoch.
@@ -114,6 +118,7 @@ impl Deployment {
             validators: self.validators(l1_url),
             l2_chain_id: self.l2_chain_id,
             executor: self.executor,
+            fees: self.fees,
             block_time_ms: self.block_time_ms,
         }
     }

@@ -13,7 +13,7 @@ use alloy::{
 use ande_execution::{EvmGenesis, NoneGenesis, system_contracts};
 use ande_forks::Fork;
 use clap::ValueEnum;
-use eyre::{Result, WrapErr as _};
+use eyre::{Result, WrapErr as _, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -21,8 +21,8 @@ use serde_json::{Map, Value, json};
 pub const L2_CHAIN_ID: u64 = 6174;
 /// Name of the file below the directory of the network.
 pub(crate) const GENESIS_FILE: &str = "genesis.json";
-/// Gas limit of devnets and benchmarks: some 47,000 transfers a block.
-const GAS_LIMIT: u64 = 1_000_000_000;
+/// Gas limit of benchmarks and of devnets without a bridge: some 47,000 transfers a block.
+pub const LOCAL_GAS_LIMIT: u64 = 1_000_000_000;
 const BASE_FEE_WEI: u64 = 1_000_000_000;
 /// Ether of every account that the genesis funds.
 const ACCOUNT_ETHER: &str = "10000";
@@ -105,25 +105,44 @@ pub(crate) fn read_genesis(dir: &Path) -> Result<Option<EvmGenesis>> {
 /// # Errors
 /// When the file cannot be written.
 pub fn write_genesis(dir: &Path, executor: Executor, l2_chain_id: u64) -> Result<B256> {
-    write_genesis_of(Fork::LATEST, dir, executor, l2_chain_id)
+    write_genesis_of(Fork::LATEST, LOCAL_GAS_LIMIT, dir, executor, l2_chain_id)
 }
 
-/// Like [`write_genesis`], for a chain that starts with the rules of `fork`.
+/// Like [`write_genesis`], for a chain that starts with the rules of `fork` and this gas limit.
 pub(crate) fn write_genesis_of(
     fork: Fork,
+    gas_limit: u64,
     dir: &Path,
     executor: Executor,
     l2_chain_id: u64,
 ) -> Result<B256> {
     match executor {
         Executor::None => Ok(NoneGenesis::new(l2_chain_id).hash()),
-        Executor::Evm => write(dir, &genesis(fork, l2_chain_id, GAS_LIMIT)?),
+        Executor::Evm => write(dir, &genesis(fork, l2_chain_id, gas_limit)?),
     }
 }
 
 /// Like [`write_genesis`], for a publicly reachable chain, whose base fee rises under load.
 pub(crate) fn write_public_genesis(dir: &Path) -> Result<B256> {
     write(dir, &genesis(Fork::LATEST, L2_CHAIN_ID, ande_node::REACHABLE_GAS_LIMIT)?)
+}
+
+/// Replaces the text of the genesis in `dir`, and returns the new hash of block 0.
+pub(crate) fn edit_genesis(dir: &Path, edit: impl FnOnce(&str) -> Result<String>) -> Result<B256> {
+    let text = edit(&fs::read_to_string(genesis_file(dir))?)?;
+    fs::write(genesis_file(dir), &text)?;
+    Ok(EvmGenesis::from_json(&text)?.hash())
+}
+
+/// Parses the genesis of a new chain, both as JSON that can be edited without loss and as a chain.
+pub(crate) fn editable(text: &str) -> Result<(Value, EvmGenesis)> {
+    let genesis = EvmGenesis::of_new_chain(text)?;
+    let json: Value = serde_json::from_str(text)?;
+    ensure!(
+        EvmGenesis::from_json(&json.to_string()).is_ok_and(|it| it == genesis),
+        "write the genesis balances as quoted strings: large JSON numbers lose precision"
+    );
+    Ok((json, genesis))
 }
 
 fn write(dir: &Path, genesis: &Value) -> Result<B256> {

@@ -31,7 +31,7 @@
 //! | `command` | `ande devnet`: options, node restarts and the live view |
 //! | `testnet`, `machines` | the files of `ande init testnet` and `ande init cluster` |
 //! | `node`, `anvil`, `haproxy`, `process`, `tools` | child processes and their binaries |
-//! | `node_config`, `genesis`, `keys`, `ports`, `deployment` | contents of a cluster's directory |
+//! | `node_config`, `genesis`, `fees`, `keys`, `ports`, `deployment` | contents of a cluster's directory |
 //! | `contracts`, `bridge`, `account` | contract deployment and L1 transactions |
 //! | `rpc`, `transaction`, `load`, `observe`, `wait` | clients of the nodes |
 
@@ -42,6 +42,7 @@ mod cluster;
 mod command;
 mod contracts;
 mod deployment;
+mod fees;
 mod genesis;
 mod haproxy;
 mod interrupts;
@@ -62,15 +63,17 @@ mod wait;
 pub use account::{Account, wait_for_receipt};
 pub use ande_config::Mode;
 pub use ande_forks::Fork;
+pub use ande_node::REACHABLE_GAS_LIMIT;
 pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID, L1_FINAL_AFTER};
-pub use bridge::{BridgeContracts, with_gate};
+pub use bridge::{BridgeContracts, local_surplus, with_gate};
 pub use cluster::{Cluster, ClusterConfig};
 pub use command::{Options, Voice, operate, parse_duration};
 pub use contracts::{Contracts, DeployPlan, deploy, fund, has_configured, register, wei};
 pub use deployment::{Deployment, Registered};
+pub use fees::Fees;
 pub use genesis::{
-    CREATE2_FACTORY, CREATE2_FACTORY_CODE, Executor, FUNDED_ACCOUNTS, L2_CHAIN_ID, account_key,
-    genesis_file, write_genesis,
+    CREATE2_FACTORY, CREATE2_FACTORY_CODE, Executor, FUNDED_ACCOUNTS, L2_CHAIN_ID, LOCAL_GAS_LIMIT,
+    account_key, genesis_file, write_genesis,
 };
 pub use interrupts::Interrupts;
 pub use keys::{ATTESTER_KEY_FILE, NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE};

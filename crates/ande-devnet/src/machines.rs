@@ -16,10 +16,12 @@ use ande_primitives::NodeId;
 use eyre::{Context as _, Result, bail, ensure};
 use reqwest::Url;
 use serde::Serialize;
+use serde_json::Value;
 
 use self::listeners::listeners;
 use crate::{
-    genesis::{Executor, GENESIS_FILE, L2_CHAIN_ID, genesis_file, write_public_genesis},
+    fees::Fees,
+    genesis::{Executor, GENESIS_FILE, edit_genesis, genesis_file, write_public_genesis},
     keys::{NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE},
     node_config::{CONFIG_FILE, ChainConfig, ConfigFile, Members, NodeSettings, Validators},
 };
@@ -35,6 +37,8 @@ pub struct MachinesOptions {
     pub block_time: Duration,
     /// Genesis in geth's format. Without one, a test genesis with public account keys is used.
     pub genesis: Option<PathBuf>,
+    /// A fixed minimum tip or free gas. With `None`, the minimum is the tip that nodes suggest.
+    pub fees: Option<Fees>,
     /// Whether the nodes of a new cluster require a token for the `admin_*` methods.
     pub admin_token: bool,
     /// JSON-RPC endpoint of each node as the others reach it, in order of leader priority.
@@ -66,19 +70,30 @@ pub struct Machine {
 /// chain that may already be running.
 pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machine>> {
     let listeners = listeners(&options.endpoints)?;
+    ensure!(
+        options.fees != Some(Fees::L1),
+        "--fees l1 needs a bridge, and this cluster has no L1: use free or a minimum tip"
+    );
     fs::create_dir_all(dir).wrap_err_with(|| format!("cannot create {}", dir.display()))?;
     let of_first = dir.join("node-1").join(GENESIS_FILE);
-    let (genesis, l2_chain_id) = match &options.genesis {
+    let (genesis, chain) = match &options.genesis {
         Some(path) => given(path, !of_first.exists())?,
         // A chain may already be running with this genesis.
         None if of_first.exists() => given(&of_first, false)?,
         None => {
             if !genesis_file(dir).exists() {
                 write_public_genesis(dir)?;
+                if let Some(fees) = options.fees {
+                    edit_genesis(dir, |text| fees.apply(text, &Value::Null))?;
+                }
             }
-            (fs::read_to_string(genesis_file(dir))?, L2_CHAIN_ID)
+            given(&genesis_file(dir), false)?
         }
     };
+    ensure!(
+        options.fees != Some(Fees::Free) || chain.header().base_fee_per_gas == Some(0),
+        "--fees free needs a genesis with \"baseFeePerGas\": \"0x0\", which only a new chain can get"
+    );
     keeps_its_chain(dir, options.endpoints.len(), &genesis)?;
     let mut machines = Vec::new();
     for (number, (endpoint, its)) in (1..).zip(options.endpoints.iter().zip(&listeners)) {
@@ -106,8 +121,9 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
     });
     let chain = ChainConfig {
         validators,
-        l2_chain_id,
+        l2_chain_id: chain.chain_id(),
         executor: Executor::Evm,
+        fees: options.fees,
         block_time_ms: u64::try_from(options.block_time.as_millis())?,
     };
     let settings = NodeSettings {
@@ -197,15 +213,15 @@ fn keeps_its_chain(dir: &Path, machines: usize, genesis: &str) -> Result<()> {
     Ok(())
 }
 
-/// Returns the text and chain ID of a genesis file. Rejects known risks if the chain is new.
-fn given(path: &Path, is_new: bool) -> Result<(String, u64)> {
+/// Returns the text and content of a genesis file. Rejects known risks if the chain is new.
+fn given(path: &Path, is_new: bool) -> Result<(String, EvmGenesis)> {
     let name = || path.display().to_string();
     let text = ande_keys::read_text(path).wrap_err_with(name)?;
     let genesis = EvmGenesis::of_new_chain(&text).wrap_err_with(name)?;
     if let Some(risk) = ande_node::genesis_risk(&genesis).filter(|_| is_new) {
         bail!("{}: {risk}", name());
     }
-    Ok((text.to_string(), genesis.chain_id()))
+    Ok((text.to_string(), genesis))
 }
 
 #[cfg(test)]
@@ -215,6 +231,7 @@ mod tests {
     use ande_config::{Overrides, load};
 
     use super::*;
+    use crate::genesis::{L2_CHAIN_ID, LOCAL_GAS_LIMIT, write_genesis_of};
 
     fn options(mode: Mode, endpoints: &[&str]) -> MachinesOptions {
         MachinesOptions {
@@ -222,8 +239,28 @@ mod tests {
             rotation: 50,
             block_time: Duration::from_millis(500),
             genesis: None,
+            fees: None,
             admin_token: true,
             endpoints: endpoints.iter().map(|url| url.parse().unwrap()).collect(),
+        }
+    }
+
+    #[test]
+    fn one_operator_chooses_a_minimum_tip_or_free_gas() {
+        let init = |dir: &Path, fees| {
+            let usual = options(Mode::Single, &["http://10.0.0.1:8545"]);
+            let machines = init_machines(dir, &MachinesOptions { fees: Some(fees), ..usual })?;
+            let config = load(&machines[0].dir.join(CONFIG_FILE), &Overrides::default())?;
+            let (_, genesis) = given(&machines[0].dir.join(GENESIS_FILE), true)?;
+            let suggested = config.rpc.limits.default_tip;
+            eyre::Ok((genesis.header().base_fee_per_gas.unwrap(), config.pool.min_tip, suggested))
+        };
+        let (free, paid) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        assert_eq!(init(free.path(), Fees::Free).unwrap(), (0, 0, 0));
+        assert_eq!(init(paid.path(), Fees::MinTip(7)).unwrap(), (1_000_000_000, 7, 1_000_000));
+        for (fees, remedy) in [(Fees::Free, "baseFeePerGas"), (Fees::L1, "needs a bridge")] {
+            let error = init(paid.path(), fees).unwrap_err().to_string();
+            assert!(error.contains(remedy), "{error}");
         }
     }
 
@@ -267,7 +304,7 @@ mod tests {
     fn only_a_new_chain_is_rejected_for_a_large_gas_limit_without_osaka() {
         let (source, dir) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let fork = ande_forks::Fork::Prague;
-        crate::genesis::write_genesis_of(fork, source.path(), Executor::Evm, L2_CHAIN_ID).unwrap();
+        write_genesis_of(fork, LOCAL_GAS_LIMIT, source.path(), Executor::Evm, L2_CHAIN_ID).unwrap();
         let usual = options(Mode::Raft, &["http://127.0.0.1:8545"]);
         let risky = MachinesOptions { genesis: Some(genesis_file(source.path())), ..usual.clone() };
         let error = init_machines(dir.path(), &risky).unwrap_err();

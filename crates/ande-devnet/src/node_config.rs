@@ -8,6 +8,7 @@ use ande_l1::{Timing, TimingError, check_timing};
 use ande_primitives::NodeId;
 
 use crate::{
+    fees::Fees,
     genesis::Executor,
     keys::{NODE_KEY_FILE, VALIDATOR_KEY_FILE},
 };
@@ -15,12 +16,8 @@ use crate::{
 /// Name of the file.
 pub(crate) const CONFIG_FILE: &str = "node.toml";
 
-/// The DA settings of `[batcher]` for an anvil L1.
-const CALLDATA_AND_BLOBS: &str = "\
-# Small batches go in calldata, which L1 keeps. Larger ones use blobs with the cheaper EIP-4844 proofs.
-max_calldata_bytes = 100000
-blob_form = \"eip4844\"
-";
+/// The blob proofs for an anvil L1, which are cheaper to compute.
+const BLOB_FORM: &str = "blob_form = \"eip4844\"\n";
 
 /// The settings that differ between nodes: name, files and addresses.
 pub(crate) struct ConfigFile<'a> {
@@ -51,6 +48,7 @@ pub(crate) struct ChainConfig {
     pub(crate) validators: Validators,
     pub(crate) l2_chain_id: u64,
     pub(crate) executor: Executor,
+    pub(crate) fees: Option<Fees>,
     pub(crate) block_time_ms: u64,
 }
 
@@ -71,6 +69,8 @@ pub struct NodeSettings {
     pub propose_timeout: Option<Duration>,
     /// JSON-RPC endpoint of the Celestia node for batch data; `None` posts the data to L1.
     pub celestia: Option<String>,
+    /// Batches up to this size use calldata, and larger ones use blobs. `None` chooses by price.
+    pub max_calldata_bytes: Option<usize>,
     /// Log filter.
     pub log: String,
     /// Additional environment of every node.
@@ -91,6 +91,7 @@ impl NodeSettings {
             drain: Duration::from_millis(500),
             propose_timeout: None,
             celestia: None,
+            max_calldata_bytes: Some(100_000),
             log: RawConfig::default().log.filter,
             env: Vec::new(),
             program: None,
@@ -166,6 +167,9 @@ impl ConfigFile<'_> {
             Validators::Configured(members) => (members.mode, members.section()),
         };
         let mode = mode.name();
+        // A public chain requires the tip that nodes suggest by default, so wallets need no setting.
+        let usual_tip = self.is_public.then(|| RawConfig::default().rpc.default_tip);
+        let min_tip = chain.fees.and_then(Fees::min_tip).or(usual_tip);
         format!(
             r#"# {header}
 mode = "{mode}"
@@ -186,7 +190,7 @@ advertise = "{p2p_advertise}"
 [rpc]
 listen = "{rpc}"
 ws_listen = "{ws}"
-
+{default_tip}
 [ops]
 listen = "{ops}"
 {admin_token}
@@ -216,11 +220,9 @@ drain_ms = {drain}
             admin_token = self
                 .admin_token
                 .map_or_else(String::new, |file| format!("admin_token_file = \"{file}\"\n")),
-            pool_section = match self.is_public {
-                // The tip that nodes suggest by default, so wallets need no setting.
-                true => format!("[pool]\nmin_tip = {}\n\n", RawConfig::default().rpc.default_tip),
-                false => String::new(),
-            },
+            default_tip = if chain.fees == Some(Fees::Free) { "default_tip = 0\n" } else { "" },
+            pool_section =
+                min_tip.map_or_else(String::new, |tip| format!("[pool]\nmin_tip = {tip}\n\n")),
             consensus_section = settings.propose_timeout.map_or_else(String::new, |timeout| {
                 format!("[consensus]\npropose_timeout_ms = {}\n\n", ms(timeout))
             }),
@@ -259,7 +261,9 @@ takeover_ms = {takeover}
         takeover = ms(settings.takeover),
         data = match &settings.celestia {
             Some(url) => format!("data = \"celestia\"\n\n[celestia]\nurl = \"{url}\"\n"),
-            None => CALLDATA_AND_BLOBS.to_owned(),
+            None => settings.max_calldata_bytes.map_or_else(String::new, |bytes| {
+                format!("# Small batches go in calldata, which L1 keeps.\nmax_calldata_bytes = {bytes}\n")
+            }) + BLOB_FORM,
         },
     )
 }

@@ -12,7 +12,8 @@ use alloy::{
 use eyre::Result;
 
 const GAS_LIMIT: u64 = 21_000;
-const FEE_WEI: u128 = 2_000_000_000;
+/// The gas price of a wallet's transfers: the first base fee of a local chain, and as much as tip.
+const GAS_PRICE: u128 = 2_000_000_000;
 
 /// A transaction ready to be sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +34,7 @@ pub struct Wallet {
     key: PrivateKeySigner,
     chain_id: u64,
     nonce: u64,
+    gas_price: u128,
 }
 
 impl Wallet {
@@ -45,7 +47,14 @@ impl Wallet {
     /// A wallet with this key whose next transaction has this nonce.
     #[must_use]
     pub const fn new(key: PrivateKeySigner, chain_id: u64, nonce: u64) -> Self {
-        Self { key, chain_id, nonce }
+        Self { key, chain_id, nonce, gas_price: GAS_PRICE }
+    }
+
+    /// Raises the gas price of its transfers by this many wei.
+    #[must_use]
+    pub const fn with_extra_tip(mut self, tip: u128) -> Self {
+        self.gas_price += tip;
+        self
     }
 
     /// Its address.
@@ -70,8 +79,8 @@ impl Wallet {
                     chain_id: self.chain_id,
                     nonce,
                     gas_limit: GAS_LIMIT,
-                    max_fee_per_gas: FEE_WEI,
-                    max_priority_fee_per_gas: FEE_WEI,
+                    max_fee_per_gas: self.gas_price,
+                    max_priority_fee_per_gas: self.gas_price,
                     to,
                     value,
                     ..Default::default()
@@ -82,7 +91,7 @@ impl Wallet {
                 TxLegacy {
                     chain_id: Some(self.chain_id),
                     nonce,
-                    gas_price: FEE_WEI,
+                    gas_price: self.gas_price,
                     gas_limit: GAS_LIMIT,
                     to,
                     value,
@@ -94,7 +103,7 @@ impl Wallet {
                 TxEip2930 {
                     chain_id: self.chain_id,
                     nonce,
-                    gas_price: FEE_WEI,
+                    gas_price: self.gas_price,
                     gas_limit: GAS_LIMIT,
                     to,
                     value,

@@ -6,8 +6,8 @@ use std::{
 };
 
 use ande_devnet::{
-    ClusterConfig, Deployment, Executor, Fork, L1_FINAL_AFTER, L2_CHAIN_ID, Mode, NodeSettings,
-    OnOrphan, Ports,
+    ClusterConfig, Deployment, Executor, Fees, Fork, L1_FINAL_AFTER, L2_CHAIN_ID, LOCAL_GAS_LIMIT,
+    Mode, NodeSettings, OnOrphan, Ports, REACHABLE_GAS_LIMIT,
 };
 use eyre::Result;
 
@@ -33,6 +33,11 @@ pub struct Plan {
     pub bridge: bool,
     /// Number of attesters of a new bridge. A majority of them must sign.
     pub attesters: usize,
+    /// `config.fees` of a new chain with a bridge. With it, the genesis gets the fund's code and a
+    /// gas limit of 100,000,000.
+    pub fees: Option<serde_json::Value>,
+    /// Batches up to this size use calldata, and larger ones use blobs. `None` chooses by price.
+    pub max_calldata_bytes: Option<usize>,
     /// Time between blocks.
     pub block_time: Duration,
     /// Longest time without a block.
@@ -71,6 +76,8 @@ impl Default for Plan {
             fork: Fork::LATEST,
             bridge: false,
             attesters: 1,
+            fees: None,
+            max_calldata_bytes: NodeSettings::local().max_calldata_bytes,
             block_time: Duration::from_millis(200),
             heartbeat: Duration::from_secs(2),
             rotation: 10,
@@ -119,6 +126,9 @@ impl Plan {
             l2_chain_id: L2_CHAIN_ID,
             executor: self.executor,
             fork: self.fork,
+            gas_limit: if self.fees.is_some() { REACHABLE_GAS_LIMIT } else { LOCAL_GAS_LIMIT },
+            fees: self.fees.is_some().then_some(Fees::L1),
+            fee_schedule: self.fees,
             block_time: self.block_time,
             rotation: self.rotation,
             windows_per_epoch: self.windows_per_epoch,
@@ -134,6 +144,7 @@ impl Plan {
                 drain: Duration::from_millis(100),
                 propose_timeout: Some(self.propose_timeout),
                 celestia: self.celestia,
+                max_calldata_bytes: self.max_calldata_bytes,
                 log: self.log,
                 env: self.env,
                 program: self.program,

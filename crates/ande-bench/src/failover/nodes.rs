@@ -32,6 +32,7 @@ impl System for Nodes {
                 rotation: 100,
                 block_time: self.block_time,
                 genesis: None,
+                fees: None,
                 admin_token: false,
                 endpoints: Host::ALL.into_iter().map(endpoint).collect::<Result<_, _>>()?,
             },

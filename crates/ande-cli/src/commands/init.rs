@@ -3,8 +3,8 @@
 use std::{path::PathBuf, time::Duration};
 
 use ande_devnet::{
-    ENV_FILE, Machine, MachinesOptions, Mode, Owner, Testnet, TestnetContracts, TestnetOptions,
-    parse_duration,
+    ENV_FILE, Fees, Machine, MachinesOptions, Mode, Owner, Testnet, TestnetContracts,
+    TestnetOptions, parse_duration,
 };
 use clap::{Args, Subcommand};
 use eyre::{Result, ensure};
@@ -76,6 +76,10 @@ pub(crate) struct Options {
     /// Windows per epoch [default: 6]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
     epoch_windows: Option<u32>,
+    /// Fees: `l1` for a tip floor that follows L1 prices, `free` for free gas, or a fixed minimum
+    /// tip such as 0.01gwei [default: l1]
+    #[arg(long, value_name = "l1|free|TIP")]
+    fees: Option<Fees>,
     /// Add the `follower` container, a non-voting node that serves reads, to the load balancer and
     /// Prometheus; start it with `docker compose --profile follower`
     #[arg(long)]
@@ -107,6 +111,9 @@ pub(crate) struct ClusterOptions {
     /// health)
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
     rotation: u32,
+    /// Fees: `free` for free gas, or a fixed minimum tip such as 0.01gwei [default: 0.001gwei]
+    #[arg(long, value_name = "free|TIP")]
+    fees: Option<Fees>,
     /// JSON-RPC endpoint of each node as the other nodes reach it, in order of leader priority
     #[arg(required = true, value_name = "URL")]
     endpoints: Vec<Url>,
@@ -170,6 +177,7 @@ impl Options {
             block_time_ms: block_time,
             rotation: self.rotation,
             windows_per_epoch: self.epoch_windows,
+            fees: self.fees,
             follower: self.follower,
         };
         let owner = Owner { uid: self.uid, gid: self.gid };
@@ -201,6 +209,7 @@ impl ClusterOptions {
             rotation: self.rotation,
             block_time: self.block_time,
             genesis: self.genesis,
+            fees: self.fees,
             admin_token: true,
             endpoints: self.endpoints,
         };

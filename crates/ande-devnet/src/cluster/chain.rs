@@ -10,10 +10,11 @@ use super::ClusterConfig;
 use crate::{
     account::Account,
     anvil::{Anvil, L1_FINAL_AFTER},
-    bridge::{add_gate, deploy_bridge},
+    bridge::{add_gate, deploy_bridge, local_surplus},
     contracts::{DeployPlan, allow, deploy, existing, fund, register},
     deployment::{Deployment, Registered},
-    genesis::{Executor, write_genesis_of},
+    fees::devnet_schedule,
+    genesis::{Executor, edit_genesis, write_genesis_of},
     node::Node,
     ports::Ports,
 };
@@ -42,7 +43,14 @@ pub(super) async fn new_chain(
         consensus: Address::ZERO,
         coordinator: Address::ZERO,
         executor,
-        genesis_hash: write_genesis_of(config.fork, &config.dir, executor, l2_chain_id)?,
+        genesis_hash: write_genesis_of(
+            config.fork,
+            config.gas_limit,
+            &config.dir,
+            executor,
+            l2_chain_id,
+        )?,
+        fees: config.fees,
         rotation: config.rotation,
         windows_per_epoch: config.windows_per_epoch,
         block_time_ms: u64::try_from(config.block_time.as_millis())?,
@@ -56,10 +64,14 @@ pub(super) async fn new_chain(
             })
             .collect(),
     };
+    if !attesters.is_empty() {
+        deployment.genesis_hash = add_gate(&config.dir, config.l1_chain_id)?;
+    }
+    if let Some(fees) = config.fees {
+        let schedule = config.fee_schedule.clone().unwrap_or(devnet_schedule(local_surplus()?));
+        deployment.genesis_hash = edit_genesis(&config.dir, |text| fees.apply(text, &schedule))?;
+    }
     if config.settles {
-        if !attesters.is_empty() {
-            deployment.genesis_hash = add_gate(&config.dir, config.l1_chain_id)?;
-        }
         anvil.forget_state()?;
         say(&format!("starting the L1 (anvil) on port {}", config.ports.settlement));
         anvil.start().await.wrap_err("cannot start the L1")?;

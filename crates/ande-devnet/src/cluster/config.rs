@@ -5,7 +5,9 @@ use std::{path::PathBuf, time::Duration};
 use ande_config::Mode;
 use ande_forks::Fork;
 
-use crate::{genesis::Executor, node_config::NodeSettings, ports::Ports, process::OnOrphan};
+use crate::{
+    fees::Fees, genesis::Executor, node_config::NodeSettings, ports::Ports, process::OnOrphan,
+};
 
 /// Describes the cluster to start.
 #[derive(Clone, Debug)]
@@ -29,6 +31,12 @@ pub struct ClusterConfig {
     pub executor: Executor,
     /// The rules that a new chain begins with.
     pub fork: Fork,
+    /// Block gas limit of a new chain.
+    pub gas_limit: u64,
+    /// Fee policy of a new chain. With `None`, transactions pay only the base fee.
+    pub fees: Option<Fees>,
+    /// `config.fees` of a new chain with [`Fees::L1`], instead of a devnet's.
+    pub fee_schedule: Option<serde_json::Value>,
     /// Time between blocks.
     pub block_time: Duration,
     /// Heights per window.

@@ -31,6 +31,7 @@ use crate::{
     anvil::Anvil,
     contracts::Contracts,
     deployment::Deployment,
+    fees::Fees,
     genesis::{Executor, FUNDED_ACCOUNTS, account_key},
     node::Node,
     process::Process,
@@ -230,7 +231,8 @@ impl Cluster {
         let key = account_key(index)?;
         for node in &self.nodes {
             if let Ok(nonce) = node.rpc()?.next_nonce(key.address()).await {
-                return Ok(Wallet::new(key, chain_id, nonce));
+                let min_tip = self.deployment.fees.and_then(Fees::min_tip).unwrap_or_default();
+                return Ok(Wallet::new(key, chain_id, nonce).with_extra_tip(min_tip.into()));
             }
         }
         bail!("no node returned the next nonce of {}", key.address())

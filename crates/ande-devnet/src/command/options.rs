@@ -4,6 +4,7 @@ use std::{path::PathBuf, time::Duration};
 
 use ande_config::Mode;
 use ande_forks::Fork;
+use ande_node::REACHABLE_GAS_LIMIT;
 use clap::Args;
 use eyre::{Result, ensure};
 
@@ -13,7 +14,8 @@ use crate::{
     cluster::ClusterConfig,
     contracts::STAKE,
     deployment::Deployment,
-    genesis::{Executor, L2_CHAIN_ID},
+    fees::Fees,
+    genesis::{Executor, L2_CHAIN_ID, LOCAL_GAS_LIMIT},
     node_config::NodeSettings,
     ports::Ports,
     process::OnOrphan,
@@ -64,6 +66,11 @@ pub struct Options {
     /// an existing chain, set its timestamp in genesis.json. [default: osaka]
     #[arg(long, value_name = "NAME")]
     pub fork: Option<Fork>,
+    /// Fees of a new chain: `l1` for a tip floor that follows L1 prices, `free` for free gas, or a
+    /// fixed minimum tip such as 0.01gwei. [default: l1 with a bridge and Osaka, otherwise only the
+    /// base fee]
+    #[arg(long, value_name = "l1|free|TIP")]
+    pub fees: Option<Fees>,
     /// Directory of the network. A restart with the same directory continues the chain with its
     /// original options. [default: devnet in the checkout, or else in the current directory]
     #[arg(long)]
@@ -148,6 +155,11 @@ impl Options {
         let attesters = (self.attesters.map(usize::from))
             .or(stored.map(|chain| chain.ports.attesters.len()))
             .unwrap_or(if has_bridge { ATTESTERS } else { 0 });
+        let fork = self.fork.unwrap_or(Fork::LATEST);
+        let fees = match stored {
+            Some(chain) => Fees::kept(chain.fees, self.fees)?,
+            None => self.new_fees(executor, has_bridge && fork >= Fork::Osaka)?,
+        };
         let ports = match (self.port_offset, stored) {
             (None, Some(chain)) if chain.ports.attesters.len() == attesters => chain.ports.clone(),
             (offset, _) => {
@@ -163,7 +175,10 @@ impl Options {
             l1_chain_id,
             l2_chain_id: L2_CHAIN_ID,
             executor,
-            fork: self.fork.unwrap_or(Fork::LATEST),
+            fork,
+            gas_limit: if has_bridge { REACHABLE_GAS_LIMIT } else { LOCAL_GAS_LIMIT },
+            fees,
+            fee_schedule: None,
             block_time,
             rotation,
             windows_per_epoch,
@@ -175,6 +190,16 @@ impl Options {
             load_balancer: true,
             on_orphan: OnOrphan::Terminate,
         })
+    }
+
+    /// Returns the fee policy of a new chain.
+    fn new_fees(&self, executor: Executor, can_follow_l1: bool) -> Result<Option<Fees>> {
+        ensure!(self.fees.is_none() || executor == Executor::Evm, "--fees needs --executor evm");
+        ensure!(
+            self.fees != Some(Fees::L1) || can_follow_l1,
+            "--fees l1 needs --fork osaka and a bridge, which needs an L1 (--settle)"
+        );
+        Ok(self.fees.or(can_follow_l1.then_some(Fees::L1)))
     }
 }
 
@@ -271,6 +296,23 @@ mod tests {
     }
 
     #[test]
+    fn a_new_chain_with_a_bridge_has_fees_from_osaka_on_and_a_reachable_gas_limit() {
+        let dir = tempfile::tempdir().unwrap();
+        let chosen = |words: &[&str]| {
+            let options = parse(&[&["--dir", dir.path().to_str().unwrap()], words].concat());
+            options.cluster().ok().map(|it| (it.fees, it.gas_limit == REACHABLE_GAS_LIMIT))
+        };
+        assert_eq!(chosen(&[]), Some((Some(Fees::L1), true)));
+        assert_eq!(chosen(&["--mode", "raft", "--settle"]), Some((Some(Fees::L1), true)));
+        assert_eq!(chosen(&["--fork", "prague"]), Some((None, true)));
+        assert_eq!(chosen(&["--mode", "raft"]), Some((None, false)));
+        assert_eq!(chosen(&["--fees", "3wei"]), Some((Some(Fees::MinTip(3)), true)));
+        for lacking in [["--fork", "prague"], ["--mode", "raft"], ["--executor", "none"]] {
+            assert_eq!(chosen(&[&lacking[..], &["--fees", "l1"]].concat()), None);
+        }
+    }
+
+    #[test]
     fn a_restart_keeps_what_is_not_given() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().to_str().unwrap();
@@ -283,6 +325,7 @@ mod tests {
             coordinator: Address::ZERO,
             executor: Executor::None,
             genesis_hash: B256::ZERO,
+            fees: None,
             rotation: 7,
             windows_per_epoch: 3,
             block_time_ms: 250,
@@ -300,6 +343,9 @@ mod tests {
         assert_eq!(config.stakes.len(), 1);
         assert_eq!(config.l1_chain_id, 900);
         assert_eq!(config.ports, made.ports);
+        assert_eq!(config.fees, None);
+        let error = parse(&["--dir", path, "--fees", "free"]).cluster().unwrap_err().to_string();
+        assert!(error.contains("created without --fees"), "{error}");
         let given = parse(&["--dir", path, "--rotation", "8"]);
         assert_eq!(given.cluster().unwrap().rotation, 8, "refused later, with a clear error");
     }

@@ -8,6 +8,7 @@ use std::{
     time::Duration,
 };
 
+use alloy::primitives::B256;
 use ande_haproxy::{
     LoadBalancer, TESTNET_FOLLOWER, TESTNET_OPS, TESTNET_P2P, TESTNET_RPC, TESTNET_STATS,
     TESTNET_WS, testnet_follower,
@@ -20,8 +21,9 @@ use eyre::{Context as _, Result, ensure};
 use super::{Testnet, TestnetAttester, TestnetOptions, TestnetValidator, endpoint, names};
 use crate::{
     anvil::L1_CHAIN_ID,
-    bridge::{ATTESTERS, add_gate},
-    genesis::{read_genesis, write_public_genesis},
+    bridge::{ATTESTERS, add_gate, local_surplus},
+    fees::{Fees, testnet_schedule},
+    genesis::{edit_genesis, read_genesis, write_public_genesis},
     keys::{ATTESTER_KEY_FILE, NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE},
     node::attester_name,
     node_config::{CONFIG_FILE, ConfigFile, NodeSettings, attester_section},
@@ -58,7 +60,10 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
     let before = Testnet::load(dir)?;
     let genesis = match read_genesis(dir)? {
         Some(genesis) => genesis.hash(),
-        None => write_public_genesis(dir).and_then(|_| add_gate(dir, L1_CHAIN_ID))?,
+        None => {
+            let fees = options.fees.or(before.as_ref().map_or(Some(Fees::L1), |it| it.fees));
+            write_genesis(dir, fees)?
+        }
     };
     let secrets = dir.join(SECRETS_DIR);
     let mut validators = Vec::new();
@@ -109,6 +114,14 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
     }
     write_public(&dir.join(ENV_FILE), &env)?;
     Ok((testnet, owner))
+}
+
+/// Writes the genesis with the gate and the fee policy, and returns the hash of block 0.
+fn write_genesis(dir: &Path, fees: Option<Fees>) -> Result<B256> {
+    write_public_genesis(dir)?;
+    let hash = add_gate(dir, L1_CHAIN_ID)?;
+    let schedule = testnet_schedule(local_surplus()?);
+    fees.map_or(Ok(hash), |fees| edit_genesis(dir, |text| fees.apply(text, &schedule)))
 }
 
 /// Reads the attesters' keys, and creates them for a new testnet. An existing testnet keeps its

@@ -23,6 +23,7 @@ use crate::{
     anvil::{BANK_KEY, L1_CHAIN_ID},
     contracts::{Contracts, STAKE},
     deployment::write_json,
+    fees::Fees,
     genesis::{Executor, L2_CHAIN_ID},
     node::node_name,
     node_config::{ChainConfig, Validators},
@@ -41,6 +42,8 @@ pub struct TestnetOptions {
     pub rotation: Option<u32>,
     /// Windows per epoch; 6 unless given.
     pub windows_per_epoch: Option<u32>,
+    /// Fee policy; [`Fees::L1`] unless given.
+    pub fees: Option<Fees>,
     /// Whether load balancer and monitoring know of a node without a vote.
     pub follower: bool,
 }
@@ -64,6 +67,9 @@ pub struct Testnet {
     pub rotation: u32,
     /// Windows per epoch.
     pub windows_per_epoch: u32,
+    /// The fee policy. A testnet of v0.2.0 or earlier has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fees: Option<Fees>,
     /// Whole tokens that each validator stakes.
     pub stake: u64,
     /// The validators in the order of their containers.
@@ -123,6 +129,10 @@ impl Testnet {
                 .windows_per_epoch
                 .or(before.map(|it| it.windows_per_epoch))
                 .unwrap_or(6),
+            fees: match before {
+                Some(before) => Fees::kept(before.fees, options.fees)?,
+                None => Some(options.fees.unwrap_or(Fees::L1)),
+            },
             stake: STAKE,
             validators,
             attesters,
@@ -165,6 +175,7 @@ impl Testnet {
             },
             l2_chain_id: self.l2_chain_id,
             executor: Executor::Evm,
+            fees: self.fees,
             block_time_ms: self.block_time_ms,
         }
     }
