@@ -183,7 +183,9 @@ fn misspelt(top: &Names, inner: &Inner, config: &[&str]) -> Option<GenesisError>
             Some(GenesisError::Misspelt { name: name.clone(), right: format!("{right}{place}") })
         })
     };
-    find(top, &MEMBERS, &MEMBERS, "")
+    // A key of `config` at the top may resemble a member there, as `gasLimits` does.
+    let own = [&MEMBERS[..], config].concat();
+    find(top, &own, &MEMBERS, "")
         .or_else(|| find(&inner.config, config, config, ""))
         .or_else(|| find(top, &MEMBERS, config, " inside config"))
 }
@@ -207,6 +209,22 @@ fn named_twice(Names(alloc): &Names) -> Option<GenesisError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_mistyped_or_misplaced_fee_key_names_the_right_one() {
+        for (json, wanted) in [
+            (r#"{"config":{"fee":[]}}"#, "fees"),
+            (r#"{"config":{"gas_limits":[]}}"#, "gasLimits"),
+            (r#"{"config":{"gasLimit":[]}}"#, "gasLimits"),
+            (r#"{"fees":[]}"#, "fees inside config"),
+            (r#"{"gasLimits":[]}"#, "gasLimits inside config"),
+            (r#"{"gaslimit":1}"#, "gasLimit"),
+        ] {
+            let found = mistake(json, &crate::evm::chain_config::names());
+            let Some(GenesisError::Misspelt { right, .. }) = found else { panic!("{json}") };
+            assert_eq!(right, wanted);
+        }
+    }
 
     #[test]
     fn only_long_numbers_become_texts() {
