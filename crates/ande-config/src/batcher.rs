@@ -43,11 +43,14 @@ pub struct RawBatcher {
     pub enabled: bool,
     /// Maximum time between batches while there are unposted blocks, in milliseconds. It must be
     /// the same on all validators. Above 20 minutes, forced transactions and deposits are late and
-    /// raise an alert. To save fees on a quiet chain, set `idle_interval_ms` instead.
+    /// raise an alert. To save fees on a quiet chain, set `idle_interval_ms` instead. On a chain
+    /// with `config.fees`, a batch whose transactions have used less than `batchGas` waits for
+    /// `idleIntervalMs` of the genesis if that is longer.
     pub interval_ms: u64,
     /// Maximum time between batches while all blocks are empty, in milliseconds, up to six hours.
     /// It must be the same on all validators. The default is `interval_ms`. The first batch of each
-    /// epoch except the first does not wait for this interval.
+    /// epoch except the first does not wait for this interval. On a chain with `config.fees`, empty
+    /// blocks wait for `idleIntervalMs` of the genesis if that is longer.
     pub idle_interval_ms: Option<u64>,
     /// Maximum size of a batch, and therefore of a block, in bytes. It must be at least 80000 and
     /// the same on all validators. The default is the capacity of `max_blobs` blobs, or 100000 if

@@ -29,6 +29,8 @@ pub struct RawConsensus {
     /// Address that receives the priority fees of this validator's blocks on L2, and its share of
     /// the forced transaction fees on L1. Use an account that you control on both chains. By
     /// default, and always before the Prague fork, the validator's signer address receives them.
+    /// On a chain with `config.fees`, the fee fund keeps the tip floor, and this address receives the
+    /// rest of each priority fee. Refunds for posting go to the signer address.
     pub fee_recipient: Option<String>,
 }
 

@@ -48,7 +48,8 @@ pub struct RawPool {
     /// unaudited cryptography to verify a peer's claim about a sender. By default hints are off in
     /// mode `contract` and on in the other modes.
     pub sender_hints: Option<bool>,
-    /// Minimum priority fee that the mempool accepts, in wei per gas.
+    /// Minimum priority fee that the mempool accepts, in wei per gas. On a chain with
+    /// `config.fees`, the higher of this value and the tip floor applies, so leave it at 0 there.
     pub min_tip: u64,
     /// Minimum increase of both the fee cap and the priority fee for replacing a transaction, in
     /// percent.

@@ -131,7 +131,7 @@ pub enum NodeError {
     /// The chain is new, and its settings would let an outsider harm it.
     #[error("a new chain must not start with these settings: {}", .0.join("; "))]
     UnsafeSettings(Vec<String>),
-    /// The contract of a running chain has a parameter that a new chain must not have.
+    /// The contract has a parameter that is risky on this chain. The node only warns about it.
     #[error("{0}")]
     UnsafeContract(String),
     /// The node must restart because a new era began or its role changed. This is not a failure.

@@ -11,7 +11,7 @@ use ande_primitives::{Height, with_causes};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use super::risks;
+use super::{fees, risks};
 use crate::error::NodeError;
 
 /// Delay between attempts while L1 is unreachable.
@@ -113,7 +113,10 @@ pub(crate) async fn verify_once(
     if config.keys.validator.is_none() {
         return Ok(missing.map_or(Ok(()), |missing| Err(missing.into())));
     }
-    let risk = check_risks(reader, config, has_data).await?;
+    let risk = match check_risks(reader, config, has_data).await? {
+        None => fees::of_contract(&client, config).await.map_err(DeploymentError::L1)?,
+        risk => risk,
+    };
     let at_best =
         Timing::at_best(config.chain.block_time, config.batcher.interval, config.l1.poll_interval);
     let timing =

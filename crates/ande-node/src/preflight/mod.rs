@@ -2,6 +2,7 @@
 //! such as `ande doctor` run them without starting a node.
 
 pub(crate) mod deployment;
+pub(crate) mod fees;
 pub(crate) mod libraries;
 pub(crate) mod risks;
 
@@ -23,6 +24,7 @@ use crate::error::NodeError;
 pub fn remarks(config: &NodeConfig) -> Vec<String> {
     let mut remarks =
         [ande_config::remarks(), config.remarks.clone(), risks::of_config(config)].concat();
+    remarks.extend(fees::of_config(config));
     if let ExecutorConfig::Evm { genesis, .. } = &config.chain.executor
         && let Some(doubt) = Genesis::text(genesis).ok().and_then(|text| EvmGenesis::doubt(&text))
     {

@@ -20,26 +20,30 @@ pub const FORCED_PACE: Duration = Duration::from_secs(5);
 /// Shortest propose timeout in which a slow forced transaction gets its block without lost rounds.
 pub const MIN_PROPOSE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Returns the risks of a validator's configuration, each with its remedy. A follower has no risks
-/// because it proposes nothing. A validator that advertises a loopback address has none because it
-/// is part of a local network.
-pub(crate) fn of_config(config: &NodeConfig) -> Vec<String> {
+/// Whether the node is a validator that others can reach. A follower proposes nothing, and a
+/// validator that advertises a loopback address is part of a local network.
+pub(super) fn is_public_validator(config: &NodeConfig) -> bool {
     let advertised = &config.p2p.advertise;
     let is_local = advertised.starts_with("localhost:")
         || advertised.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_loopback());
-    if is_local || config.keys.validator.is_none() {
+    !is_local && config.keys.validator.is_some()
+}
+
+/// Returns the risks of a public validator's configuration, each with its remedy.
+pub(crate) fn of_config(config: &NodeConfig) -> Vec<String> {
+    if !is_public_validator(config) {
         return Vec::new();
     }
     let mut risks = Vec::new();
     // An unreadable genesis is reported elsewhere.
     if let Ok(Genesis::Evm(genesis, _)) = Genesis::read(config) {
         risks.extend(genesis_risk(&genesis));
-        let limit = genesis.gas_limit();
+        let limit = highest_limit_without_fees(&genesis);
         if limit > REACHABLE_GAS_LIMIT && config.pool.min_tip == 0 {
             risks.push(format!(
                 "pool.min_tip is 0 and blocks do not reach half of the gasLimit of {limit}, so the base fee falls to almost \
-                 nothing and anybody can fill the disks: set pool.min_tip on all validators, or begin with a gasLimit of at \
-                 most {REACHABLE_GAS_LIMIT}"
+                 nothing and anybody can fill the disks: set pool.min_tip on all validators, switch on config.fees, or use a \
+                 gasLimit of at most {REACHABLE_GAS_LIMIT} (config.gasLimits on a running chain)"
             ));
         }
     }
@@ -57,15 +61,29 @@ pub(crate) fn of_config(config: &NodeConfig) -> Vec<String> {
     risks
 }
 
+/// Returns the highest gas limit that is scheduled, now or later, for a time without fees.
+fn highest_limit_without_fees(genesis: &EvmGenesis) -> u64 {
+    let (schedule, now) = (genesis.fees(), ande_clock::now_ms() / 1_000);
+    let changes = schedule.fee_changes().chain(schedule.gas_limit_changes());
+    let times = changes.map(|(_, time)| time.max(now)).chain([now]);
+    let limits = times
+        .filter(|time| schedule.at(*time).is_none())
+        .map(|time| schedule.target_gas_limit(time).unwrap_or(genesis.gas_limit()));
+    limits.max().unwrap_or_default()
+}
+
 /// Returns the risk of a genesis that lets one transaction use the whole gas limit of a large
 /// block.
 #[must_use]
 pub fn genesis_risk(genesis: &EvmGenesis) -> Option<String> {
-    let (limit, fork) = (genesis.gas_limit(), genesis.forks().at(ande_clock::now_ms() / 1_000));
-    (fork < Fork::Osaka && limit > UNCAPPED_GAS_LIMIT).then(|| {
+    let (schedule, lacks_cap) = (genesis.fees(), |time| genesis.forks().at(time) < Fork::Osaka);
+    let times = schedule.gas_limit_changes().map(|(_, time)| time).filter(|time| lacks_cap(*time));
+    let scheduled = times.filter_map(|time| schedule.target_gas_limit(time));
+    let limit = scheduled.fold(genesis.gas_limit(), u64::max);
+    (lacks_cap(ande_clock::now_ms() / 1_000) && limit > UNCAPPED_GAS_LIMIT).then(|| {
         format!(
             "before Osaka one slow transaction may use the whole gasLimit of {limit} and stall the chain: activate Osaka \
-             (osakaTime in the genesis), or begin with a gasLimit of at most {UNCAPPED_GAS_LIMIT}"
+             (osakaTime in the genesis), or use no gasLimit above {UNCAPPED_GAS_LIMIT}"
         )
     })
 }

@@ -5,6 +5,7 @@ mod bridge;
 mod chain;
 mod clock;
 mod data;
+mod fees;
 mod files;
 mod finding;
 mod forks;
@@ -96,6 +97,7 @@ impl DoctorArgs {
         let running = status.is_some();
         if let Some(status) = &status {
             forks::forks(status, findings);
+            fees::fund(&direct, config, findings).await;
             readiness::readiness(&direct, config, findings).await;
         } else {
             data::silent_node(config, findings);

@@ -1,19 +1,40 @@
 use alloy::providers::Provider as _;
-use alloy_primitives::{B256, U256};
+use alloy_primitives::{Address, B256, U256};
+use ande_batcher::{BatcherConfig, DataChoice};
 use ande_config::{RawConfig, usable};
-use ande_contracts::RunningChainCoordinator;
+use ande_contracts::{AndeGate, RunningChainCoordinator};
+use ande_execution::BridgeLink;
 use ande_l1::{
     Finality, L1Config, L1Reader,
     test_support::{Plan, TestL1},
 };
-use serde_json::json;
+use serde_json::{Value, json};
+use tempfile::TempDir;
 
 use super::*;
-use crate::{error::NodeError, preflight::deployment::check_risks};
+use crate::{
+    error::NodeError,
+    preflight::{deployment::check_risks, fees},
+};
+
+const BILLION: u64 = 1_000_000_000;
+/// A Unix time that no test reaches.
+const LATER: u64 = 9_000_000_000;
+type Change = fn(&mut RawConfig);
 
 /// The configuration of a validator that others can reach. Nothing here connects to the advertised
 /// address.
-fn config(gas_limit: u64, has_osaka: bool, change: fn(&mut RawConfig)) -> (NodeConfig, impl Sized) {
+fn config(gas_limit: u64, has_osaka: bool, change: Change) -> (NodeConfig, TempDir) {
+    scheduled(gas_limit, has_osaka, &json!({}), change)
+}
+
+/// Like [`config`], with these further keys in the `config` of the genesis, and a bridge.
+fn scheduled(
+    gas_limit: u64,
+    has_osaka: bool,
+    keys: &Value,
+    change: Change,
+) -> (NodeConfig, TempDir) {
     let dir = tempfile::tempdir().unwrap();
     let mut genesis = json!({
         "config": {
@@ -27,19 +48,24 @@ fn config(gas_limit: u64, has_osaka: bool, change: fn(&mut RawConfig)) -> (NodeC
         genesis["config"]["pragueTime"] = 0.into();
         genesis["config"]["osakaTime"] = 0.into();
     }
-    std::fs::write(dir.path().join("genesis.json"), genesis.to_string()).unwrap();
     let mut raw = usable();
     raw.p2p.advertise = Some("validator.example:30303".into());
     change(&mut raw);
     let config = NodeConfig::check(raw, dir.path(), None).unwrap();
+    for (key, value) in keys.as_object().unwrap() {
+        genesis["config"][key] = value.clone();
+        let link = BridgeLink { l1_chain_id: config.l1.chain_id, bridge: Address::repeat_byte(1) };
+        for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
+            genesis["alloc"][address.to_string()] = json!(account);
+        }
+    }
+    std::fs::write(dir.path().join("genesis.json"), genesis.to_string()).unwrap();
     ande_config::genesis_hash(&config).unwrap();
     (config, dir)
 }
 
 #[test]
 fn each_risk_names_its_remedy() {
-    const BILLION: u64 = 1_000_000_000;
-    type Change = fn(&mut RawConfig);
     let cases: [(u64, bool, Change, &[&str]); 10] = [
         (REACHABLE_GAS_LIMIT, true, |_| {}, &[]),
         (UNCAPPED_GAS_LIMIT, false, |_| {}, &[]),
@@ -63,6 +89,58 @@ fn each_risk_names_its_remedy() {
     }
 }
 
+#[test]
+fn risks_follow_the_scheduled_fees_and_gas_limits() {
+    let limit =
+        |time: u64, limit: u64| json!({ "gasLimits": [{ "time": time, "gasLimit": limit }] });
+    let mut after_osaka = limit(LATER, REACHABLE_GAS_LIMIT);
+    (after_osaka["pragueTime"], after_osaka["osakaTime"]) = (0.into(), LATER.into());
+    let off_later = json!({ "fees": [{ "time": 0 }, { "time": LATER, "enabled": false }] });
+    for (gas_limit, has_osaka, keys, remedy) in [
+        (BILLION, true, json!({ "fees": [{ "time": 0 }] }), None),
+        (BILLION, true, json!({ "fees": [{ "time": LATER }] }), Some("set pool.min_tip")),
+        (BILLION, true, off_later, Some("set pool.min_tip")),
+        (BILLION, true, limit(5, REACHABLE_GAS_LIMIT), None),
+        (REACHABLE_GAS_LIMIT, true, limit(LATER, BILLION), Some("set pool.min_tip")),
+        (UNCAPPED_GAS_LIMIT, false, limit(LATER, REACHABLE_GAS_LIMIT), Some("osakaTime")),
+        (UNCAPPED_GAS_LIMIT, false, after_osaka, None),
+    ] {
+        let (config, _dir) = scheduled(gas_limit, has_osaka, &keys, |_| {});
+        let risks = of_config(&config);
+        assert_eq!(risks.len(), usize::from(remedy.is_some()), "{keys}: {risks:?}");
+        assert!(risks.iter().zip(remedy).all(|(risk, remedy)| risk.contains(remedy)), "{risks:?}");
+    }
+}
+
+#[test]
+fn posting_that_the_fund_does_not_cover_is_only_a_warning() {
+    type Edit = fn(&mut BatcherConfig);
+    let cases: [(Edit, u64, Option<&str>); 6] = [
+        (|_| {}, 15_000_000, None),
+        (|_| {}, 100_000_000, Some("lower batchGas")),
+        (|it| it.data = DataChoice::Blobs, 21_000, Some("batcher.data = ")),
+        (|it| it.data = DataChoice::BySize(5), 21_000, Some("remove batcher.max_calldata_bytes")),
+        (|it| it.data = DataChoice::Celestia, 21_000, Some("Celestia")),
+        (|it| it.max_blobs = 0, 21_000, Some("raise batcher.max_blobs")),
+    ];
+    for (edit, batch_gas, remedy) in cases {
+        let warnings = |keys: Value, change: Change| {
+            let (mut config, _dir) = scheduled(REACHABLE_GAS_LIMIT, true, &keys, change);
+            edit(&mut config.batcher);
+            let warnings = fees::of_config(&config);
+            assert!(of_config(&config).is_empty());
+            assert!(warnings.iter().all(|warning| crate::remarks(&config).contains(warning)));
+            warnings
+        };
+        let keys = json!({ "fees": [{ "time": LATER, "batchGas": batch_gas }] });
+        let found = warnings(keys.clone(), |raw| raw.l1.chain_id = Some(1));
+        assert_eq!(found.len(), usize::from(remedy.is_some()), "{remedy:?}: {found:?}");
+        assert!(found.iter().zip(remedy).all(|(it, remedy)| it.contains(remedy)), "{found:?}");
+        assert!(warnings(keys, |_| {}).is_empty(), "the L1 is anvil");
+        assert!(warnings(json!({}), |raw| raw.l1.chain_id = Some(1)).is_empty());
+    }
+}
+
 #[tokio::test]
 async fn only_a_new_chain_is_rejected() {
     let l1 = TestL1::start(Plan { rotation: 10, windows: 3, min_validators: 1 }).await;
@@ -83,10 +161,20 @@ async fn only_a_new_chain_is_rejected() {
     joining.l1 = L1Config { coordinator: *running.address(), ..l1.config(Finality::Finalized) };
     assert!(matches!(check_risks(&reader, &joining, false).await, Ok(None)));
 
+    let warns = async |keys: Value| {
+        let (mut config, _dir) = scheduled(REACHABLE_GAS_LIMIT, true, &keys, |_| {});
+        config.l1 = l1.config(Finality::Finalized);
+        fees::of_contract(reader.client(), &config).await.unwrap().is_some()
+    };
+    assert!(warns(json!({})).await, "registration is open");
+    assert!(warns(json!({ "fees": [{ "time": 0 }, { "time": 5, "enabled": false }] })).await);
+    assert!(!warns(json!({ "fees": [{ "time": LATER }] })).await);
+
     let contract = AndeConsensus::new(l1.consensus, l1.bank());
     let mut capped = contract.config().call().await.unwrap();
     (capped.maxWeightBps, capped.permissioned) = (3_300, true);
     contract.configure(capped).send().await.unwrap().get_receipt().await.unwrap();
+    assert!(!warns(json!({})).await, "registration is closed");
     // Only contracts before version 0.4 allow open registration with a cap. This clears
     // `RegistryState.permissioned`, which is bit 40 of slot 3.
     let slot = U256::from(3);
