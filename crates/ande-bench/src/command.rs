@@ -6,8 +6,8 @@ use clap::Parser as _;
 use eyre::Result;
 
 use crate::{
-    blob_space, compare, data, failover, followers, options::Options, overload, serial, sets, soak,
-    states, virtual_time,
+    blob_space, compare, data, failover, fees, followers, options::Options, overload, serial, sets,
+    soak, states, virtual_time,
 };
 
 /// Parses the command line, measures, and gives the exit code.
@@ -51,6 +51,8 @@ async fn run(options: &Options) -> Result<()> {
         blob_space::run(options, minutes, dir.path(), &say).await
     } else if let Some(seconds) = options.serial {
         serial::run(options, seconds, dir.path(), &say).await
+    } else if let Some(rounds) = options.fees {
+        fees::run(options, rounds, dir.path(), &say).await
     } else if options.data {
         data::run(options, dir.path(), &say).await
     } else if options.overload {

@@ -100,7 +100,7 @@ async fn left_to_post(target: &Target) -> Result<(Duration, Duration)> {
 }
 
 /// Signs so many transactions, sends them, and says what came of it.
-async fn measure(
+pub(crate) async fn measure(
     target: &Target,
     plan: &Drive,
     options: &Options,

@@ -4,7 +4,7 @@
 //! | Where | What |
 //! |---|---|
 //! | `options`, `command` | the command line, and which measurement it asks for |
-//! | `compare`, `serial`, `soak`, `overload`, `states`, `followers`, `failover`, `data`, `blob_space`, `sets`, `virtual_time` | the measurements |
+//! | `compare`, `serial`, `soak`, `overload`, `states`, `followers`, `failover`, `fees`, `data`, `blob_space`, `sets`, `virtual_time` | the measurements |
 //! | `target` | what is measured: nodes or anvil |
 //! | `drive` | sends transactions and watches until they are in blocks |
 //! | `signed`, `token` | transactions, signed before the clock starts |
@@ -19,6 +19,7 @@ mod compare;
 mod data;
 mod drive;
 mod failover;
+mod fees;
 mod followers;
 mod growth;
 mod http;

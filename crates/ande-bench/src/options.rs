@@ -26,6 +26,7 @@ const BATCH_CONNECTIONS: usize = 64;
                   cargo xtask bench --serial 60 --rate 2000 --block-time-ms 2000\n  \
                   cargo xtask bench --sets 4,8,16,32 --block-time-ms 8000\n  \
                   cargo xtask bench --sets 4,8,16,32,64,100 --virtual-time\n  \
+                  cargo xtask bench --fees 4\n  \
                   cargo xtask bench --failover 30 --block-time-ms 200"
 )]
 pub(crate) struct Options {
@@ -62,7 +63,7 @@ pub(crate) struct Options {
     /// Number of sender accounts.
     #[arg(long, default_value_t = 1_000)]
     pub(crate) senders: usize,
-    /// Transactions per request, each number in turn; the steady load uses the last, --soak the first.
+    /// Transactions per request, each number in turn; the steady load and --fees use the last, --soak the first.
     #[arg(long, value_delimiter = ',', default_values_t = [1, 100])]
     pub(crate) batch: Vec<usize>,
     /// Open connections; batches of requests use at most 64.
@@ -114,6 +115,9 @@ pub(crate) struct Options {
     /// that has CPU priority over all other processes.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "percent", "percent_of_anvil"])]
     pub(crate) serial: Option<u16>,
+    /// Run only the fee benchmark: this many bursts each on chains with and without fees, alternating.
+    #[arg(long, value_name = "ROUNDS", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "serial", "percent", "percent_of_anvil"])]
+    pub(crate) fees: Option<u16>,
     /// Accounts of the large state; it has twice as many slots.
     #[arg(long, default_value_t = 1_000_000)]
     pub(crate) accounts: usize,
