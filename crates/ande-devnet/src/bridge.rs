@@ -1,10 +1,12 @@
-//! Adds the gate to a new chain's genesis, and deploys the bridge, its token factory and the
-//! rewards on a local L1.
+//! Adds the gate to a new chain's genesis, and deploys the bridge, its token factory, the
+//! rewards and the recipient of the fee surplus on a local L1.
 
 use std::path::Path;
 
 use alloy::primitives::{Address, B256, Bytes, U256};
-use ande_contracts::{AndeBridge, AndeConsensus, AndeGate, AndeRewards, AndeTokenFactory};
+use ande_contracts::{
+    AndeBridge, AndeConsensus, AndeGate, AndeRewards, AndeSurplus, AndeTokenFactory,
+};
 use ande_execution::{BridgeLink, GATE};
 use eyre::{Context as _, ContextCompat as _, Result};
 use serde::{Deserialize, Serialize};
@@ -44,6 +46,9 @@ pub struct BridgeContracts {
     /// `AndeTokenFactory`, on the L1. A bridge of v0.2.0 has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token_factory: Option<Address>,
+    /// `AndeSurplus`, on the L1, if the genesis sends the fee fund's surplus there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub surplus: Option<Address>,
 }
 
 impl BridgeContracts {
@@ -63,6 +68,7 @@ impl BridgeContracts {
             gate: GATE,
             rewards: created_at(REWARDS_STEP)?,
             token_factory: has_attesters.then_some(created_at(FACTORY_STEP)?),
+            surplus: names_surplus(dir)?.then_some(local_surplus()?),
         }))
     }
 }
@@ -74,6 +80,11 @@ fn created_at(nonce: u64) -> Result<Address> {
 
 fn has_gate(dir: &Path) -> Result<bool> {
     Ok(read_genesis(dir)?.is_some_and(|genesis| genesis.bridge().is_some()))
+}
+
+fn names_surplus(dir: &Path) -> Result<bool> {
+    let (genesis, surplus) = (read_genesis(dir)?, local_surplus()?);
+    Ok(genesis.is_some_and(|it| it.fees().enabled().any(|(_, fees)| fees.surplus_to == surplus)))
 }
 
 /// Adds the gate, the bridge system account and the deterministic deployer to the text of a genesis
@@ -167,6 +178,10 @@ pub(crate) async fn deploy_bridge(
     if done <= FACTORY_STEP && count > 0 {
         let factory = AndeTokenFactory::deploy_builder(provider, created_at(BRIDGE_STEP)?);
         bank.send("deploy AndeTokenFactory", factory.into_transaction_request()).await?;
+    }
+    if done <= SURPLUS_STEP && names_surplus(dir)? {
+        let surplus = AndeSurplus::deploy_builder(provider, consensus, created_at(REWARDS_STEP)?);
+        bank.send("deploy AndeSurplus", surplus.into_transaction_request()).await?;
     }
     Ok(())
 }

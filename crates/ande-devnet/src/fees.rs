@@ -2,7 +2,7 @@
 
 use std::{fmt, str::FromStr};
 
-use alloy::primitives::{Address, Bytes, utils::parse_units};
+use alloy::primitives::{Address, utils::parse_units};
 use ande_execution::EvmGenesis;
 use ande_fees::{AndeFees, FUND};
 use eyre::{ContextCompat as _, Result, ensure};
@@ -96,21 +96,15 @@ impl Fees {
     }
 }
 
-/// Adds the fund's code. An account at its address keeps its balance, which sponsors the fund.
 fn add_fund(genesis: &mut Value) -> Result<()> {
     let alloc = genesis["alloc"].as_object_mut().wrap_err("the genesis has no `alloc`")?;
-    let key = alloc.keys().find(|key| key.parse() == Ok(FUND)).cloned();
-    let account = alloc
-        .entry(key.unwrap_or_else(|| FUND.to_string()))
-        .or_insert_with(|| json!({ "balance": "0x0" }));
-    let code: Bytes = account["code"].as_str().unwrap_or_default().parse()?;
     ensure!(
-        (code.is_empty() || code == AndeFees::DEPLOYED_BYTECODE) && account["storage"].is_null(),
-        "the genesis has other code or storage at {FUND}, the fee fund's address; remove that \
-         account"
+        alloc.keys().all(|key| key.parse() != Ok(FUND)),
+        "the genesis has an account at {FUND}, the fee fund's address; remove it, and sponsor the \
+         fund with a deposit instead"
     );
-    account["code"] = AndeFees::DEPLOYED_BYTECODE.to_string().into();
-    account["nonce"] = "0x1".into();
+    let fund = json!({ "balance": "0x0", "nonce": "0x1", "code": AndeFees::DEPLOYED_BYTECODE });
+    alloc.insert(FUND.to_string(), fund);
     Ok(())
 }
 
@@ -151,16 +145,8 @@ mod tests {
     }
 
     #[test]
-    fn the_fund_keeps_a_sponsors_balance_and_replaces_no_other_contract() {
-        let key = format!("{FUND:x}");
-        let after = |account: Value| {
-            let mut genesis = json!({ "alloc": { &key: account } });
-            add_fund(&mut genesis).map(|()| genesis["alloc"].clone())
-        };
-        let code = AndeFees::DEPLOYED_BYTECODE.to_string();
-        let fund = json!({ &key: { "balance": "0x7", "nonce": "0x1", "code": code } });
-        assert_eq!(after(json!({ "balance": "0x7" })).unwrap(), fund);
-        assert!(after(json!({ "code": "0x00" })).is_err());
-        assert!(after(json!({ "storage": { "0x0": "0x1" } })).is_err());
+    fn the_fund_replaces_no_account() {
+        let mut genesis = json!({ "alloc": { format!("{FUND:x}"): { "balance": "0x7" } } });
+        assert!(add_fund(&mut genesis).unwrap_err().to_string().contains("remove it"));
     }
 }

@@ -17,6 +17,7 @@ use crate::output::Output;
     directly.\n\n\
     Examples:\n  \
     ande devnet\n  \
+    ande devnet --fees free --dir /tmp/free\n  \
     ande devnet --mode raft --dir /tmp/net\n  \
     ande devnet --dir /tmp/net --validators 7 --block-time 500ms --load 50 --exit-after 60s"
 )]

@@ -148,8 +148,10 @@ impl InitCommand {
                     let bridge = it.bridge.map(|it| {
                         let factory = it.token_factory.map(|it| format!("factory      {it}\n"));
                         let factory = factory.unwrap_or_default();
+                        let surplus = it.surplus.map(|it| format!("surplus      {it}\n"));
+                        let surplus = surplus.unwrap_or_default();
                         format!(
-                            "bridge       {}\nrewards      {}\n{factory}",
+                            "bridge       {}\nrewards      {}\n{factory}{surplus}",
                             it.bridge, it.rewards
                         )
                     });

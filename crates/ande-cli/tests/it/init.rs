@@ -2,7 +2,7 @@
 
 use std::{os::unix::fs::MetadataExt as _, path::Path, process::Command};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// Runs `ande`; what it printed on both outputs, and whether it was content.
 fn ande(words: &[&str]) -> (bool, String, String) {
@@ -59,6 +59,52 @@ fn containers_can_read_a_testnet_that_was_made_with_a_strict_umask() {
     for name in [".", "testnet.json", "genesis.json", "nodes/node-1/node.toml"] {
         let mode = std::fs::metadata(root.path().join("net").join(name)).unwrap().mode();
         assert_eq!(mode & 0o044, 0o044, "{name}");
+    }
+}
+
+#[test]
+fn a_genesis_with_a_bridge_gets_fees_and_keeps_its_gas_limit() {
+    let dir = tempfile::tempdir().unwrap();
+    ande_devnet::write_genesis(dir.path(), ande_devnet::Executor::Evm, 6174).unwrap();
+    let read =
+        |path: &Path| serde_json::from_slice::<Value>(&std::fs::read(path).unwrap()).unwrap();
+    let (file, out) = (dir.path().join("genesis.json"), dir.path().join("out.json"));
+    let (plain, address) = (read(&file), format!("0x{}", "11".repeat(20)));
+    let make = |edit: fn(&mut Value), more: &[&str]| {
+        let mut genesis = plain.clone();
+        edit(&mut genesis);
+        std::fs::write(&file, genesis.to_string()).unwrap();
+        let [file, path] = [&file, &out].map(|it| it.to_str().unwrap());
+        let words = ["bridge", "genesis", file, "--bridge", &address, "--l1-chain-id", "1"];
+        let (ok, _, notes) = ande(&[&words[..], &["--out", path], more].concat());
+        let made = if ok { read(&out) } else { Value::Null };
+        assert_eq!(std::fs::remove_file(&out).is_ok(), ok);
+        (made, notes)
+    };
+    let (made, notes) = make(|_| (), &["--surplus-to", &address]);
+    assert_eq!(made["config"]["fees"], json!([{ "time": 0, "surplusTo": address }]));
+    let code = &ande_fees::AndeFees::DEPLOYED_BYTECODE;
+    let fund = json!({ "balance": "0x0", "nonce": "0x1", "code": code });
+    assert_eq!(made["alloc"][ande_fees::FUND.to_string()], fund);
+    assert_eq!(made["gasLimit"], plain["gasLimit"]);
+    assert!(notes.contains("set gasLimit to at most 100000000"), "{notes}");
+    assert!(make(|_| (), &[]).0["config"]["fees"].is_array());
+    assert_eq!(make(|_| (), &["--fees", "free"]).0["baseFeePerGas"], "0x0");
+
+    let prague = |genesis: &mut Value| genesis["config"]["osakaTime"] = Value::Null;
+    type Case<'a> = (fn(&mut Value), &'a [&'a str], bool, &'a str);
+    let cases: [Case<'_>; 6] = [
+        (prague, &[], true, "fees are off"),
+        (prague, &["--fees", "l1"], false, "fees need Osaka"),
+        (|_| (), &["--fees", "2gwei"], true, "pool.min_tip = 2000000000"),
+        (|_| (), &["--fees", "free", "--surplus-to", &address], false, "needs --fees l1"),
+        (|it| it["config"]["fees"] = json!([{ "time": 0 }]), &[], false, "in the output file"),
+        (|it| it["config"]["fee"] = json!([]), &[], false, "write fees"),
+    ];
+    for (edit, more, is_made, words) in cases {
+        let (made, notes) = make(edit, more);
+        assert!(made.is_object() == is_made && notes.contains(words), "{words}: {notes}");
+        assert!(made["config"]["fees"].is_null());
     }
 }
 

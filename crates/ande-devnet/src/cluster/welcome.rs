@@ -4,12 +4,15 @@ use std::{fmt::Write as _, path::PathBuf};
 
 use alloy::signers::local::PrivateKeySigner;
 use eyre::Result;
+use serde_json::json;
 
 use super::Cluster;
 use crate::{
     contracts::Contracts,
+    fees::Fees,
     genesis::{Executor, FUNDED_ACCOUNTS, account_key},
     node::Node,
+    rpc::Hex,
     tools,
 };
 
@@ -20,8 +23,8 @@ impl Cluster {
     /// Returns the endpoints and example commands that can be pasted into a shell.
     ///
     /// # Errors
-    /// Never for a local chain.
-    pub fn welcome(&self) -> Result<String> {
+    /// The first node does not respond.
+    pub async fn welcome(&self) -> Result<String> {
         let rpc = self.public_endpoints().into_iter().next().unwrap_or_default();
         let front = if self.lb_rpc().is_some() { "load balancer" } else { "first node" };
         let nodes: Vec<String> = self.nodes.iter().map(Node::rpc_url).collect();
@@ -43,6 +46,10 @@ impl Cluster {
         }
         if self.config.settles {
             let _ = writeln!(text, "  L1 (anvil)        {}", self.l1_url());
+        }
+        if let (Executor::Evm, Some(node)) = (self.deployment.executor, self.nodes.first()) {
+            let price: Hex = node.rpc()?.call("eth_gasPrice", json!([])).await?;
+            let _ = writeln!(text, "  fees              {}", cost(self.deployment.fees, price.0));
         }
         let _ = write!(
             text,
@@ -86,5 +93,27 @@ impl Cluster {
                 PrivateKeySigner::random().to_bytes(),
             ),
         })
+    }
+}
+
+/// Describes the cost of a transfer at this gas price, in wei.
+fn cost(fees: Option<Fees>, gas_price: u64) -> String {
+    let gwei = (u128::from(gas_price) * 21_000).div_ceil(1_000_000_000);
+    let rule = match fees {
+        Some(Fees::L1) => "the tip floor follows L1 prices".to_owned(),
+        Some(Fees::MinTip(tip)) => format!("the minimum tip is {tip} wei per gas"),
+        Some(Fees::Free) | None => "there is no minimum tip".to_owned(),
+    };
+    format!("a transfer costs {gwei} gwei now; {rule}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cost_of_a_transfer_is_in_gwei() {
+        assert!(cost(Some(Fees::L1), 12_000_000).starts_with("a transfer costs 252 gwei now; "));
+        assert!(cost(Some(Fees::Free), 0).starts_with("a transfer costs 0 gwei"));
     }
 }

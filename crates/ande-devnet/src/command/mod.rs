@@ -71,7 +71,7 @@ async fn watch(
     let manifest = cluster.write_manifest()?;
     say(&format!("healthy; wrote {}", manifest.display()));
     match voice {
-        Voice::Output => print!("{}", cluster.welcome()?),
+        Voice::Output => print!("{}", cluster.welcome().await?),
         Voice::Error => println!("{}", std::fs::read_to_string(&manifest)?.trim_end()),
     }
 

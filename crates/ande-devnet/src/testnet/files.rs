@@ -273,6 +273,28 @@ mod tests {
     }
 
     #[test]
+    fn a_new_testnet_has_fees_unless_it_chooses_otherwise_and_keeps_its_choice() {
+        let root = tempfile::tempdir().unwrap();
+        let init = |name: &str, fees| {
+            let (dir, options) =
+                (root.path().join(name), TestnetOptions { fees, ..<_>::default() });
+            init_testnet(&dir, options, ourselves(root.path()))?;
+            let config = fs::read_to_string(dir.join("nodes/node-1").join(CONFIG_FILE))?;
+            eyre::Ok((read_genesis(&dir)?.unwrap(), config))
+        };
+        let (genesis, _) = init("usual", None).unwrap();
+        let fees = genesis.fees().at(0).unwrap();
+        assert_eq!((fees.idle_interval_ms, fees.surplus_to), (0, local_surplus().unwrap()));
+        assert_eq!(genesis.gas_limit(), ande_node::REACHABLE_GAS_LIMIT);
+        let error = init("usual", Some(Fees::Free)).unwrap_err().to_string();
+        assert!(error.contains("created with --fees l1"), "{error}");
+        for asked in [Some(Fees::MinTip(5)), None] {
+            let (genesis, config) = init("fixed", asked).unwrap();
+            assert!(genesis.fees().at(0).is_none() && config.contains("\nmin_tip = 5\n"));
+        }
+    }
+
+    #[test]
     fn everything_is_made_once_and_keys_stay() {
         let root = tempfile::tempdir().unwrap();
         let dir = root.path().join("testnet");

@@ -2,6 +2,7 @@
 
 use std::{os::unix::fs::MetadataExt as _, path::PathBuf, time::Duration};
 
+use alloy::providers::Provider as _;
 use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeTokenFactory};
 use ande_devnet::{
     Account, Anvil, DeployPlan, Mode, NodeKeys, OnOrphan, Owner, Ports, Rpc, TestnetOptions,
@@ -127,6 +128,7 @@ async fn an_interrupted_launch_of_a_testnet_goes_on_and_a_second_one_does_nothin
     let factory = AndeTokenFactory::new(bridge.tokenFactory().call().await?, bank.provider());
     assert_eq!(Some(*factory.address()), addresses.token_factory);
     assert_eq!(factory.bridge().call().await?, addresses.bridge);
+    assert!(!bank.provider().get_code_at(addresses.surplus.unwrap()).await?.is_empty());
     let verifier = AndeAttesters::new(bridge.verifier().call().await?, bank.provider());
     let committee = verifier.committee().call().await?;
     assert_eq!(committee.keys, Vec::from_iter(testnet.attesters.iter().map(|it| it.address)));

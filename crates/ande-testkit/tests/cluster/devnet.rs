@@ -2,10 +2,10 @@
 
 use std::{path::Path, process::Stdio, time::Duration};
 
-use ande_devnet::{Ports, Rpc, cli_binary, wait_until};
+use ande_devnet::{Hex, Ports, REACHABLE_GAS_LIMIT, Rpc, cli_binary, genesis_file, wait_until};
 use ande_testkit::cast;
 use eyre::{ContextCompat as _, Result, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::{
     io::{AsyncBufReadExt as _, BufReader},
     process::{Child, Command},
@@ -109,6 +109,7 @@ async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
         .await?;
         let block = node.block(1_u64).await?.wrap_err("no block 1")?.hash;
         ensure!(*first_block.get_or_insert(block) == block, "another chain has begun");
+        fees_are_on(&network, &node).await?;
         let attester = network.manifest["attesters"][0]["rpc"].as_str().wrap_err("no attester")?;
         let attester = Rpc::new(attester, BUSY)?;
         let follows = async || Ok(attester.height().await.ok().filter(|height| *height >= last));
@@ -123,10 +124,44 @@ async fn a_network_of_one_command_runs_stops_and_goes_on() -> Result<()> {
     let said = String::from_utf8([refused.stdout, refused.stderr].concat())?;
     ensure!(!refused.status.success() && said.contains("is 31337, asked for 900"), "{said}");
     let dir = tempfile::tempdir()?;
-    let network = Devnet::start(dir.path(), &args).await?;
+    // The health check must pay a tip above its usual gas price.
+    let network = Devnet::start(dir.path(), &[&args[..], &["--fees", "5gwei"]].concat()).await?;
     network.check_l1_chain_id("900", dir.path()).await?;
+    let tip: Hex = network.nodes()?[0].call("eth_maxPriorityFeePerGas", json!([])).await?;
+    ensure!(tip.0 >= 5_000_000_000, "the suggested tip is {}", tip.0);
+    missing_fund_is_reported(dir.path()).await?;
     attester_is_checked_and_restarted(&network, dir.path()).await?;
     network.stop().await
+}
+
+/// The fund collects tips, its surplus has a recipient, and batches do not wait to be paid for.
+async fn fees_are_on(network: &Devnet, node: &Rpc) -> Result<()> {
+    let block: Value = node.call("eth_getBlockByNumber", json!(["latest", false])).await?;
+    ensure!(block["gasLimit"] == format!("{REACHABLE_GAS_LIMIT:#x}"), "{block}");
+    let l1 = Rpc::new(network.manifest["l1_rpc"].as_str().wrap_err("no L1")?, BUSY)?;
+    for (chain, address) in [(node, &block["miner"]), (&l1, &network.manifest["surplus"])] {
+        let code: String = chain.call("eth_getCode", json!([address, "latest"])).await?;
+        ensure!(code != "0x", "{address} has no code");
+    }
+    let head = node.height().await?;
+    wait_until("a quiet chain is posted", BUSY, async || {
+        Ok(node.block("safe").await?.filter(|safe| safe.number.0 >= head).map(drop))
+    })
+    .await
+}
+
+/// `ande doctor` warns when a chain without the fund schedules fees.
+async fn missing_fund_is_reported(dir: &Path) -> Result<()> {
+    let is_reported = async || {
+        eyre::Ok(Devnet::warnings(&dir.join("node-1")).await?.contains(&"fund-missing".into()))
+    };
+    ensure!(!is_reported().await?);
+    let before = std::fs::read(genesis_file(dir))?;
+    let mut genesis: Value = serde_json::from_slice(&before)?;
+    genesis["config"]["fees"] = json!([{ "time": 9_000_000_000_u64 }]);
+    std::fs::write(genesis_file(dir), genesis.to_string())?;
+    ensure!(is_reported().await?);
+    Ok(std::fs::write(genesis_file(dir), before)?)
 }
 
 /// `ande doctor` notices a dead attester, and the devnet restarts it.

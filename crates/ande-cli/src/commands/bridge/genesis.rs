@@ -1,13 +1,15 @@
-//! `ande bridge genesis`: adds the gate contract and the deterministic deployer to
+//! `ande bridge genesis`: adds the gate contract, the deterministic deployer and fees to
 //! the genesis of a new chain.
 
 use std::{fs::File, io::Write as _, path::PathBuf};
 
 use alloy::primitives::Address;
+use ande_devnet::{Fees, Fork, REACHABLE_GAS_LIMIT};
 use ande_execution::{BridgeLink, EvmGenesis};
+use ande_fees::MIN_SCHEDULED_GAS_LIMIT;
 use clap::Args;
 use eyre::{Context as _, Result, ensure};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
     address::parse_address,
@@ -25,6 +27,15 @@ pub(super) struct GenesisArgs {
     /// L1 chain ID
     #[arg(long, value_name = "ID")]
     l1_chain_id: u64,
+    /// Fees: `l1` for a tip floor that follows L1 prices, `free` for free gas, or a fixed minimum
+    /// tip such as 0.01gwei [default: l1, if the genesis has Osaka and a gas limit of at least
+    /// 20000000]
+    #[arg(long, value_name = "l1|free|TIP")]
+    fees: Option<Fees>,
+    /// L1 address that receives the fee fund's surplus, such as the future AndeSurplus: `cast
+    /// compute-address DEPLOYER --nonce 3` [default: the fund keeps the surplus]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
+    surplus_to: Option<Address>,
     /// Output file, which must not exist
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
@@ -35,7 +46,7 @@ impl GenesisArgs {
         let name = || self.file.display().to_string();
         let link = BridgeLink { l1_chain_id: self.l1_chain_id, bridge: self.bridge };
         let text = ande_keys::read_text(&self.file).wrap_err_with(name)?;
-        let text = ande_devnet::with_gate(&text, link).wrap_err_with(name)?;
+        let (text, fees) = self.complete(&text, link).wrap_err_with(name)?;
         let genesis = EvmGenesis::of_new_chain(&text).wrap_err_with(name)?;
         check_link(self.bridge, self.l1_chain_id, genesis.chain_id())?;
         File::create_new(&self.out)
@@ -48,8 +59,56 @@ impl GenesisArgs {
                 format_tokens(genesis.uncovered())
             ));
         }
-        let made = json!({ "genesis_hash": genesis.hash(), "uncovered": genesis.uncovered() });
+        self.advice(&genesis, fees).iter().for_each(|advice| note(advice));
+        let made = json!({
+            "genesis_hash": genesis.hash(), "uncovered": genesis.uncovered(), "fees": fees,
+        });
         output.show(&made, |_| format!("genesis hash  {}\n", genesis.hash()))
+    }
+
+    /// Returns the text of the genesis with the gate and the fee policy, and that policy.
+    fn complete(&self, text: &str, link: BridgeLink) -> Result<(String, Option<Fees>)> {
+        ensure!(
+            serde_json::from_str(text).ok().is_none_or(|it: Value| it["config"]["fees"].is_null()),
+            "remove config.fees, and edit it in the output file instead; that does not change the \
+             genesis hash"
+        );
+        let text = ande_devnet::with_gate(text, link)?;
+        let genesis = EvmGenesis::from_json(&text)?;
+        let can_follow_l1 =
+            genesis.forks().at(0) >= Fork::Osaka && genesis.gas_limit() >= MIN_SCHEDULED_GAS_LIMIT;
+        let is_l1 = can_follow_l1 || self.surplus_to.is_some();
+        let Some(fees) = self.fees.or(is_l1.then_some(Fees::L1)) else { return Ok((text, None)) };
+        ensure!(fees == Fees::L1 || self.surplus_to.is_none(), "--surplus-to needs --fees l1");
+        let schedule = json!([{ "time": 0, "surplusTo": self.surplus_to.unwrap_or_default() }]);
+        Ok((fees.apply(&text, &schedule)?, Some(fees)))
+    }
+
+    /// Returns the steps that remain for the chain's owner.
+    fn advice(&self, genesis: &EvmGenesis, fees: Option<Fees>) -> Vec<String> {
+        let of_fees = match fees {
+            None => Some(format!(
+                "fees are off, so users do not pay for posting: they need config.osakaTime 0 and a \
+                 gasLimit of at least {MIN_SCHEDULED_GAS_LIMIT}"
+            )),
+            Some(Fees::L1) => self.surplus_to.is_none().then(|| {
+                "fees are on, and the fund keeps its surplus: to pay it out, set surplusTo in \
+                 config.fees (docs/chain-owners/fees.md)"
+                    .to_owned()
+            }),
+            Some(Fees::Free) => Some("set rpc.default_tip = 0 on all nodes".to_owned()),
+            Some(Fees::MinTip(tip)) => Some(format!("set pool.min_tip = {tip} on all nodes")),
+        };
+        let of_limit = (genesis.gas_limit() > REACHABLE_GAS_LIMIT).then(|| {
+            format!(
+                "blocks will not reach half of the gasLimit of {}, so the base fee will not rise \
+                 under load: set gasLimit to at most {REACHABLE_GAS_LIMIT} in {}, and run this \
+                 command again",
+                genesis.gas_limit(),
+                self.file.display()
+            )
+        });
+        of_fees.into_iter().chain(of_limit).collect()
     }
 }
 

@@ -84,9 +84,10 @@ enum Command {
     End(EndArgs),
     /// Withdraw all funds of an account from an ended bridge, by Merkle proof
     Exit(ExitArgs),
-    /// Add the bridge's gate contract to the genesis file of a new chain
+    /// Add the bridge's gate contract and fees to the genesis file of a new chain
     #[command(after_help = "Examples:\n  \
-        ande bridge genesis plain.json --bridge 0xDc64... --l1-chain-id 1 --out genesis.json")]
+        ande bridge genesis plain.json --bridge 0xDc64... --l1-chain-id 1 --out genesis.json\n  \
+        ande bridge genesis plain.json --bridge 0xDc64... --l1-chain-id 1 --fees free --out genesis.json")]
     Genesis(GenesisArgs),
 }
 

@@ -35,7 +35,9 @@ fn random() -> Result<StdRng> {
 }
 
 async fn start() -> Result<TestCluster> {
-    TestCluster::start(Plan { bridge: true, load_balancer: true, ..Plan::default() }).await
+    // The tutorial runs on a devnet, which has fees.
+    let fees = Some(serde_json::json!([{ "time": 0, "idleIntervalMs": 0 }]));
+    TestCluster::start(Plan { bridge: true, fees, load_balancer: true, ..Plan::default() }).await
 }
 
 fn addresses(cluster: &TestCluster) -> Result<BridgeContracts> {
