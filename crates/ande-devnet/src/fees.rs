@@ -13,6 +13,9 @@ use crate::genesis::editable;
 
 /// The highest minimum tip, in wei. A higher amount is probably in the wrong unit.
 const MAX_TIP: u64 = 10_000 * 1_000_000_000;
+/// The highest base fee of block 0 on a chain with a tip floor, in wei. Hardhat's default fee cap
+/// leaves less than the floor while the base fee is near it, so the base fee must start below.
+const MAX_FIRST_BASE_FEE: u64 = 1_000_000;
 
 /// The value of `--fees`: how a chain charges for transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -76,16 +79,19 @@ impl Fees {
     }
 
     /// Applies the policy to the text of a new chain's genesis. With [`Fees::L1`], the genesis gets
-    /// the fund's code, and `schedule` becomes `config.fees`.
+    /// the fund's code and a low first base fee, and `schedule` becomes `config.fees`.
     ///
     /// # Errors
     /// The text is not a genesis, or the chain lacks something that fees need.
     pub fn apply(self, genesis: &str, schedule: &Value) -> Result<String> {
-        let (mut genesis, _) = editable(genesis)?;
+        let (mut genesis, before) = editable(genesis)?;
         match self {
             Self::L1 => {
                 add_fund(&mut genesis)?;
                 genesis["config"]["fees"] = schedule.clone();
+                if before.header().base_fee_per_gas > Some(MAX_FIRST_BASE_FEE) {
+                    genesis["baseFeePerGas"] = format!("{MAX_FIRST_BASE_FEE:#x}").into();
+                }
             }
             Self::Free => genesis["baseFeePerGas"] = "0x0".into(),
             Self::MinTip(_) => {}

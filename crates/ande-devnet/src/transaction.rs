@@ -12,7 +12,7 @@ use alloy::{
 use eyre::Result;
 
 const GAS_LIMIT: u64 = 21_000;
-/// The gas price of a wallet's transfers: the first base fee of a local chain, and as much as tip.
+/// The gas price of a wallet's transfers: the highest first base fee of a local chain, and as much as tip.
 const GAS_PRICE: u128 = 2_000_000_000;
 
 /// A transaction ready to be sent.

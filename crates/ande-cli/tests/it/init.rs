@@ -86,6 +86,7 @@ fn a_genesis_with_a_bridge_gets_fees_and_keeps_its_gas_limit() {
     let code = &ande_fees::AndeFees::DEPLOYED_BYTECODE;
     let fund = json!({ "balance": "0x0", "nonce": "0x1", "code": code });
     assert_eq!(made["alloc"][ande_fees::FUND.to_string()], fund);
+    assert_eq!(made["baseFeePerGas"], "0xf4240");
     assert_eq!(made["gasLimit"], plain["gasLimit"]);
     assert!(notes.contains("set gasLimit to at most 100000000"), "{notes}");
     assert!(make(|_| (), &[]).0["config"]["fees"].is_array());
