@@ -1,11 +1,13 @@
-//! Adds the gate to a new chain's genesis, and deploys the bridge, its token factory and the
-//! rewards on a local L1.
+//! Adds the gate to a new chain's genesis, and deploys the bridge, its token factory, the
+//! rewards and the recipient of the fee surplus on a local L1.
 
-use std::{fs, path::Path};
+use std::path::Path;
 
 use alloy::primitives::{Address, B256, Bytes, U256};
-use ande_contracts::{AndeBridge, AndeConsensus, AndeGate, AndeRewards, AndeTokenFactory};
-use ande_execution::{BridgeLink, EvmGenesis, GATE};
+use ande_contracts::{
+    AndeBridge, AndeConsensus, AndeGate, AndeRewards, AndeSurplus, AndeTokenFactory,
+};
+use ande_execution::{BridgeLink, GATE};
 use eyre::{Context as _, ContextCompat as _, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -15,7 +17,7 @@ use crate::{
     anvil::BANK_KEY,
     contracts::{STEPS, wei},
     deployment::Deployment,
-    genesis::{CREATE2_FACTORY, CREATE2_FACTORY_CODE, genesis_file, read_genesis},
+    genesis::{CREATE2_FACTORY, CREATE2_FACTORY_CODE, edit_genesis, editable, read_genesis},
     testnet::Testnet,
 };
 
@@ -30,6 +32,7 @@ const BRIDGE_STEP: u64 = STEPS;
 const REWARDS_STEP: u64 = STEPS + 1;
 const GUARDIAN_STEP: u64 = STEPS + 2;
 const FACTORY_STEP: u64 = STEPS + 3;
+const SURPLUS_STEP: u64 = STEPS + 4;
 
 /// Addresses of the bridge and rewards contracts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,6 +46,9 @@ pub struct BridgeContracts {
     /// `AndeTokenFactory`, on the L1. A bridge of v0.2.0 has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token_factory: Option<Address>,
+    /// `AndeSurplus`, on the L1, if the genesis sends the fee fund's surplus there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub surplus: Option<Address>,
 }
 
 impl BridgeContracts {
@@ -62,6 +68,7 @@ impl BridgeContracts {
             gate: GATE,
             rewards: created_at(REWARDS_STEP)?,
             token_factory: has_attesters.then_some(created_at(FACTORY_STEP)?),
+            surplus: names_surplus(dir)?.then_some(local_surplus()?),
         }))
     }
 }
@@ -75,23 +82,21 @@ fn has_gate(dir: &Path) -> Result<bool> {
     Ok(read_genesis(dir)?.is_some_and(|genesis| genesis.bridge().is_some()))
 }
 
+fn names_surplus(dir: &Path) -> Result<bool> {
+    let (genesis, surplus) = (read_genesis(dir)?, local_surplus()?);
+    Ok(genesis.is_some_and(|it| it.fees().enabled().any(|(_, fees)| fees.surplus_to == surplus)))
+}
+
 /// Adds the gate, the bridge system account and the deterministic deployer to the text of a genesis
 /// file.
 ///
 /// # Errors
 /// The text is not a genesis, or it has other contracts at these addresses.
 pub fn with_gate(genesis: &str, link: BridgeLink) -> Result<String> {
-    let before = EvmGenesis::of_new_chain(genesis)?;
+    let (mut genesis, before) = editable(genesis)?;
     eyre::ensure!(
         before.bridge().is_none(),
         "the genesis already has a gate contract; use the file without it"
-    );
-    let mut genesis: Value = serde_json::from_str(genesis)?;
-    // Large numbers without quotes do not come through whole.
-    let is_whole = EvmGenesis::from_json(&genesis.to_string()).is_ok_and(|it| it == before);
-    eyre::ensure!(
-        is_whole,
-        "write the genesis balances as quoted strings: large JSON numbers lose precision"
     );
     let alloc = genesis["alloc"].as_object_mut().wrap_err("the genesis has no `alloc`")?;
     for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
@@ -123,9 +128,15 @@ fn add_deployer(alloc: &mut Map<String, Value>) -> Result<()> {
 /// Adds the gate to the genesis in `dir`, and returns the new hash of block 0.
 pub(crate) fn add_gate(dir: &Path, l1_chain_id: u64) -> Result<B256> {
     let link = BridgeLink { l1_chain_id, bridge: created_at(BRIDGE_STEP)? };
-    let text = with_gate(&fs::read_to_string(genesis_file(dir))?, link)?;
-    fs::write(genesis_file(dir), &text)?;
-    Ok(EvmGenesis::from_json(&text)?.hash())
+    edit_genesis(dir, |text| with_gate(text, link))
+}
+
+/// Returns the L1 address that `AndeSurplus` gets on a local network with fees.
+///
+/// # Errors
+/// Never, because the bank's key is a constant.
+pub fn local_surplus() -> Result<Address> {
+    created_at(SURPLUS_STEP)
 }
 
 /// Deploys the contracts that the genesis in `dir` names, with the bank as guardian. `attesters` has
@@ -168,13 +179,19 @@ pub(crate) async fn deploy_bridge(
         let factory = AndeTokenFactory::deploy_builder(provider, created_at(BRIDGE_STEP)?);
         bank.send("deploy AndeTokenFactory", factory.into_transaction_request()).await?;
     }
+    if done <= SURPLUS_STEP && names_surplus(dir)? {
+        let surplus = AndeSurplus::deploy_builder(provider, consensus, created_at(REWARDS_STEP)?);
+        bank.send("deploy AndeSurplus", surplus.into_transaction_request()).await?;
+    }
     Ok(())
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
-    use crate::genesis::{Executor, write_genesis};
+    use crate::genesis::{Executor, genesis_file, write_genesis};
 
     /// Adds the gate to a genesis that has `account` in place of the deterministic deployer.
     fn deployer_after(account: Option<Value>) -> Result<Value> {
