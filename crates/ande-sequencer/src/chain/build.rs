@@ -201,7 +201,11 @@ impl Chain {
         let pool = &self.parts.pool;
         let best = |room| {
             let (room, mut has_gas) = (frame.rest_of(pool.room_within(room)), pace.gas_meter());
-            pool.best_for(room, |it| !passed.contains(&it.hash()) && has_gas(it))
+            let is_free = base_fee == 0 && self.parts.config.ordering == Ordering::TipDescending;
+            let mut stays_free = frame.target_meter();
+            pool.best_for(room, |it| {
+                !passed.contains(&it.hash()) && (!is_free || stays_free(it)) && has_gas(it)
+            })
         };
         let mut chosen = best(self.room(pace));
         let wanted = frame.bytes() + chosen.iter().map(|it| it.raw().length()).sum::<usize>();

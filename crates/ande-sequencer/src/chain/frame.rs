@@ -5,7 +5,7 @@ use ande_execution::{Attributes, FeeReport};
 use ande_fees::ClosingSpace;
 use ande_forks::Fork;
 use ande_primitives::with_causes;
-use ande_txpool::BlockRoom;
+use ande_txpool::{BlockRoom, PooledTransaction};
 
 use super::{Chain, forced_entries::ForcedPlan};
 
@@ -82,5 +82,18 @@ impl Frame {
         let (bytes, gas) =
             (room.bytes.saturating_sub(self.bytes()), self.gas().saturating_sub(self.forced.gas));
         BlockRoom { bytes, gas, ..room }
+    }
+
+    /// Returns a check of whether each further transaction keeps the block within EIP-1559's target.
+    /// One block above it would raise a base fee of zero permanently. The first transaction always
+    /// passes, or it could wait forever.
+    pub(super) fn target_meter(&self) -> impl FnMut(&PooledTransaction) -> bool + use<> {
+        let (mut left, mut is_first) =
+            ((self.rules.room.gas / 2).saturating_sub(self.forced.gas), true);
+        move |transaction| {
+            let fits = std::mem::take(&mut is_first) || transaction.gas_limit() <= left;
+            left = if fits { left.saturating_sub(transaction.gas_limit()) } else { left };
+            fits
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Fees in building and voting: the order beside a closing call, and which reports get a vote.
 
-use alloy_primitives::{Address, U256, aliases::U96};
+use alloy_primitives::{Address, TxKind, U256, aliases::U96};
 use ande_consensus_api::{Application as _, Verdict};
 use ande_execution::{FeeReport, Payload};
 use ande_fees::{FUND, Refund, Report};
@@ -112,4 +112,23 @@ async fn a_report_starts_a_block_and_cannot_stall_the_chain() {
     node.chain.commit(certify(plain, Round(2))).await.unwrap();
     assert!(!has_work().await);
     assert_eq!(report_in(&node.decide().await.block), None, "the next try waits");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn free_gas_stays_free_under_load() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::with_free_gas(dir.path()).await;
+    for nonce in 0..6 {
+        // An invalid opcode uses all 4 million gas, and the account has no ether.
+        let raw = wallet(50).raw(|tx| {
+            (tx.nonce, tx.gas_limit, tx.value) = (nonce, 4_000_000, U256::ZERO);
+            (tx.max_fee_per_gas, tx.max_priority_fee_per_gas) = (0, 0);
+            (tx.to, tx.input) = (TxKind::Create, vec![0xfe].into());
+        });
+        node.pool.admit(raw).await.unwrap();
+    }
+    for _ in 0..2 {
+        assert_eq!(node.decide().await.block.transactions.len(), 3);
+    }
+    assert_eq!(node.evm.as_ref().unwrap().next_base_fee(), 0);
 }

@@ -156,6 +156,10 @@ pub fn set(epoch: u64) -> EpochSet {
 
 /// `more` has further accounts. With the fee fund among them, fees are on.
 fn evm_genesis(more: &str) -> EvmGenesis {
+    evm_genesis_at(more, GWEI)
+}
+
+fn evm_genesis_at(more: &str, base_fee: u128) -> EvmGenesis {
     let funded = (0..FUNDED)
         .map(|number| {
             format!(r#""{}": {{"balance": "0x3635c9adc5dea00000"}}"#, wallet(number).address())
@@ -176,7 +180,7 @@ fn evm_genesis(more: &str) -> EvmGenesis {
             }},
             "nonce": "0x0", "timestamp": "0x0", "extraData": "0x", "gasLimit": "0x1c9c380",
             "difficulty": "0x0", "coinbase": "0x0000000000000000000000000000000000000000",
-            "baseFeePerGas": "0x3b9aca00",
+            "baseFeePerGas": "{base_fee:#x}",
             "alloc": {{
                 {more}{funded},
                 "{with_code}": {{"balance": "0x3635c9adc5dea00000", "code": "0x00"}}
@@ -237,18 +241,18 @@ impl Node {
 
     /// With the embedded EVM.
     pub async fn open_evm(dir: &Path) -> Self {
-        Self::open_evm_with(dir, "", PoolLimits::default(), None, |evm| Arc::new(evm)).await
+        Self::open_evm_with(dir, evm_genesis(""), PoolLimits::default(), None, |evm| Arc::new(evm))
+            .await
     }
 
     /// With the embedded EVM inside of something, and a pool with these limits.
     async fn open_evm_with(
         dir: &Path,
-        more_accounts: &str,
+        genesis: EvmGenesis,
         limits: PoolLimits,
         pooled: Option<PooledTransaction>,
         wrap: impl FnOnce(EmbeddedExecutor) -> Arc<dyn Executor>,
     ) -> Self {
-        let genesis = evm_genesis(more_accounts);
         let store = open_store(dir, genesis.hash()).await;
         let senders = Arc::new(SenderCache::new());
         let config = EvmConfig { genesis, dir: dir.join("state"), state: StateOptions::default() };
@@ -270,13 +274,19 @@ impl Node {
 
     /// With the embedded EVM and a pool with these limits.
     pub async fn limited_with_sets(dir: &Path, limits: PoolLimits) -> Self {
-        Self::open_evm_with(dir, "", limits, None, |evm| Arc::new(evm)).await.and_sets().await
+        Self::open_evm_with(dir, evm_genesis(""), limits, None, |evm| Arc::new(evm))
+            .await
+            .and_sets()
+            .await
     }
 
     /// With the embedded EVM and a transaction that entered the mempool without a signature check.
     pub async fn with_pooled(dir: &Path, pooled: PooledTransaction) -> Self {
         let (limits, pooled) = (PoolLimits::default(), Some(pooled));
-        Self::open_evm_with(dir, "", limits, pooled, |evm| Arc::new(evm)).await.and_sets().await
+        Self::open_evm_with(dir, evm_genesis(""), limits, pooled, |evm| Arc::new(evm))
+            .await
+            .and_sets()
+            .await
     }
 
     /// With the gate in the genesis, and the embedded EVM inside of something.
@@ -284,7 +294,16 @@ impl Node {
         dir: &Path,
         wrap: impl FnOnce(EmbeddedExecutor) -> Arc<dyn Executor>,
     ) -> Self {
-        Self::open_evm_with(dir, &gate(), PoolLimits::default(), None, wrap).await.and_sets().await
+        Self::open_evm_with(dir, evm_genesis(&gate()), PoolLimits::default(), None, wrap)
+            .await
+            .and_sets()
+            .await
+    }
+
+    /// With a base fee of zero.
+    pub async fn with_free_gas(dir: &Path) -> Self {
+        let (genesis, limits) = (evm_genesis_at("", 0), PoolLimits::default());
+        Self::open_evm_with(dir, genesis, limits, None, |evm| Arc::new(evm)).await.and_sets().await
     }
 
     /// With a bridge and the default fees.
@@ -292,7 +311,9 @@ impl Node {
         let code = &AndeFees::DEPLOYED_BYTECODE;
         let accounts = format!(r#"{}"{FUND}": {{"balance": "0x0", "code": "{code}"}},"#, gate());
         let node =
-            Self::open_evm_with(dir, &accounts, PoolLimits::default(), None, |evm| Arc::new(evm));
+            Self::open_evm_with(dir, evm_genesis(&accounts), PoolLimits::default(), None, |evm| {
+                Arc::new(evm)
+            });
         node.await.and_sets().await.with_fork(Fork::Osaka)
     }
 
