@@ -12,6 +12,7 @@ mod documents;
 mod drain;
 mod endpoints;
 mod eras;
+mod fees;
 mod flood;
 mod followers;
 mod forced;

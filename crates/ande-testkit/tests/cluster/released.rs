@@ -9,18 +9,26 @@ use std::{
 };
 
 use alloy::{
-    primitives::{Address, Bytes, U256, address},
+    primitives::{Address, B256, Bytes, U256, address},
     providers::{Provider as _, ProviderBuilder},
     rpc::types::TransactionRequest,
     sol,
     sol_types::SolCall as _,
 };
-use ande_devnet::{BANK_KEY, Rpc, account_key, cli_binary, wait_until};
+use ande_devnet::{Account, BANK_KEY, CREATE2_FACTORY, Rpc, account_key, cli_binary, wait_until};
+use ande_fees::AndeFees;
 use ande_testkit::{json_in, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
 
-use crate::devnet::{BUSY, Devnet};
+use crate::{
+    devnet::{BUSY, Devnet},
+    fees::{
+        self, fund, switch,
+        users::{self, Action, Tip, User},
+    },
+    forks::now,
+};
 
 sol! {
     function held(address account) external view returns (uint256);
@@ -221,8 +229,43 @@ async fn claims_the_open_withdrawal(network: &Devnet, dir: &Path) -> Result<()> 
     Ok(())
 }
 
+/// Deploys the fund, schedules fees, and has the devnet restart one node after the other.
+async fn switches_fees_on(network: &Devnet, dir: &Path) -> Result<()> {
+    let nodes = network.nodes()?;
+    let create = [B256::ZERO.as_slice(), &AndeFees::BYTECODE].concat();
+    let create = TransactionRequest::default().to(CREATE2_FACTORY).input(create.into());
+    Account::bank(nodes[0].url())?.send("deploy the fund", create).await?;
+
+    // Once two nodes have this time, the other two wait there for their restart.
+    let time = now() + 20;
+    switch::schedule(dir, &[("fees", fees::entry(time, json!({ "idleIntervalMs": 0 })))])?;
+    for node in network.manifest["validators"].as_array().wrap_err("no nodes")? {
+        let kill = Command::new("kill").args(["-s", "TERM", &node["pid"].to_string()]).status()?;
+        ensure!(kill.success());
+        let ops = node["ops"].as_str().wrap_err("no endpoint")?;
+        let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build()?;
+        wait_until("the node runs with the new genesis file", BUSY, async || {
+            let Ok(response) = http.get(format!("{ops}/status")).send().await else {
+                return Ok(None);
+            };
+            let status: Value = response.json().await.unwrap_or_default();
+            Ok(status["forks"]["schedule"].to_string().contains("fees").then_some(()))
+        })
+        .await?;
+    }
+
+    let refund = wait_until("a refund is reported", BUSY, async || {
+        Ok(fund::reports(&nodes[0]).await?.into_iter().find(|report| !report.refunds.is_empty()))
+    })
+    .await?;
+    User::new(&nodes[0], 0).await?.send(&nodes[0], [Action::Transfer], Tip::Lowest).await?;
+    let floor = users::floor(&nodes[0]).await?;
+    eprintln!("the chain of v0.2.0 has a floor of {floor} wei, and {refund:?}");
+    Ok(())
+}
+
 #[tokio::test]
-async fn a_chain_of_v0_2_opens_imports_pays_its_withdrawal_and_goes_on() -> Result<()> {
+async fn a_chain_of_v0_2_opens_imports_pays_its_withdrawal_and_switches_fees_on() -> Result<()> {
     let (_ports, stored) = (lock_ports()?, tempfile::tempdir()?);
     unpack(Release::V0_2, stored.path())?;
 
@@ -247,6 +290,10 @@ async fn a_chain_of_v0_2_opens_imports_pays_its_withdrawal_and_goes_on() -> Resu
         ensure!(warnings.contains(&format!("old-{check}")), "{check} is not in {warnings:?}");
     }
     posts(&network.nodes()?[0], before).await?;
+    switches_fees_on(&network, &dir).await?;
+    for node in network.nodes()? {
+        same_blocks(&node, &blocks).await?;
+    }
     network.stop().await?;
 
     let (dir, args) = (stored.path().join("raft"), Vec::from_iter(RAFT.split(' ')));

@@ -1,0 +1,50 @@
+//! Chains with fees, judged by balances on L1 and on the rollup. `docs/spec/fees.md` has the rules.
+
+mod accounts;
+mod cheating;
+pub(crate) mod fund;
+mod income;
+mod l1_price;
+mod refunds;
+pub(crate) mod switch;
+pub(crate) mod users;
+mod wallets;
+
+use std::time::Duration;
+
+use ande_testkit::Plan;
+use serde_json::{Value, json};
+
+const GWEI: u128 = 1_000_000_000;
+
+/// Returns an entry of `config.fees` with these members and with frequent reports. All prices,
+/// targets and `batchGas` have their defaults unless `entry` sets them.
+pub(crate) fn entry(time: u64, mut entry: Value) -> Value {
+    for (key, value) in [("time", time), ("reportBlocks", 4), ("notice", 1)] {
+        if entry[key].is_null() {
+            entry[key] = value.into();
+        }
+    }
+    entry
+}
+
+/// Returns a cluster with fees from block 1 on, whose nodes post where it is cheaper.
+///
+/// Its first epoch outlasts the test, and nobody takes over a batch that a busy machine posts late,
+/// so validators pay for nothing but batches.
+fn plan(fees: Value) -> Plan {
+    Plan {
+        bridge: true,
+        max_calldata_bytes: None,
+        fees: Some(json!([entry(0, fees)])),
+        heartbeat: Duration::from_millis(500),
+        windows_per_epoch: 1_000,
+        takeover: Duration::from_secs(60),
+        ..Plan::default()
+    }
+}
+
+/// Converts wei to whole gwei for printing.
+const fn gwei(wei: i128) -> i128 {
+    wei / GWEI as i128
+}
