@@ -27,6 +27,9 @@ const AMSTERDAM_SLOT_GAS: u64 = 97_920 - 20_000;
 const OTHER_BYTES: u64 = 900;
 /// What the contract pays for a word of calldata: copied into memory and hashed.
 const WORD_GAS: u64 = 12;
+/// A report adds one part in this many to the gas of a batch. The figures above are those of the
+/// cheapest batch, and a batch with a new term or with several blobs takes a little more.
+const GAS_MARGIN: u64 = 20;
 
 /// What the cost of posting data depends on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +63,7 @@ impl DaCost {
             false => (0, 4 * FLOOR_TOKEN_GAS),
         };
         let gas = Self::of_size(0, signatures).posting_gas() + BLOB_GAS + slot_gas;
+        let gas = gas + gas / GAS_MARGIN;
         let blob = prices.blob_gas.saturating_mul(GAS_PER_BLOB.into());
         let byte = match blob {
             0 => prices.gas.saturating_mul(byte_gas.into()),
