@@ -23,6 +23,9 @@ use super::{
 };
 use crate::devnet::BUSY;
 
+/// Upper bound of the gas for one byte of a small batch in calldata.
+const CALLDATA_BYTE_GAS: u128 = 17;
+
 /// The purpose of a validator's L1 transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
@@ -71,6 +74,8 @@ pub(super) struct Spent {
     pub(super) block: u64,
     pub(super) purpose: Purpose,
     pub(super) wei: i128,
+    /// At most this part of `wei` is for calldata that a blob would have carried for almost nothing.
+    overpaid: i128,
 }
 
 pub(super) fn signers(cluster: &TestCluster) -> Vec<Address> {
@@ -126,14 +131,17 @@ pub(super) async fn spent(cluster: &TestCluster, blocks: Range<u64>) -> Result<V
                 + u128::from(blob_gas) * receipt.blob_gas_price.unwrap_or_default();
             let purpose =
                 if receipt.status() { Purpose::of(transaction.input()) } else { Purpose::Other };
-            spent.push(Spent { from, block, purpose, wei: wei.try_into()? });
+            let call = Coordinator::submitBatchWithCalldataCall::abi_decode(transaction.input());
+            let bytes = call.map_or(0, |call| call.data.len()) as u128;
+            let overpaid = (CALLDATA_BYTE_GAS * bytes * receipt.effective_gas_price).try_into()?;
+            spent.push(Spent { from, block, purpose, wei: wei.try_into()?, overpaid });
         }
     }
     Ok(spent)
 }
 
 /// Compares the refunds of each report with the receipts of its L1 blocks, and returns those
-/// transactions. A validator gets each cost once, and at most a bounty on top.
+/// transactions. A validator gets each cost once, less the premium for calldata, plus a bounty.
 pub(super) async fn audit(
     cluster: &TestCluster,
     rpc: &Rpc,
@@ -141,7 +149,7 @@ pub(super) async fn audit(
 ) -> Result<Vec<Spent>> {
     let (first, last) = reports.first().zip(reports.last()).wrap_err("there is no report")?;
     let spent = spent(cluster, first.l1_blocks.start..last.l1_blocks.end).await?;
-    let (mut refunds, mut bounties) = (0, 0);
+    let (mut refunds, mut excess) = (0, 0);
     for report in reports {
         for signer in signers(cluster) {
             let own = spent.iter().filter(|it| it.from == signer);
@@ -151,7 +159,8 @@ pub(super) async fn audit(
             };
             let (batches, all) = (sum(Purpose::is_batch), sum(Purpose::is_refunded));
             // A late report refunds only batches.
-            let least = if report.has_prices { all } else { batches };
+            let overpaid: i128 = own.iter().map(|it| it.overpaid).sum();
+            let least = if report.has_prices { all } else { batches } - overpaid;
             let refund = report.refunds.iter().filter(|(to, _)| *to == signer).map(|it| it.1);
             let refund = i128::try_from(refund.sum::<u128>())?;
             ensure!(
@@ -159,18 +168,17 @@ pub(super) async fn audit(
                 "{signer} gets {refund} for {own:?} in {report:?}"
             );
             refunds += refund;
-            bounties += (refund - all).max(0);
+            excess += (refund - all).max(0);
         }
     }
     let income = i128::try_from(fund::ask(rpc, AndeFees::incomeCall {}).await?)?;
-    ensure!(bounties <= income / 8, "bounties of {bounties} for an income of {income}");
+    ensure!(excess <= income / 8, "refunds exceed costs by {excess}, and the income is {income}");
     cluster.say(&format!(
-        "{} reports: validators spent {} gwei in {} transactions, and are refunded {} with {} of bounties",
+        "{} reports: validators spent {} gwei in {} transactions, and are refunded {}",
         reports.len(),
         gwei(spent.iter().map(|it| it.wei).sum()),
         spent.len(),
-        gwei(refunds),
-        gwei(bounties)
+        gwei(refunds)
     ));
     Ok(spent)
 }

@@ -14,7 +14,7 @@ use super::{
     accounts::{change, l1_client, l1_head, next_batch, signers},
     fund, gwei,
     l1_price::L1Price,
-    plan,
+    plan, start_with_blobs,
     users::{self, Action, CALLDATA, SENDERS, STORAGE, Tip},
 };
 use crate::devnet::BUSY;
@@ -45,11 +45,10 @@ async fn a_validator_loses_by_filling_its_blocks_and_by_inflating_its_cost() -> 
         rotation: 15,
         ..plan(json!({}))
     };
-    TestCluster::start(plan)
+    start_with_blobs(plan)
         .await?
         .observed(async |cluster| {
-            let _price = L1Price::hold(cluster, 30 * GWEI)?;
-            cluster.wait_frozen(2, BUSY).await?;
+            let _price = L1Price::hold(cluster, 30 * GWEI).await?;
             fund::wait_priced_at(&users::client(cluster, CHEAT)?, 30 * GWEI).await?;
             for (name, load) in [("state", STORAGE), ("data", CALLDATA)] {
                 let Outcome { paid, tips, posting, surplus, .. } = own_batch(cluster, load).await?;

@@ -10,23 +10,21 @@ use super::{
     accounts::{change, l1_client, l1_head, next_batch, signers},
     fund, gwei,
     l1_price::L1Price,
-    plan,
+    plan, start_with_blobs,
     users::{self, Action, CALLDATA, STORAGE, TRANSFERS, Tip},
 };
-use crate::devnet::BUSY;
 
 /// Each load has just enough gas to end a batch, which is the worst case for validators. The test
 /// also shows that a paid batch does not wait for `idleIntervalMs`, which is 20 minutes here.
 #[tokio::test]
 async fn income_covers_cost_for_every_load_tip_and_l1_price() -> Result<()> {
-    TestCluster::start(plan(json!({})))
+    start_with_blobs(plan(json!({})))
         .await?
         .observed(async |cluster| {
-            let (price, rpc) = (L1Price::hold(cluster, GWEI)?, users::client(cluster, 0)?);
-            cluster.wait_frozen(2, BUSY).await?;
+            let (price, rpc) = (L1Price::hold(cluster, GWEI).await?, users::client(cluster, 0)?);
             let mut losses = Vec::new();
             for base_fee in [1, 30] {
-                price.set(base_fee * GWEI);
+                price.set(base_fee * GWEI).await?;
                 fund::wait_priced_at(&rpc, base_fee * GWEI).await?;
                 for (name, load) in
                     [("storage", STORAGE), ("transfers", TRANSFERS), ("calldata", CALLDATA)]

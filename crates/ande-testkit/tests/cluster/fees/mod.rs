@@ -12,8 +12,12 @@ mod wallets;
 
 use std::time::Duration;
 
-use ande_testkit::Plan;
+use ande_testkit::{Plan, TestCluster};
+use eyre::Result;
 use serde_json::{Value, json};
+
+use self::users::{STORAGE, Tip};
+use crate::devnet::BUSY;
 
 const GWEI: u128 = 1_000_000_000;
 
@@ -28,20 +32,35 @@ pub(crate) fn entry(time: u64, mut entry: Value) -> Value {
     entry
 }
 
-/// Returns a cluster with fees from block 1 on, whose nodes post where it is cheaper.
+/// Returns a cluster with fees from block 1 on.
 ///
 /// Its first epoch outlasts the test, and nobody takes over a batch that a busy machine posts late,
 /// so validators pay for nothing but batches.
 fn plan(fees: Value) -> Plan {
     Plan {
         bridge: true,
-        max_calldata_bytes: None,
         fees: Some(json!([entry(0, fees)])),
         heartbeat: Duration::from_millis(500),
         windows_per_epoch: 1_000,
         takeover: Duration::from_secs(60),
         ..Plan::default()
     }
+}
+
+/// Starts a cluster whose nodes post where it is cheaper, and pays for its first batch.
+///
+/// The other tests post calldata, because anvil and each node need seconds for their first blob.
+async fn start_with_blobs(plan: Plan) -> Result<TestCluster> {
+    let mut cluster = TestCluster::launch(Plan { max_calldata_bytes: None, ..plan }).await?;
+    cluster
+        .observed(async |cluster| {
+            cluster.wait_height(0, 2, BUSY).await?;
+            users::send(&users::client(cluster, 0)?, STORAGE, Tip::Suggested).await?;
+            accounts::next_batch(cluster, 0).await?;
+            cluster.wait_frozen(2, BUSY).await
+        })
+        .await?;
+    Ok(cluster)
 }
 
 /// Converts wei to whole gwei for printing.

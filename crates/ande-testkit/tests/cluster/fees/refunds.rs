@@ -34,7 +34,7 @@ async fn faults_stop_no_block_and_refunds_reach_l1_once_afterwards() -> Result<(
     TestCluster::start(plan)
         .await?
         .observed(async |cluster| {
-            let (_price, rpc) = (L1Price::hold(cluster, GWEI)?, users::client(cluster, 0)?);
+            let (price, rpc) = (L1Price::hold(cluster, GWEI).await?, users::client(cluster, 0)?);
             ensure!(bridge(cluster)?.pause().send().await?.get_receipt().await?.status());
             let debt = wait_until("the fund is empty and in debt", BUSY, async || {
                 let available = fund::ask(&rpc, AndeFees::availableCall {}).await?;
@@ -47,7 +47,7 @@ async fn faults_stop_no_block_and_refunds_reach_l1_once_afterwards() -> Result<(
                 "a forced transaction ran with the bridge paused and a debt of {} gwei",
                 debt / GWEI
             ));
-            miss_a_day_of_l1(cluster, &rpc).await?;
+            miss_a_day_of_l1(cluster, &rpc, &price).await?;
 
             ensure!(bridge(cluster)?.unpause().send().await?.get_receipt().await?.status());
             let first = l1_head(cluster).await?;
@@ -66,7 +66,7 @@ fn bridge(cluster: &TestCluster) -> Result<AndeBridgeInstance<DynProvider>> {
 
 /// L1 is down for a few blocks, because no chain outlasts its frozen validator sets, with or
 /// without fees. When L1 is back, a day has passed on it, and nobody declares a halt.
-async fn miss_a_day_of_l1(cluster: &mut TestCluster, rpc: &Rpc) -> Result<()> {
+async fn miss_a_day_of_l1(cluster: &mut TestCluster, rpc: &Rpc, price: &L1Price) -> Result<()> {
     cluster.processes().anvil().stop().await?;
     let stopped = rpc.height().await?;
     users::send(rpc, &[Action::Transfer], Tip::Suggested).await?;
@@ -76,6 +76,7 @@ async fn miss_a_day_of_l1(cluster: &mut TestCluster, rpc: &Rpc) -> Result<()> {
     cluster.processes().anvil().start().await?;
     let interval = (24 * HOUR).as_secs() / MISSED_BLOCKS;
     l1_client(cluster)?.call::<Value>("anvil_mine", json!([MISSED_BLOCKS, interval])).await?;
+    price.set(GWEI).await?;
     let back = l1_head(cluster).await?;
     users::force(cluster, &[Action::Transfer]).await?;
     cluster.say("a forced transaction ran after a day of L1 time");

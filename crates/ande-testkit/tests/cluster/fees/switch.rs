@@ -35,10 +35,11 @@ async fn a_chain_switches_fees_on_and_refunds_once_through_eras_and_restores() -
     TestCluster::start(Plan { fees: Some(json!([])), ..plan(json!({})) })
         .await?
         .observed(async |cluster| {
-            let (_price, rpc) = (L1Price::hold(cluster, GWEI)?, users::client(cluster, 0)?);
+            let (_price, rpc) = (L1Price::hold(cluster, GWEI).await?, users::client(cluster, 0)?);
             let first = switch_without_one_validator(cluster).await?;
             users::send(&rpc, &[Action::Transfer], Tip::Suggested).await?;
             check_headers(cluster, &rpc, first).await?;
+            cluster.wait_batched(cluster.height().await, BUSY).await?;
             reorg_out_a_refund(cluster, &rpc).await?;
 
             let top = cluster.wait_in_sync(BUSY).await?;

@@ -25,14 +25,16 @@ const NOTICE: u64 = 6;
 
 #[tokio::test]
 async fn tools_send_with_their_defaults_through_a_hundredfold_spike() -> Result<()> {
-    TestCluster::start(Plan { stakes: vec![1_000], ..plan(json!({ "notice": NOTICE })) })
+    let fees = json!({ "notice": NOTICE, "idleIntervalMs": 3_000 });
+    TestCluster::start(Plan { stakes: vec![1_000], ..plan(fees) })
         .await?
         .observed(async |cluster| {
             // At 2 gwei the floor follows L1, and not `minFee`.
-            let (price, rpc) = (L1Price::hold(cluster, 2 * GWEI)?, users::client(cluster, 0)?);
+            let (price, rpc) =
+                (L1Price::hold(cluster, 2 * GWEI).await?, users::client(cluster, 0)?);
             let mut floors = Vec::new();
             for base_fee in [2 * GWEI, 200 * GWEI, 2 * GWEI] {
-                price.set(base_fee);
+                price.set(base_fee).await?;
                 // The tools send while the floor follows, and once more when it has.
                 let mut rounds = 0;
                 wait_until("the floor has followed L1", BUSY, async || {
