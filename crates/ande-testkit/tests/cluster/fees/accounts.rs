@@ -32,8 +32,8 @@ pub(super) enum Purpose {
     Batch {
         fee_recipient: Address,
     },
-    Freeze,
-    Downtime,
+    /// `freezeEpoch` or `settleDowntime`.
+    OfEpoch,
     Attest,
     Record,
     Claim,
@@ -49,8 +49,8 @@ impl Purpose {
             return Self::Batch { fee_recipient: header.feeRecipient };
         }
         match input.first_chunk().copied().unwrap_or_default() {
-            AndeConsensus::freezeEpochCall::SELECTOR => Self::Freeze,
-            AndeConsensus::settleDowntimeCall::SELECTOR => Self::Downtime,
+            AndeConsensus::freezeEpochCall::SELECTOR
+            | AndeConsensus::settleDowntimeCall::SELECTOR => Self::OfEpoch,
             AndeAttesters::attestCall::SELECTOR => Self::Attest,
             AndeBridge::recordCall::SELECTOR => Self::Record,
             AndeBridge::claimCall::SELECTOR => Self::Claim,

@@ -29,7 +29,7 @@ const LOW_BALANCE: u128 = 20_000_000 * GWEI;
 
 #[tokio::test]
 async fn faults_stop_no_block_and_refunds_reach_l1_once_afterwards() -> Result<()> {
-    // Epochs of 40 blocks, so that validators pay for freezes too.
+    // Epochs of 40 blocks, so that some batches freeze a validator set too.
     let plan = Plan { windows_per_epoch: 4, ..plan(json!({ "idleIntervalMs": IDLE_INTERVAL_MS })) };
     TestCluster::start(plan)
         .await?
@@ -126,7 +126,8 @@ async fn collect_across_restarts(cluster: &mut TestCluster, rpc: &Rpc, first: u6
     let mut reports = fund::reports(rpc).await?;
     reports.retain(|report| report.l1_blocks.start > first);
     let spent = accounts::audit(cluster, rpc, &reports).await?;
-    for purpose in [Purpose::Freeze, Purpose::Attest, Purpose::Record] {
+    // With at most 16 candidates a batch freezes the next set, so nobody calls `freezeEpoch` here.
+    for purpose in [Purpose::Attest, Purpose::Record] {
         ensure!(spent.iter().any(|it| it.purpose == purpose), "no {purpose:?} was audited");
     }
     let signers = signers(cluster);
