@@ -2,7 +2,7 @@
 
 use std::{fmt, str::FromStr};
 
-use alloy::primitives::{Address, Bytes, utils::parse_units};
+use alloy::primitives::{Address, utils::parse_units};
 use ande_execution::EvmGenesis;
 use ande_fees::{AndeFees, FUND};
 use eyre::{ContextCompat as _, Result, ensure};
@@ -13,6 +13,9 @@ use crate::genesis::editable;
 
 /// The highest minimum tip, in wei. A higher amount is probably in the wrong unit.
 const MAX_TIP: u64 = 10_000 * 1_000_000_000;
+/// The highest base fee of block 0 on a chain with a tip floor, in wei. Hardhat's default fee cap
+/// leaves less than the floor while the base fee is near it, so the base fee must start below.
+const MAX_FIRST_BASE_FEE: u64 = 1_000_000;
 
 /// The value of `--fees`: how a chain charges for transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -76,16 +79,19 @@ impl Fees {
     }
 
     /// Applies the policy to the text of a new chain's genesis. With [`Fees::L1`], the genesis gets
-    /// the fund's code, and `schedule` becomes `config.fees`.
+    /// the fund's code and a low first base fee, and `schedule` becomes `config.fees`.
     ///
     /// # Errors
     /// The text is not a genesis, or the chain lacks something that fees need.
     pub fn apply(self, genesis: &str, schedule: &Value) -> Result<String> {
-        let (mut genesis, _) = editable(genesis)?;
+        let (mut genesis, before) = editable(genesis)?;
         match self {
             Self::L1 => {
                 add_fund(&mut genesis)?;
                 genesis["config"]["fees"] = schedule.clone();
+                if before.header().base_fee_per_gas > Some(MAX_FIRST_BASE_FEE) {
+                    genesis["baseFeePerGas"] = format!("{MAX_FIRST_BASE_FEE:#x}").into();
+                }
             }
             Self::Free => genesis["baseFeePerGas"] = "0x0".into(),
             Self::MinTip(_) => {}
@@ -96,21 +102,15 @@ impl Fees {
     }
 }
 
-/// Adds the fund's code. An account at its address keeps its balance, which sponsors the fund.
 fn add_fund(genesis: &mut Value) -> Result<()> {
     let alloc = genesis["alloc"].as_object_mut().wrap_err("the genesis has no `alloc`")?;
-    let key = alloc.keys().find(|key| key.parse() == Ok(FUND)).cloned();
-    let account = alloc
-        .entry(key.unwrap_or_else(|| FUND.to_string()))
-        .or_insert_with(|| json!({ "balance": "0x0" }));
-    let code: Bytes = account["code"].as_str().unwrap_or_default().parse()?;
     ensure!(
-        (code.is_empty() || code == AndeFees::DEPLOYED_BYTECODE) && account["storage"].is_null(),
-        "the genesis has other code or storage at {FUND}, the fee fund's address; remove that \
-         account"
+        alloc.keys().all(|key| key.parse() != Ok(FUND)),
+        "the genesis has an account at {FUND}, the fee fund's address; remove it, and sponsor the \
+         fund with a deposit instead"
     );
-    account["code"] = AndeFees::DEPLOYED_BYTECODE.to_string().into();
-    account["nonce"] = "0x1".into();
+    let fund = json!({ "balance": "0x0", "nonce": "0x1", "code": AndeFees::DEPLOYED_BYTECODE });
+    alloc.insert(FUND.to_string(), fund);
     Ok(())
 }
 
@@ -151,16 +151,8 @@ mod tests {
     }
 
     #[test]
-    fn the_fund_keeps_a_sponsors_balance_and_replaces_no_other_contract() {
-        let key = format!("{FUND:x}");
-        let after = |account: Value| {
-            let mut genesis = json!({ "alloc": { &key: account } });
-            add_fund(&mut genesis).map(|()| genesis["alloc"].clone())
-        };
-        let code = AndeFees::DEPLOYED_BYTECODE.to_string();
-        let fund = json!({ &key: { "balance": "0x7", "nonce": "0x1", "code": code } });
-        assert_eq!(after(json!({ "balance": "0x7" })).unwrap(), fund);
-        assert!(after(json!({ "code": "0x00" })).is_err());
-        assert!(after(json!({ "storage": { "0x0": "0x1" } })).is_err());
+    fn the_fund_replaces_no_account() {
+        let mut genesis = json!({ "alloc": { format!("{FUND:x}"): { "balance": "0x7" } } });
+        assert!(add_fund(&mut genesis).unwrap_err().to_string().contains("remove it"));
     }
 }

@@ -20,7 +20,7 @@ use futures::FutureExt as _;
 use super::{
     Node, attester::Attester, attester_watch::AttesterWatch, bridge_watch::BridgeWatch,
     chain::ChainServices, forced_watch::ForcedWatch, fork_contract, fraud_alarm::FraudAlarm,
-    l1::Settlement, payouts::Payouts, report_watch::ReportWatch, services::Services,
+    l1::Settlement, payouts::Payouts, report_watch::ReportWatch, services::Services, spending,
 };
 use crate::error::NodeError;
 
@@ -90,6 +90,7 @@ pub(super) async fn start(
         let bytes = config.batcher.max_request_bytes();
         let probes = client.clone().watch_size_limits(bytes, node.stop.clone());
         services.spawn_steady("L1 size limits", probes);
+        spending::watch_poster(node, transactions.clone(), services);
     }
     if let Some(signer) = voter {
         let reader = ReportReader::new(&client, ledger.clone(), config.l1.consensus);
@@ -168,8 +169,7 @@ fn start_fees(
     let has_fees = |evm: &EvmReader| evm.fee_schedule().enabled().next().is_some();
     let Some(evm) = chain.execution.reader().filter(has_fees) else { return };
     let payouts = Payouts::new(node, (signer, evm.clone()), transactions);
-    let watch =
-        ReportWatch::new(node, chain, (signer, evm), reader, payouts.wants_payout.subscribe());
+    let watch = ReportWatch::new(node, chain, (signer, evm), reader, payouts.pay_to.subscribe());
     let watching = node.stop.clone().run_until_cancelled_owned(watch.run());
     services.spawn_steady("fee reports", watching.map(drop));
     if node.config.batcher.enabled {

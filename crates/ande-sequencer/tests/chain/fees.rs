@@ -3,7 +3,7 @@
 use alloy_primitives::{Address, U256, aliases::U96};
 use ande_consensus_api::{Application as _, Verdict};
 use ande_execution::{FeeReport, Payload};
-use ande_fees::{Refund, Report};
+use ande_fees::{FUND, Refund, Report};
 use ande_primitives::{Block, Round};
 use ande_sequencer::NextReports;
 use futures::FutureExt as _;
@@ -25,7 +25,8 @@ fn report(amount: u64) -> Report {
 }
 
 fn confirm(node: &Node, report: Report, payee: Address) {
-    let (known, confirmed) = (vec![report.clone()], Some(FeeReport { report, payee }));
+    let (known, confirmed) =
+        (vec![report.clone()], Some(FeeReport { report, payee, pay_to: TIPS }));
     node.reports.send_replace(NextReports { known, confirmed });
 }
 
@@ -50,7 +51,16 @@ async fn a_block_has_forced_transactions_then_those_by_tip_then_the_closing_call
     assert_eq!((&block.transactions[..3], block.transactions.len()), (&[free, high, low][..], 4));
     assert_eq!(verdict_on(&b, &start, block.clone()).await, Verdict::Valid);
     b.chain.commit(certify(block, Round(0))).await.unwrap();
-    assert_eq!(b.account(TIPS).1, U256::from(21_000 * (3 * GWEI - 2 * GWEI / 100)));
+    assert_eq!(
+        b.account(FUND).1,
+        U256::from(21_000 * 3 * GWEI),
+        "the first closing call keeps all"
+    );
+    b.pool.admit(wallet(1).tip(1, 1)).await.unwrap();
+    b.decide().await;
+    // Within one second the first block's gas raises the floor a little.
+    let tips = b.account(TIPS).1.to::<u128>() / 21_000;
+    assert!((989_999_000..=990_000_000).contains(&tips), "{tips}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
