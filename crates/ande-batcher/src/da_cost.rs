@@ -260,8 +260,8 @@ mod tests {
         let costs = |blob_gas, is_amsterdam| {
             DaCost::per_batch_and_byte(3, &Prices { gas: 1_000, blob_gas, is_amsterdam })
         };
-        assert_eq!(costs(500, false), (110_390_000 + 131_072 * 500, 504));
-        assert_eq!(costs(0, false), (110_390_000, 40_000));
-        assert_eq!(costs(0, true), (188_310_000, 64_000));
+        assert_eq!(costs(500, false), (115_909_000 + 131_072 * 500, 504));
+        assert_eq!(costs(0, false), (115_909_000, 40_000));
+        assert_eq!(costs(0, true), (197_725_000, 64_000));
     }
 }

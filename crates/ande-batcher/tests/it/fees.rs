@@ -199,7 +199,7 @@ async fn a_poster_that_inflates_its_cost_loses_money() {
     let (block, cost) = cluster.send(&stranger, request).await;
     let timely = cluster.report(block, 1).await;
     assert_eq!(timely.baseFee.to::<u128>(), 10 * GWEI);
-    assert_eq!(timely.batchCost.to::<u128>() / (10 * GWEI), 110_390, "the gas of a batch");
+    assert_eq!(timely.batchCost.to::<u128>() / (10 * GWEI), 115_909, "the gas of a batch");
     cluster.l1.mine(40).await;
     cluster.l1.rpc("evm_increaseTime", (4 * 3_600,)).await;
     let late = cluster.report(block, 1).await;

@@ -113,7 +113,7 @@ async fn collect_across_restarts(cluster: &mut TestCluster, rpc: &Rpc, first: u6
     l1.call::<Value>("anvil_setBalance", json!([poor, U256::from(LOW_BALANCE)])).await?;
     let lowered = l1_head(cluster).await? + 2;
 
-    let newest = AndeFees::payoutsCall { to: poor, limit: U256::ONE };
+    let newest = AndeFees::payoutsCall { account: poor, limit: U256::ONE };
     let started = async || Ok(fund::ask(rpc, newest.clone()).await?.pop());
     let payout = wait_until("the validator collects its earnings", BUSY, started).await?;
     let bridge = bridge(cluster)?;
@@ -141,7 +141,7 @@ async fn collect_across_restarts(cluster: &mut TestCluster, rpc: &Rpc, first: u6
         let received = received(cluster, signer, lowered..last).await?;
         // The next payout needs another record and its delay, but a busy machine may get that far.
         let limit = U256::from(16);
-        let payouts = fund::ask(rpc, AndeFees::payoutsCall { to: signer, limit }).await?;
+        let payouts = fund::ask(rpc, AndeFees::payoutsCall { account: signer, limit }).await?;
         let (mut paid_out, mut claims) = (0, 0);
         for payout in payouts {
             if bridge.claimed(payout.number).block(last.into()).call().await? {
