@@ -12,7 +12,7 @@ use ande_contracts::{
     AndeAttesters, AndeBridge, AndeConsensus, AndeSequencerCoordinator as Coordinator,
 };
 use ande_devnet::{Node, Rpc, wait_until};
-use ande_fees::AndeFees;
+use ande_fees::{AndeFees, FeeParams};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::json;
@@ -74,7 +74,8 @@ pub(super) struct Spent {
     pub(super) block: u64,
     pub(super) purpose: Purpose,
     pub(super) wei: i128,
-    /// At most this part of `wei` is for calldata that a blob would have carried for almost nothing.
+    /// At most this part of `wei` earns no refund: a tip above `maxL1Tip`, and calldata that a blob
+    /// would have carried for almost nothing.
     overpaid: i128,
 }
 
@@ -120,6 +121,8 @@ pub(super) async fn spent(cluster: &TestCluster, blocks: Range<u64>) -> Result<V
     let (l1, signers, mut spent) = (cluster.l1()?, signers(cluster), Vec::new());
     for block in blocks {
         let body = l1.get_block(block.into()).full().await?.wrap_err("no L1 block")?;
+        let base_fee = body.header.base_fee_per_gas.unwrap_or_default();
+        let max_price = u128::from(base_fee + FeeParams::default().max_l1_tip);
         for transaction in body.transactions.into_transactions() {
             let (from, hash) = (transaction.inner.signer(), *transaction.inner.tx_hash());
             if !signers.contains(&from) {
@@ -133,7 +136,10 @@ pub(super) async fn spent(cluster: &TestCluster, blocks: Range<u64>) -> Result<V
                 if receipt.status() { Purpose::of(transaction.input()) } else { Purpose::Other };
             let call = Coordinator::submitBatchWithCalldataCall::abi_decode(transaction.input());
             let bytes = call.map_or(0, |call| call.data.len()) as u128;
-            let overpaid = (CALLDATA_BYTE_GAS * bytes * receipt.effective_gas_price).try_into()?;
+            let (gas, price) = (u128::from(receipt.gas_used), receipt.effective_gas_price);
+            let overpaid =
+                CALLDATA_BYTE_GAS * bytes * price + gas * price.saturating_sub(max_price);
+            let overpaid = overpaid.try_into()?;
             spent.push(Spent { from, block, purpose, wei: wei.try_into()?, overpaid });
         }
     }
@@ -141,7 +147,7 @@ pub(super) async fn spent(cluster: &TestCluster, blocks: Range<u64>) -> Result<V
 }
 
 /// Compares the refunds of each report with the receipts of its L1 blocks, and returns those
-/// transactions. A validator gets each cost once, less the premium for calldata, plus a bounty.
+/// transactions. A validator gets each cost once, less what it overpaid, plus a bounty.
 pub(super) async fn audit(
     cluster: &TestCluster,
     rpc: &Rpc,
