@@ -65,6 +65,8 @@ inhibit_rules:
     target_matchers: ['alertname=~"AndeChainStalled|AndeEpochNotFrozen"']
   - source_matchers: ['alertname="AndeBatchLag"']
     target_matchers: ['alertname=~"AndeBatchesPile|AndeSafeHeadStuck|AndeEpochNotFrozen"']
+  - source_matchers: ['alertname="AndeFundOwesRefunds"']
+    target_matchers: ['alertname=~"AndeFundRunsDry"']
   - source_matchers: ['alertname="AndeTooFewAttesters"']
     target_matchers: ['alertname=~"AndeWithdrawalsWait"']
   - source_matchers: ['alertname="AndeLbNoServer"']

@@ -303,7 +303,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.validator }} is not ready for a hard fork that activates within a week"
-          description: "The validator's version does not support the fork, or its genesis file has a different activation time or none. The validator will stop voting at the fork, which reduces fault tolerance."
+          description: "The validator's version does not support the fork, or its genesis file has a different activation time or none. The validator will stop voting at the fork, which reduces fault tolerance. A scheduled change of fees or of the gas limit counts as a fork."
           runbook: docs/runbooks/AndeForkNotReady.md
       - alert: AndeStopsAtFork
         expr: "(ande_fork_stop_timestamp_seconds > 0) - time() < 86400"
@@ -312,7 +312,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $labels.instance }} will stop voting at a hard fork within a day, or has already stopped"
-          description: "The node's version does not support the fork, or too few validators share the node's rules after the fork. The node accepts no block from the activation time on. It loses no data."
+          description: "The node's version does not support the fork, or too few validators share the node's rules after the fork. The node accepts no block from the activation time on. It loses no data. A scheduled change of fees or of the gas limit counts as a fork."
           runbook: docs/runbooks/AndeStopsAtFork.md
   - name: ande-settlement
     rules:
@@ -380,22 +380,22 @@ groups:
           description: "The chain is in the last epoch whose validator set is known. It will stall at the end of this epoch unless the next set becomes final on L1 before then."
           runbook: docs/runbooks/AndeEpochNotFrozen.md
       - alert: AndeForcedLate
-        expr: "min(ande_forced_due_in_seconds) < 1200"
+        expr: "min(ande_forced_due_in_seconds) < 900 or (min(ande_forced_due_in_seconds) < 1200 unless max(ande_fees_active) == 1)"
         for: 1m
         labels:
           severity: page
         annotations:
           summary: "a forced transaction is due within 20 minutes and is not in an accepted batch"
-          description: "A forced transaction is due one hour after it was queued on L1, or later if many were queued together. After that the contract rejects batches that omit it, except while posting catches up after an outage. One day later anyone can force its inclusion, which reorgs out all blocks after the last batch."
+          description: "A forced transaction is due one hour after it was queued on L1, or later if many were queued together. After that the contract rejects batches that omit it, except while posting catches up after an outage. One day later anyone can force its inclusion, which reorgs out all blocks after the last batch. With fees on, a batch can wait 20 minutes, so the alert fires only 15 minutes before the deadline."
           runbook: docs/runbooks/AndeForcedLate.md
       - alert: AndeBatchLag
-        expr: "max(ande_da_waiting_seconds and ande_l1_view_age_seconds < 60) > 3 * max(ande_da_interval_seconds) unless on () (max_over_time(ande:validators:too_few[1m]) == 1) unless on () (max(avg_over_time(ande_l1_up[1m])) < 0.8)"
+        expr: "max(ande_da_waiting_seconds and ande_l1_view_age_seconds < 60) > ande:batch:lag_limit_seconds unless on () (max_over_time(ande:validators:too_few[1m]) == 1) unless on () (max(avg_over_time(ande_l1_up[1m])) < 0.8)"
         for: 15s
         labels:
           severity: page
         annotations:
           summary: "a batch has waited three times as long as expected to be accepted on L1"
-          description: "The nodes create batches and can read L1, but the contract has accepted no batch for three times the sum of `batcher.interval_ms` and `batcher.takeover_ms`. The `safe` and `finalized` heads do not advance. After two epochs the chain stalls because it has no next validator set."
+          description: "The nodes create batches and can read L1, but the contract has accepted no batch for three times the sum of `batcher.interval_ms` and `batcher.takeover_ms`, or with fees on for at most 15 minutes. The `safe` and `finalized` heads do not advance. After two epochs the chain stalls because it has no next validator set."
           runbook: docs/runbooks/AndeBatchLag.md
       - alert: AndeBatchesNotCut
         expr: "ande_da_cutting_failed == 1"
@@ -469,6 +469,53 @@ groups:
           summary: "the contract lists a new {{ $labels.status }} validator"
           description: "A jailed validator gets no turns to propose because of its downtime. A tombstoned validator is permanently excluded from the validator set because it equivocated."
           runbook: docs/runbooks/AndeValidatorJailed.md
+  - name: ande-fees
+    rules:
+      - alert: AndePosterRunsDry
+        expr: "ande_l1_signer_runway_seconds < 7 * 86400"
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "the posting key of {{ $labels.instance }} runs out of ether within a week"
+          description: "At the spending of the last day, the account that pays for this node's L1 transactions lasts less than seven days. The estimate counts on no refunds. If all validators run out of ether, the chain stalls within two epochs."
+          runbook: docs/runbooks/AndePosterRunsDry.md
+      - alert: AndeFundRunsDry
+        expr: "min(ande_fees_fund_runway_seconds) < 7 * 86400"
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "the fee fund runs out of ether within a week"
+          description: "Refunds exceeded the fund's income during the last day, and at that rate the fund lasts less than seven days. An empty fund stops no block, but validators then pay for L1 themselves until it has ether again."
+          runbook: docs/runbooks/AndeFundRunsDry.md
+      - alert: AndeFundOwesRefunds
+        expr: "min(ande_fees_fund_debt_wei) > 0"
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "the fee fund cannot pay the validators' refunds"
+          description: "The fund has owed refunds for half an hour. It keeps the debts and pays them in order as ether arrives. Until then the validators' L1 balances fall."
+          runbook: docs/runbooks/AndeFundOwesRefunds.md
+      - alert: AndeFundMissing
+        expr: "min(ande_fees_fund_missing) == 1"
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "fees are scheduled, but the fee fund is not deployed"
+          description: "The genesis file schedules fees, but the fund's address on the rollup has no code. The chain keeps running without a floor and without refunds until the fund is deployed."
+          runbook: docs/runbooks/AndeFundMissing.md
+      - alert: AndeFeeReportsStale
+        expr: "max(ande_fees_report_due and ande_l1_up == 1) == 1 unless on () (min(ande_fees_report_age_seconds) < 900)"
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "no fee report has arrived although L1 is up"
+          description: "The L1 blocks of the next report have been final for 15 minutes, and no block has brought a report. The floor does not follow L1 prices, and validators get no refunds. Reports that are three hours late refund less."
+          runbook: docs/runbooks/AndeFeeReportsStale.md
   - name: ande-bridge
     rules:
       - alert: AndeBridgeForged

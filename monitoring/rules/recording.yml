@@ -26,6 +26,8 @@ groups:
         expr: "(ande:validators:expected - ande:validators:working) and on () (count(up{job=\"sequencer\",role!=\"follower\"}) >= ande:validators:expected)"
       - record: ande:validators:too_few
         expr: "(ande:validators:missing > bool ande:validators:tolerated) * (delta(ande:chain_height:max[20s]) <= bool 0 or vector(1))"
+      - record: ande:batch:lag_limit_seconds
+        expr: "3 * (max(clamp_max(ande_da_interval_seconds, 300) and ande_fees_active == 1) or max(ande_da_interval_seconds))"
       - record: ande:batch:age_seconds
         expr: "time() - max(ande_da_last_posted_timestamp_seconds > 0)"
       - record: ande:rpc_errors:ratio5m

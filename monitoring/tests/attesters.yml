@@ -103,6 +103,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x49'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x49'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x49'}
@@ -305,6 +309,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x49'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x49'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x49'}
@@ -505,6 +513,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x5'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x5'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x5'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x5'}
@@ -710,6 +722,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x49'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x49'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x49'}

@@ -103,6 +103,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x61'}
@@ -314,6 +318,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x61'}
@@ -529,6 +537,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
@@ -740,6 +752,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x61'}
@@ -949,6 +965,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
@@ -1151,6 +1171,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
@@ -1354,6 +1378,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
@@ -1568,6 +1596,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
@@ -1768,6 +1800,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x61'}
@@ -1972,6 +2008,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
@@ -2177,6 +2217,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x61'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x61'}

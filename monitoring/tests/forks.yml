@@ -103,6 +103,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x21'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x21'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x21'}
@@ -205,7 +209,7 @@ tests:
               validator: "node-4"
             exp_annotations:
               summary: "node-4 is not ready for a hard fork that activates within a week"
-              description: "The validator's version does not support the fork, or its genesis file has a different activation time or none. The validator will stop voting at the fork, which reduces fault tolerance."
+              description: "The validator's version does not support the fork, or its genesis file has a different activation time or none. The validator will stop voting at the fork, which reduces fault tolerance. A scheduled change of fees or of the gas limit counts as a fork."
               runbook: docs/runbooks/AndeForkNotReady.md
   - name: AndeStopsAtFork
     interval: 15s
@@ -306,6 +310,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x21'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x21'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x21'}
@@ -407,5 +415,5 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "node-4 will stop voting at a hard fork within a day, or has already stopped"
-              description: "The node's version does not support the fork, or too few validators share the node's rules after the fork. The node accepts no block from the activation time on. It loses no data."
+              description: "The node's version does not support the fork, or too few validators share the node's rules after the fork. The node accepts no block from the activation time on. It loses no data. A scheduled change of fees or of the gas limit counts as a fork."
               runbook: docs/runbooks/AndeStopsAtFork.md

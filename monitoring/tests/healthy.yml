@@ -159,6 +159,30 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-1"}', values: '5000000x261'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-2"}', values: '5000000x261'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-3"}', values: '5000000x261'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-4"}', values: '5000000x261'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-1"}', values: '200x261'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-2"}', values: '200x261'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-3"}', values: '200x261'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-4"}', values: '200x261'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x261'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x261'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x261'}
@@ -191,6 +215,10 @@ tests:
       - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x261'}
       - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x261'}
       - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x261'}
+      - {series: 'ande_l1_signer_runway_seconds{job="sequencer",instance="node-1"}', values: '5000000x261'}
+      - {series: 'ande_l1_signer_runway_seconds{job="sequencer",instance="node-2"}', values: '5000000x261'}
+      - {series: 'ande_l1_signer_runway_seconds{job="sequencer",instance="node-3"}', values: '5000000x261'}
+      - {series: 'ande_l1_signer_runway_seconds{job="sequencer",instance="node-4"}', values: '5000000x261'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x261'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x261'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x261'}
@@ -370,6 +398,11 @@ tests:
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeValidatorJailed, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndePosterRunsDry, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeFundRunsDry, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeFundOwesRefunds, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeFundMissing, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeFeeReportsStale, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
@@ -441,6 +474,11 @@ tests:
       - {eval_time: 30m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeValidatorJailed, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndePosterRunsDry, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeFundRunsDry, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeFundOwesRefunds, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeFundMissing, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeFeeReportsStale, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
@@ -512,6 +550,11 @@ tests:
       - {eval_time: 65m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeValidatorJailed, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndePosterRunsDry, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeFundRunsDry, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeFundOwesRefunds, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeFundMissing, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeFeeReportsStale, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
@@ -585,6 +628,10 @@ tests:
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
@@ -600,6 +647,19 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+  - name: no AndeForcedLate for what only looks like it
+    interval: 15s
+    input_series:
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '1x200'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '1x200'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '1x200'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '1x200'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '1080x200'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '1080x200'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '1080x200'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '1080x200'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
   - name: no AndeLbErrors for what only looks like it
     interval: 15s
     input_series:

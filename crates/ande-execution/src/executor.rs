@@ -61,7 +61,7 @@ pub struct FeeReport {
     pub pay_to: Address,
 }
 
-/// What the next block offers to transactions.
+/// The gas and the floor that the next block has for transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BlockTerms {
     /// The gas limit, less that of a closing call without a report.

@@ -30,6 +30,24 @@ const libraries = {
     const value = await provider.getBalance(fresh.address) - gasLimit * gasPrice;
     return [first, await send(fresh, {to: rich.address, type: 0, gasLimit, gasPrice, value})];
   },
+
+  async hardhat() {
+    process.env.HARDHAT_CONFIG = new URL('hardhat.config.cjs', import.meta.url).pathname;
+    const {provider} = (await import('hardhat')).default.network;
+    const ask = (method, ...params) => provider.request({method, params});
+    const hex = (number) => `0x${number.toString(16)}`;
+    const send = async (request) => {
+      const hash = await ask('eth_sendTransaction', request);
+      while (!await ask('eth_getTransactionReceipt', hash)) await new Promise((wake) => setTimeout(wake, 100));
+      return hash;
+    };
+    const [rich, fresh] = await ask('eth_accounts');
+    const first = await send({from: rich, to: fresh, value: hex(ETHER)});
+    const request = {from: fresh, to: rich};
+    const [gas, gasPrice] = [await ask('eth_estimateGas', request), await ask('eth_gasPrice')];
+    const value = BigInt(await ask('eth_getBalance', fresh, 'latest')) - BigInt(gas) * BigInt(gasPrice);
+    return [first, await send({...request, gas, gasPrice, value: hex(value)})];
+  },
 };
 
 console.log((await libraries[library]()).join(' '));

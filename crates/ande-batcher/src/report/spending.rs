@@ -1,4 +1,4 @@
-//! What an L1 transaction cost, as far as the fund refunds it.
+//! The cost of an L1 transaction, as far as the fund refunds it.
 
 use alloy::{
     consensus::Transaction as _,

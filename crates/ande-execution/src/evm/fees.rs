@@ -149,7 +149,7 @@ impl EvmReader {
         self.chain.next_fees(&self.chain.at_head()?, timestamp)
     }
 
-    /// Returns what a block on the head with this timestamp offers to transactions.
+    /// Returns the gas and the floor of a block on the head with this timestamp.
     ///
     /// # Errors
     /// The state cannot be read.

@@ -1,4 +1,4 @@
-//! What validators have and spend, from balances and receipts that no ANDE code has interpreted.
+//! The holdings and spending of validators, from balances and receipts that no ANDE code has interpreted.
 
 use std::ops::Range;
 

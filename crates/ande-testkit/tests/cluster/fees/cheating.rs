@@ -29,7 +29,7 @@ const MIXED: &[Action] = &[Action::Data(20_000), Action::Slots(640)];
 struct Outcome {
     /// Whether the cheat proposed every block of the load, and posted the batch.
     is_own: bool,
-    /// What the senders paid, without the base fee. That is burnt, and falls to 7 wei anyway.
+    /// The wei that the senders paid, without the base fee. That is burnt, and falls to 7 wei anyway.
     paid: i128,
     tips: i128,
     /// The refund with its bounty, less the cost of posting.

@@ -26,7 +26,7 @@ const FORCER: usize = 317;
 /// The rollup's base fee begins at 1 gwei, and these loads are too small to raise it.
 const MAX_BASE_FEE: u128 = 2 * GWEI;
 
-/// What a transaction does.
+/// The kind of work that a transaction does.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Action {
     /// Sends a wei to a new account.

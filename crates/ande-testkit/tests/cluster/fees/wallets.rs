@@ -19,7 +19,7 @@ use super::{
 };
 use crate::devnet::BUSY;
 
-const TOOLS: [&str; 3] = ["viem", "ethers", "cast"];
+const TOOLS: [&str; 4] = ["viem", "ethers", "cast", "hardhat"];
 /// Seconds for which a suggested tip stays valid. A tool must get its transfer into a block by then.
 const NOTICE: u64 = 6;
 
