@@ -148,6 +148,8 @@ async fn contracts_a_validator_and_a_batch_get_onto_a_chain_with_amsterdams_rule
         ("ANDE_CHAIN__BLOCK_TIME_MS", "500"),
         ("ANDE_CHAIN__HEARTBEAT_MS", "1000"),
         ("ANDE_BATCHER__INTERVAL_MS", "1000"),
+        // The in-memory database of ethrex 24 returns only the first receipt of a block.
+        ("ANDE_BATCHER__MAX_IN_FLIGHT", "1"),
         ("ANDE_L1__POLL_INTERVAL_MS", "500"),
     ] {
         variables.insert(key.to_owned(), value.to_owned());
