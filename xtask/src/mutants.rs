@@ -20,7 +20,7 @@ use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use crate::steps::{self, root, seconds, target_dir};
 
 const MUTANTS: &str = "contracts/test/mutants";
-/// Written by a run of all mutants.
+/// Each run updates the rows of the mutants that it ran.
 const PAGE: &str = "contracts/MUTANTS.md";
 /// What the tests need of the repository.
 const COPIED: [&str; 4] = ["foundry.toml", "contracts/src", "contracts/test", "contracts/script"];
@@ -38,7 +38,8 @@ const HEAD: &str = "\
 # Mutants
 
 Made by `cargo xtask mutants contracts`; do not edit. Each line is a fault that a patch of `contracts/test/mutants` puts into
-the contracts, and the first test that failed because of it, in tests that run until one fails.
+the contracts, and the first test that failed because of it, in tests that run until one fails. A run with a filter
+updates only the rows of the mutants that it ran.
 
 | Mutant | Fault | Noticed by | In `contracts/test/` |
 |---|---|---|---|
@@ -67,7 +68,7 @@ struct Witness {
 /// When a mutant survives or does not compile, or the tests fail without any.
 pub(crate) fn run(filters: &[String]) -> Result<()> {
     let mut mutants = all()?;
-    let total = mutants.len();
+    let names: Vec<_> = mutants.iter().map(|mutant| mutant.name.clone()).collect();
     mutants.retain(|mutant| {
         filters.is_empty() || filters.iter().any(|filter| mutant.name.contains(filter))
     });
@@ -75,7 +76,7 @@ pub(crate) fn run(filters: &[String]) -> Result<()> {
     let work = target_dir().join("mutants");
     prepare(&work)?;
     sound(&work)?;
-    let mut page = String::from(HEAD);
+    let mut rows = String::new();
     let mut survivors = Vec::new();
     for mutant in &mutants {
         let start = Instant::now();
@@ -89,15 +90,28 @@ pub(crate) fn run(filters: &[String]) -> Result<()> {
             continue;
         };
         println!("{}: noticed by {test} of {file} in {}", mutant.name, seconds(start.elapsed()));
-        writeln!(page, "| {} | {} | `{test}` | {file} |", mutant.name, mutant.fault)?;
+        writeln!(rows, "| {} | {} | `{test}` | {file} |", mutant.name, mutant.fault)?;
     }
     println!("\n{} of {} mutants noticed", mutants.len() - survivors.len(), mutants.len());
     ensure!(survivors.is_empty(), "not noticed: {}", survivors.join(", "));
-    if mutants.len() == total {
-        writeln!(page, "\n{total} mutants, all noticed.")?;
-        fs::write(root().join(PAGE), page)?;
+    let path = root().join(PAGE);
+    match page(&names, &rows, &fs::read_to_string(&path).unwrap_or_default()) {
+        Ok(page) => fs::write(path, page)?,
+        Err(name) => println!("{PAGE} is unchanged, because the mutant {name} has never run"),
     }
     Ok(())
+}
+
+/// The page with a row for each of `names`, from `rows` or else from the `old` page. The error is the
+/// first name that has no row.
+fn page<'a>(names: &'a [String], rows: &str, old: &str) -> Result<String, &'a str> {
+    let mut page = String::from(HEAD);
+    for name in names {
+        let start = format!("| {name} |");
+        let row = rows.lines().chain(old.lines()).find(|row| row.starts_with(&start));
+        page.extend([row.ok_or(name.as_str())?, "\n"]);
+    }
+    Ok(format!("{page}\n{} mutants, all noticed.\n", names.len()))
 }
 
 fn all() -> Result<Vec<Mutant>> {
@@ -296,6 +310,16 @@ fn copy_directory(from: &Path, to: &Path) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_filtered_run_replaces_its_rows_and_keeps_the_others() {
+        let names = ["a", "a-b", "c"].map(String::from);
+        let old = "| a-b | old |\n| c | old |\n| removed | old |\n";
+        let expected =
+            format!("{HEAD}| a | new |\n| a-b | old |\n| c | new |\n\n3 mutants, all noticed.\n");
+        assert_eq!(page(&names, "| a | new |\n| c | new |\n", old), Ok(expected));
+        assert_eq!(page(&names, "| c | new |\n", old), Err("a"));
+    }
 
     #[test]
     fn every_patch_says_what_it_does_and_where() {
