@@ -51,6 +51,39 @@ impl TakenOver {
     }
 }
 
+/// Decides whether a signer takes a poster's turn to have come (rule F8). Posters earn a bounty, and
+/// would otherwise race for every batch.
+#[derive(Debug, Default)]
+pub(crate) struct TurnCheck {
+    taken_over: Option<TakenOver>,
+}
+
+impl TurnCheck {
+    /// `age` is the time since this node cut the batch. `idle` is the time since L1 accepted the
+    /// batch before, or zero while it has not. Nodes see both a little apart, so half a `step` less
+    /// is enough.
+    pub(crate) fn has_come(
+        &mut self,
+        (index, term): (u64, Term),
+        rank: u32,
+        step: Duration,
+        (age, idle): (Duration, Duration),
+    ) -> bool {
+        if rank == 0 {
+            return true;
+        }
+        let wait = step.saturating_mul(rank) - step / 2;
+        let is_left = |last: TakenOver| {
+            last.is_followed_by((index, term), age, wait) || last.index == index && age >= wait
+        };
+        let has_come = age.min(idle) >= wait || self.taken_over.is_some_and(is_left);
+        if has_come {
+            self.taken_over = Some(TakenOver { index, term });
+        }
+        has_come
+    }
+}
+
 /// Place of `signer` in the order in which the members do a task that everyone may do; the order
 /// begins at another member for every task, so that not always the same one pays. None outside the
 /// committee.
@@ -172,5 +205,19 @@ mod tests {
         let committee = Committee::new(members.collect()).unwrap();
         let ranks = [2, 4, 1, 9].map(|own| accuser_rank(&committee, 1, signer(own), signer(3)));
         assert_eq!(ranks, [0, 1, 2, 3]);
+    }
+
+    #[test]
+    fn a_signer_waits_for_each_earlier_poster_but_only_once_for_their_backlog() {
+        let (mut turns, secs) = (TurnCheck::default(), Duration::from_secs);
+        let mut has_come =
+            |batch, rank, age, idle| turns.has_come(batch, rank, secs(60), (secs(age), secs(idle)));
+        assert!(has_come((5, Term(1)), 0, 0, 0));
+        assert!(!has_come((5, Term(1)), 1, 29, 900));
+        assert!(!has_come((5, Term(1)), 1, 900, 29), "a backlog gives nobody a head start");
+        assert!(!has_come((5, Term(1)), 2, 89, 89));
+        assert!(has_come((5, Term(1)), 1, 30, 30));
+        assert!(has_come((6, Term(1)), 1, 30, 0));
+        assert!(!has_come((7, Term(2)), 1, 900, 0), "the next proposer gets its time");
     }
 }

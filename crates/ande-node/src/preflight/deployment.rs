@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use alloy_primitives::B256;
-use ande_config::NodeConfig;
+use ande_config::{Genesis, NodeConfig};
 use ande_l1::{
     DeploymentError, L1Error, L1Reader, Timing, can_stage, check_timing, read_tip, unless_refused,
 };
@@ -11,7 +11,7 @@ use ande_primitives::{Height, with_causes};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use super::risks;
+use super::{fees, risks};
 use crate::error::NodeError;
 
 /// Delay between attempts while L1 is unreachable.
@@ -113,7 +113,10 @@ pub(crate) async fn verify_once(
     if config.keys.validator.is_none() {
         return Ok(missing.map_or(Ok(()), |missing| Err(missing.into())));
     }
-    let risk = check_risks(reader, config, has_data).await?;
+    let risk = match check_risks(reader, config, has_data).await? {
+        None => fees::of_contract(&client, config).await.map_err(DeploymentError::L1)?,
+        risk => risk,
+    };
     let at_best =
         Timing::at_best(config.chain.block_time, config.batcher.interval, config.l1.poll_interval);
     let timing =
@@ -184,7 +187,14 @@ async fn missing(
 /// Checks that batches come often enough that one lost batch does not let anybody halt the chain.
 fn check_pauses(config: &NodeConfig, halt_timeout: Duration) -> Result<(), DeploymentError> {
     let batcher = &config.batcher;
-    let pause = batcher.idle_interval.unwrap_or(batcher.interval)
+    let unpaid_ms = match Genesis::read(config) {
+        Ok(Genesis::Evm(genesis, _)) => {
+            genesis.fees().enabled().map(|(_, it)| it.idle_interval_ms).max()
+        }
+        _ => None,
+    };
+    let unpaid = Duration::from_millis(unpaid_ms.unwrap_or_default());
+    let pause = batcher.idle_interval.unwrap_or(batcher.interval).max(unpaid)
         + config.chain.heartbeat
         + batcher.takeover;
     let (pause_secs, halt_secs) = (pause.as_secs(), halt_timeout.as_secs());

@@ -21,6 +21,7 @@ use ande_execution::{
     BridgeLink, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, Executor, NoneExecutor,
     NoneGenesis, state::StateOptions,
 };
+use ande_fees::{AndeFees, FUND};
 use ande_forks::{Fork, ForkOutlook, ForkSchedule};
 use ande_l1::L1View;
 use ande_peer::{PeerClient, PeerTimeouts};
@@ -153,7 +154,12 @@ pub fn set(epoch: u64) -> EpochSet {
     }
 }
 
+/// `more` has further accounts. With the fee fund among them, fees are on.
 fn evm_genesis(more: &str) -> EvmGenesis {
+    evm_genesis_at(more, GWEI)
+}
+
+fn evm_genesis_at(more: &str, base_fee: u128) -> EvmGenesis {
     let funded = (0..FUNDED)
         .map(|number| {
             format!(r#""{}": {{"balance": "0x3635c9adc5dea00000"}}"#, wallet(number).address())
@@ -161,6 +167,8 @@ fn evm_genesis(more: &str) -> EvmGenesis {
         .collect::<Vec<_>>()
         .join(",");
     let with_code = wallet(WITH_CODE).address();
+    let fees = r#", "pragueTime": 0, "osakaTime": 0, "fees": [{"time": 0}]"#;
+    let fees = if more.contains(&FUND.to_string()) { fees } else { "" };
     EvmGenesis::from_json(&format!(
         r#"{{
             "config": {{
@@ -168,11 +176,11 @@ fn evm_genesis(more: &str) -> EvmGenesis {
                 "eip158Block": 0, "byzantiumBlock": 0, "constantinopleBlock": 0,
                 "petersburgBlock": 0, "istanbulBlock": 0, "berlinBlock": 0, "londonBlock": 0,
                 "mergeNetsplitBlock": 0, "terminalTotalDifficulty": 0, "shanghaiTime": 0,
-                "cancunTime": 0
+                "cancunTime": 0{fees}
             }},
             "nonce": "0x0", "timestamp": "0x0", "extraData": "0x", "gasLimit": "0x1c9c380",
             "difficulty": "0x0", "coinbase": "0x0000000000000000000000000000000000000000",
-            "baseFeePerGas": "0x3b9aca00",
+            "baseFeePerGas": "{base_fee:#x}",
             "alloc": {{
                 {more}{funded},
                 "{with_code}": {{"balance": "0x3635c9adc5dea00000", "code": "0x00"}}
@@ -180,6 +188,12 @@ fn evm_genesis(more: &str) -> EvmGenesis {
         }}"#
     ))
     .unwrap()
+}
+
+fn gate() -> String {
+    let link = BridgeLink { l1_chain_id: 1, bridge: BRIDGE };
+    let accounts = link.accounts(AndeGate::DEPLOYED_BYTECODE.clone());
+    accounts.map(|(address, it)| format!(r#""{address}": {},"#, serde_json::json!(it))).concat()
 }
 
 pub struct Node {
@@ -191,6 +205,7 @@ pub struct Node {
     pub l1: watch::Sender<L1View>,
     pub forks: watch::Sender<ForkOutlook>,
     pub batch_room: watch::Sender<Option<BatchRoom>>,
+    pub reports: watch::Sender<ande_sequencer::NextReports>,
     pub evm: Option<EvmReader>,
     pub metrics: Metrics,
 }
@@ -226,25 +241,25 @@ impl Node {
 
     /// With the embedded EVM.
     pub async fn open_evm(dir: &Path) -> Self {
-        Self::open_evm_with(dir, "", PoolLimits::default(), None, |evm| Arc::new(evm)).await
+        Self::open_evm_with(dir, evm_genesis(""), PoolLimits::default(), None, |evm| Arc::new(evm))
+            .await
     }
 
     /// With the embedded EVM inside of something, and a pool with these limits.
     async fn open_evm_with(
         dir: &Path,
-        more_accounts: &str,
+        genesis: EvmGenesis,
         limits: PoolLimits,
         pooled: Option<PooledTransaction>,
         wrap: impl FnOnce(EmbeddedExecutor) -> Arc<dyn Executor>,
     ) -> Self {
-        let genesis = evm_genesis(more_accounts);
         let store = open_store(dir, genesis.hash()).await;
         let senders = Arc::new(SenderCache::new());
         let config = EvmConfig { genesis, dir: dir.join("state"), state: StateOptions::default() };
         let executor = EmbeddedExecutor::open(config, senders.clone()).unwrap();
         let reader = executor.reader();
         let accounts: Arc<dyn AccountSource> = Arc::new(EvmAccounts::new(reader.clone()));
-        let limits = PoolLimits { block_gas_limit: reader.gas_limit(), ..limits };
+        let limits = PoolLimits { block_gas_limit: reader.gas_limit(0), ..limits };
         let mut pool = Pool::new(limits, accounts);
         if let Some(transaction) = pooled {
             pool.insert(transaction, Duration::ZERO).unwrap();
@@ -259,13 +274,19 @@ impl Node {
 
     /// With the embedded EVM and a pool with these limits.
     pub async fn limited_with_sets(dir: &Path, limits: PoolLimits) -> Self {
-        Self::open_evm_with(dir, "", limits, None, |evm| Arc::new(evm)).await.and_sets().await
+        Self::open_evm_with(dir, evm_genesis(""), limits, None, |evm| Arc::new(evm))
+            .await
+            .and_sets()
+            .await
     }
 
     /// With the embedded EVM and a transaction that entered the mempool without a signature check.
     pub async fn with_pooled(dir: &Path, pooled: PooledTransaction) -> Self {
         let (limits, pooled) = (PoolLimits::default(), Some(pooled));
-        Self::open_evm_with(dir, "", limits, pooled, |evm| Arc::new(evm)).await.and_sets().await
+        Self::open_evm_with(dir, evm_genesis(""), limits, pooled, |evm| Arc::new(evm))
+            .await
+            .and_sets()
+            .await
     }
 
     /// With the gate in the genesis, and the embedded EVM inside of something.
@@ -273,14 +294,27 @@ impl Node {
         dir: &Path,
         wrap: impl FnOnce(EmbeddedExecutor) -> Arc<dyn Executor>,
     ) -> Self {
-        let link = BridgeLink { l1_chain_id: 1, bridge: BRIDGE };
-        let accounts = link.accounts(AndeGate::DEPLOYED_BYTECODE.clone());
-        let more =
-            accounts.map(|(address, it)| format!(r#""{address}": {},"#, serde_json::json!(it)));
-        Self::open_evm_with(dir, &more.concat(), PoolLimits::default(), None, wrap)
+        Self::open_evm_with(dir, evm_genesis(&gate()), PoolLimits::default(), None, wrap)
             .await
             .and_sets()
             .await
+    }
+
+    /// With a base fee of zero.
+    pub async fn with_free_gas(dir: &Path) -> Self {
+        let (genesis, limits) = (evm_genesis_at("", 0), PoolLimits::default());
+        Self::open_evm_with(dir, genesis, limits, None, |evm| Arc::new(evm)).await.and_sets().await
+    }
+
+    /// With a bridge and the default fees.
+    pub async fn with_fees(dir: &Path) -> Self {
+        let code = &AndeFees::DEPLOYED_BYTECODE;
+        let accounts = format!(r#"{}"{FUND}": {{"balance": "0x0", "code": "{code}"}},"#, gate());
+        let node =
+            Self::open_evm_with(dir, evm_genesis(&accounts), PoolLimits::default(), None, |evm| {
+                Arc::new(evm)
+            });
+        node.await.and_sets().await.with_fork(Fork::Osaka)
     }
 
     /// Like [`bridged`](Self::bridged), and validates the forced transactions of certified blocks.
@@ -288,7 +322,7 @@ impl Node {
         let Self { store, executor, senders, evm, .. } =
             Self::bridged(dir, |evm| Arc::new(evm)).await;
         let reader = evm.clone().unwrap();
-        let limits = PoolLimits { block_gas_limit: reader.gas_limit(), ..PoolLimits::default() };
+        let limits = PoolLimits { block_gas_limit: reader.gas_limit(0), ..PoolLimits::default() };
         let pool = Pool::new(limits, Arc::new(EvmAccounts::new(reader)));
         Self::assemble(store, executor, pool, senders, |it| it.audits_forced = true, evm).await
     }
@@ -322,7 +356,7 @@ impl Node {
         let pool = Arc::new(pool.await.unwrap());
         let (l1, l1_view) = watch::channel(L1View::default());
         let forks = watch::Sender::default();
-        let batch_room = watch::Sender::default();
+        let (batch_room, reports) = (watch::Sender::default(), watch::Sender::default());
         let chain = Chain::open(ChainParts {
             until: None,
             forks: forks.subscribe(),
@@ -335,13 +369,14 @@ impl Node {
             pool: pool.clone(),
             l1: l1_view,
             shared_forced: watch::channel(0).1,
+            reports: reports.subscribe(),
             batch_room: batch_room.subscribe(),
             membership: None,
             metrics: metrics.clone(),
         })
         .await
         .unwrap();
-        Self { store, pool, chain, executor, senders, l1, forks, batch_room, evm, metrics }
+        Self { store, pool, chain, executor, senders, l1, forks, batch_room, reports, evm, metrics }
     }
 
     /// Gives all blocks but the genesis these rules.
