@@ -34,8 +34,8 @@ pub(crate) fn entry(time: u64, mut entry: Value) -> Value {
 
 /// Returns a cluster with fees from block 1 on.
 ///
-/// Its first epoch outlasts the test, and nobody takes over a batch that a busy machine posts late,
-/// so validators pay for nothing but batches.
+/// The first epoch is longer than the test, and the takeover timeout is long enough that no second
+/// validator posts a delayed batch. Validators therefore spend ether only on their own batches.
 fn plan(fees: Value) -> Plan {
     Plan {
         bridge: true,
