@@ -12,11 +12,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_kv::{Reads, Sizes};
+use ande_kv::{Flusher, Reads, Sizes};
 
 const SCALE: u64 = 64;
 const ENTRIES: u64 = 60_000_000 / SCALE;
-const SIZES: Sizes = Sizes { cache: 4 << 20, memtable: (8 << 20) / SCALE, journal: 128 << 20 };
+const SIZES: Sizes = Sizes { cache: 4 << 20, memtable: (8 << 20) / SCALE };
 const PER_BATCH: u64 = 60;
 const READS: u64 = 30_000;
 
@@ -24,12 +24,12 @@ fn main() -> Result<(), Box<dyn Error>> {
     for reads in [Reads::Many, Reads::Keys, Reads::FewRanges] {
         let dir = tempfile::tempdir()?;
         let (database, tables) = ande_kv::open(dir.path(), SIZES, &[("index", reads)], &[])?;
-        let table = &tables[0];
+        let (table, flusher) = (&tables[0], Flusher::new(SIZES));
         for first in (0..ENTRIES).step_by(PER_BATCH as usize) {
             let mut batch = database.batch();
             (first..first + PER_BATCH).for_each(|entry| batch.insert(table, key(entry), [1; 12]));
             batch.commit()?;
-            ande_kv::rotate_full(&database, &tables, SIZES)?;
+            flusher.after_batch(&database, &tables)?;
             // As in a node, the worker keeps up. Else it would make one file of several.
             while table.sealed_memtable_count() > 0 {
                 thread::sleep(Duration::from_millis(1));

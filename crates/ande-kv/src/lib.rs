@@ -4,53 +4,44 @@
 //! * [`open`] creates a database atomically. fjall creates one in several steps, and cannot open it
 //!   after an interruption. This crate creates the database in a sibling directory and renames it
 //!   when it is complete, so a crash leaves either a whole database or none.
-//! * [`Sizes`] bounds the block cache, the memtables and the journal (fjall's WAL).
+//! * [`Sizes`] bounds the block cache and the memtables.
 //! * [`Reads`] selects the leveled compaction settings and the Bloom filters of a keyspace by its
 //!   read pattern. A compaction filter drops replaced values even while old snapshots are open.
-//! * [`rotate_full`] seals full memtables and applies backpressure when flushing falls behind. It
-//!   must be called after each write batch. It also lowers the priority of the compaction thread,
-//!   and jitters the flush size so that validators do not all compact at the same block.
+//! * [`Flusher`] seals memtables so that memory and the journal stay small, and applies backpressure
+//!   when flushing falls behind.
+//! * [`close`] empties the journal, so that the next start has nothing to replay.
 //! * [`free`] deletes the SST files of a pruned key range, which compaction would never reach.
 
+mod close;
+mod flusher;
 mod replaced;
 mod tuning;
 
 use std::{
     fs::{self, File},
-    hash::{BuildHasher as _, RandomState},
     io,
     ops::Range,
     panic,
     path::{Path, PathBuf},
-    sync::{Arc, LazyLock},
-    thread,
-    time::Duration,
+    sync::Arc,
 };
 
-use ande_parallel::Priority;
+pub use close::close;
 use fjall::{AbstractTree as _, Database, Keyspace, PersistMode};
+pub use flusher::Flusher;
 use replaced::DropReplaced;
 pub use tuning::Reads;
 
 /// The extension of the directory in which a database is being created.
 const UNFINISHED: &str = "unfinished";
 
-/// Maximum number of memtables that wait for a flush. With one more, fjall would block inside a
-/// write batch, even if its worker has failed.
-const MAX_SEALED_MEMTABLES: usize = 3;
-const FLUSH_POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// fjall's name for the thread that flushes and compacts.
-const WORKER_THREAD: &str = "fjall:worker";
-
-/// Memory and disk that a database may use, in bytes.
+/// Memory that a database may use, in bytes.
 #[derive(Clone, Copy, Debug)]
 pub struct Sizes {
     /// The size of the block cache.
     pub cache: u64,
     /// Maximum memtable size of each keyspace. Unflushed entries are replayed at startup.
     pub memtable: u64,
-    /// Maximum size of fjall's journal (its WAL), which bounds the replay at startup.
-    pub journal: u64,
 }
 
 /// Why a database was not opened.
@@ -134,7 +125,6 @@ fn open_in_place(
     let open = || {
         Database::builder(dir)
             .cache_size(sizes.cache)
-            .max_journaling_size(sizes.journal)
             .worker_threads(1)
             .with_compaction_filter_factories(Arc::new(|_| Some(Arc::new(DropReplaced))))
             .open()
@@ -156,45 +146,6 @@ fn open_in_place(
         .map(|(name, reads)| database.keyspace(name, || tuning::options(*reads, sizes.memtable)));
     let tables = tables.collect::<Result<_, _>>()?;
     Ok((database, tables))
-}
-
-/// Seals full memtables for flushing, and blocks while too many wait for a flush. Call it after
-/// each write batch.
-///
-/// fjall leaves rotation to its worker, and repeats the request with every batch. During a
-/// compaction those requests can fill the worker's queue. The worker then writes to its own full
-/// queue and deadlocks.
-///
-/// # Errors
-/// The files cannot be written.
-pub fn rotate_full(database: &Database, tables: &[Keyspace], sizes: Sizes) -> fjall::Result<()> {
-    let is_full = |table: &&Keyspace| {
-        table.tree.active_memtable().size() > full_size(table.path(), sizes.memtable)
-    };
-    for table in tables.iter().filter(is_full) {
-        // Lower the priority here, because right after opening the thread may not have its name
-        // yet.
-        Priority::Background.give_to(WORKER_THREAD);
-        // Sync the journal first, so that no flushed file gets ahead of it. The worker's own sync
-        // may have come too early.
-        database.persist(PersistMode::SyncData)?;
-        while table.tree.sealed_memtable_count() >= MAX_SEALED_MEMTABLES {
-            thread::sleep(FLUSH_POLL_INTERVAL);
-            // A failed worker poisons the database, and `persist` then returns that error. Without
-            // this call the loop would wait indefinitely for a flush that never comes.
-            database.persist(PersistMode::Buffer)?;
-        }
-        table.rotate_memtable()?;
-    }
-    Ok(())
-}
-
-/// Returns the size at which a memtable is rotated: up to a quarter below `most`, chosen at random
-/// for each process and keyspace. All validators write the same entries. Without this jitter they
-/// would all compact after the same block, and every quorum would be slow.
-fn full_size(table: &Path, most: u64) -> u64 {
-    static JITTER: LazyLock<RandomState> = LazyLock::new(RandomState::new);
-    most - JITTER.hash_one(table) % (most / 4 + 1)
 }
 
 /// Deletes the SST files whose keys all lie in `numbers`, encoded big-endian. The removal of these
@@ -229,8 +180,8 @@ fn is_absent(dir: &Path) -> Result<bool, OpenError> {
 mod tests {
     use super::*;
 
-    const TABLES: [(&str, Reads); 2] = [("a", Reads::Many), ("b", Reads::Many)];
-    pub(crate) const SIZES: Sizes = Sizes { cache: 1 << 20, memtable: 1 << 20, journal: 64 << 20 };
+    pub(crate) const TABLES: [(&str, Reads); 2] = [("a", Reads::Many), ("b", Reads::Many)];
+    pub(crate) const SIZES: Sizes = Sizes { cache: 1 << 20, memtable: 1 << 20 };
 
     fn write(dir: &Path) {
         let (database, tables) = open(dir, SIZES, &TABLES, &[]).unwrap();
@@ -255,56 +206,6 @@ mod tests {
         let empty = tempfile::tempdir().unwrap();
         write(empty.path());
         check(empty.path());
-    }
-
-    #[test]
-    fn a_full_memtable_is_rotated_without_the_worker() {
-        let dir = tempfile::tempdir().unwrap();
-        let (database, tables) = open(dir.path(), SIZES, &TABLES, &[]).unwrap();
-        tables[0].insert("key", "value").unwrap();
-        rotate_full(&database, &tables, SIZES).unwrap();
-        assert!(tables[0].tree.active_memtable().size() > 0);
-        rotate_full(&database, &tables, Sizes { memtable: 1, ..SIZES }).unwrap();
-        assert_eq!(tables[0].tree.active_memtable().size(), 0);
-    }
-
-    #[test]
-    #[cfg(target_os = "linux")]
-    fn the_compaction_worker_runs_at_background_priority() {
-        use rustix::process::{Pid, getpriority_process, nice};
-
-        let dir = tempfile::tempdir().unwrap();
-        let (database, tables) = open(dir.path(), SIZES, &TABLES, &[]).unwrap();
-        tables[0].insert("key", "value").unwrap();
-        // After a flush the worker thread is certainly running.
-        tables[0].rotate_memtable_and_wait().unwrap();
-        tables[0].insert("key", "value").unwrap();
-        rotate_full(&database, &tables, Sizes { memtable: 1, ..SIZES }).unwrap();
-        let expected = (nice(0).unwrap() + Priority::Background as i32).min(19);
-        let mut threads = fs::read_dir("/proc/self/task").unwrap().flatten();
-        assert!(threads.any(|thread| {
-            let id = Pid::from_raw(thread.file_name().to_str().unwrap().parse().unwrap());
-            getpriority_process(id) == Ok(expected)
-        }));
-    }
-
-    #[test]
-    fn keyspaces_with_equal_entries_flush_at_different_sizes() {
-        let sizes = Sizes { memtable: 100_000, ..SIZES };
-        let held = |_| {
-            let dir = tempfile::tempdir().unwrap();
-            let (database, tables) = open(dir.path(), SIZES, &[("a", Reads::Many)], &[]).unwrap();
-            let size = || tables[0].tree.active_memtable().size();
-            (0..u16::MAX).find_map(|key| {
-                let before = size();
-                tables[0].insert(key.to_be_bytes(), "").unwrap();
-                rotate_full(&database, &tables, sizes).unwrap();
-                (size() == 0).then_some(before)
-            })
-        };
-        let held: [_; 6] = std::array::from_fn(held).map(Option::unwrap);
-        assert!(held.iter().all(|bytes| (74_000..=100_000).contains(bytes)), "{held:?}");
-        assert_ne!(held, [held[0]; 6]);
     }
 
     #[test]

@@ -1,19 +1,21 @@
 //! The hot store on disk.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use ande_kv::{Reads, Sizes};
+use ande_kv::{Flusher, Reads, Sizes};
 use fjall::{Database, Keyspace, PersistMode};
 
 use crate::{KvBatch, KvError, KvStore, KvWrite, Space};
 
-const SIZES: Sizes = Sizes { cache: 32 << 20, memtable: 8 << 20, journal: 128 << 20 };
+const SIZES: Sizes = Sizes { cache: 32 << 20, memtable: 8 << 20 };
 
 /// [`KvStore`] over a log-structured merge tree.
 pub struct FjallStore {
+    dir: PathBuf,
     database: Database,
     /// In the order of [`Space::ALL`].
     spaces: Vec<Keyspace>,
+    flusher: Flusher,
 }
 
 impl std::fmt::Debug for FjallStore {
@@ -35,11 +37,19 @@ impl FjallStore {
         let tables = Space::ALL.map(|space| (space.name(), Reads::Keys));
         let (database, spaces) = ande_kv::open(dir, SIZES, &tables, &[])
             .map_err(|source| KvError { doing: "open it", source: Box::new(source) })?;
-        Ok(Self { database, spaces })
+        Ok(Self { dir: dir.to_owned(), database, spaces, flusher: Flusher::new(SIZES) })
     }
 
     fn keyspace(&self, space: Space) -> &Keyspace {
         &self.spaces[space as usize]
+    }
+}
+
+impl Drop for FjallStore {
+    fn drop(&mut self) {
+        if let Err(error) = ande_kv::close(&self.dir, &self.database) {
+            tracing::warn!(%error, "cannot flush the transaction index; the next start takes longer");
+        }
     }
 }
 
@@ -59,7 +69,7 @@ impl KvStore for FjallStore {
         }
         let written = writes
             .commit()
-            .and_then(|()| ande_kv::rotate_full(&self.database, &self.spaces, SIZES));
+            .and_then(|()| self.flusher.after_batch(&self.database, &self.spaces));
         written.map_err(failed("write a batch"))
     }
 

@@ -73,11 +73,20 @@ impl Execution {
     }
 
     /// Flushes the state to disk.
-    pub async fn close(&self) {
+    pub(crate) async fn flush(&self) {
         if let Some(evm) = &self.evm
             && let Err(error) = evm.flush().await
         {
             warn!(%error, "cannot flush the state; the next start replays the missing blocks");
+        }
+    }
+
+    /// Flushes the state and prepares it for a quick start. No block can be committed afterwards.
+    pub async fn close(&self) {
+        if let Some(evm) = &self.evm
+            && let Err(error) = evm.close().await
+        {
+            warn!(%error, "cannot close the state; the next start replays the missing blocks");
         }
     }
 }

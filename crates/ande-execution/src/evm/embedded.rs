@@ -56,6 +56,15 @@ impl EmbeddedExecutor {
         self.blocking(|processor| processor.chain.store.flush().map_err(fault)).await
     }
 
+    /// Like [`flush`](Self::flush), and prepares the database for a quick start. No block can be
+    /// committed afterwards.
+    ///
+    /// # Errors
+    /// [`ExecutionError::State`] when the database could not be written.
+    pub async fn close(&self) -> Result<(), ExecutionError> {
+        self.blocking(|processor| processor.chain.store.close().map_err(fault)).await
+    }
+
     /// The requests of a block; none when it has some and was not executed here, or too long ago.
     pub(crate) async fn requests(&self, header: Header) -> Option<Vec<Bytes>> {
         if header.requests_hash.is_none_or(|hash| hash == EMPTY_REQUESTS_HASH) {

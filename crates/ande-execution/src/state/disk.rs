@@ -3,14 +3,14 @@
 use std::{
     fmt,
     ops::RangeInclusive,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
 };
 
-use ande_kv::{OpenError, Reads, Sizes};
+use ande_kv::{Flusher, OpenError, Reads, Sizes};
 use fjall::{Database, Guard, Keyspace, OwnedWriteBatch, PersistMode, Readable as _, Snapshot};
 use parking_lot::{Mutex, RwLock};
 
@@ -23,8 +23,6 @@ use super::{
 
 /// Memtable size of each keyspace. Unflushed entries are replayed at startup.
 const MEMTABLE_BYTES: u64 = 8 << 20;
-/// Maximum size of fjall's journal, which bounds the replay at startup.
-const JOURNAL_BYTES: u64 = 128 << 20;
 /// Approximate memory overhead of an entry, beyond its key and value.
 const ENTRY_BYTES: usize = 128;
 /// The current format, which stores subtrie hashes.
@@ -42,10 +40,11 @@ const UNFINISHED: &[u8] = b"unfinished";
 const FORMAT_KEY: &[u8] = b"format";
 
 pub(super) struct Disk {
+    dir: PathBuf,
     database: Database,
     /// In the order of [`Table::ALL`].
     tables: Vec<Keyspace>,
-    sizes: Sizes,
+    flusher: Flusher,
     /// Held while a batch is written.
     writing: Mutex<()>,
     /// The snapshot that readers get while a batch is written. A fresh snapshot could show half of
@@ -90,7 +89,7 @@ fn unreadable(table: Table, key: &[u8]) -> impl Fn(fjall::Error) -> StateError {
 
 impl Disk {
     pub(super) fn open(dir: &Path, cache_bytes: u64) -> Result<Arc<Self>, StateError> {
-        let sizes = Sizes { cache: cache_bytes, memtable: MEMTABLE_BYTES, journal: JOURNAL_BYTES };
+        let sizes = Sizes { cache: cache_bytes, memtable: MEMTABLE_BYTES };
         let subtries = [Table::AccountParts, Table::StorageParts].map(Table::name);
         let tables = Table::ALL.map(|table| match table {
             Table::AccountHistory | Table::StorageHistory => (table.name(), Reads::FewRanges),
@@ -107,9 +106,10 @@ impl Disk {
             OpenError::Database(source) => failed("open it")(source),
         })?;
         let disk = Arc::new(Self {
+            dir: dir.to_owned(),
             database,
             tables,
-            sizes,
+            flusher: Flusher::new(sizes),
             writing: Mutex::default(),
             before_batch: RwLock::default(),
             written: AtomicU64::new(0),
@@ -182,6 +182,11 @@ impl Disk {
     pub(super) fn sync(&self) -> Result<(), StateError> {
         self.database.persist(PersistMode::SyncData).map_err(failed("sync"))
     }
+
+    /// See [`ande_kv::close`]. No batch may be written afterwards.
+    pub(super) fn close(&self) -> Result<(), StateError> {
+        ande_kv::close(&self.dir, &self.database).map_err(failed("close it"))
+    }
 }
 
 pub(super) struct Batch<'a> {
@@ -222,8 +227,8 @@ impl Batch<'_> {
 
     pub(super) fn commit(self) -> Result<(), StateError> {
         self.disk.write(self.bytes, || self.batch.commit()).map_err(failed("write a block"))?;
-        ande_kv::rotate_full(&self.disk.database, &self.disk.tables, self.disk.sizes)
-            .map_err(failed("write a block"))
+        let Disk { flusher, database, tables, .. } = self.disk;
+        flusher.after_batch(database, tables).map_err(failed("write a block"))
     }
 }
 

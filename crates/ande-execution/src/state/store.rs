@@ -52,7 +52,7 @@ struct Inner {
     options: StateOptions,
     /// Also serves as the lock that is held while the head moves.
     eviction: Mutex<Eviction>,
-    writer: Option<JoinHandle<()>>,
+    writer: Mutex<Option<JoinHandle<()>>>,
 }
 
 impl std::fmt::Debug for StateStore {
@@ -90,7 +90,7 @@ impl StateStore {
         let inner = Inner {
             shared,
             eviction: Mutex::new(Eviction::new(options.state_bytes)),
-            writer: Some(writer),
+            writer: Mutex::new(Some(writer)),
             options,
         };
         Ok(Self { inner: Arc::new(inner) })
@@ -408,6 +408,20 @@ impl StateStore {
         }
     }
 
+    /// Writes all applied blocks, and prepares the database for a quick start. Afterwards the state
+    /// can still be read, but [`apply`](Self::apply) fails.
+    ///
+    /// # Errors
+    /// There is no genesis yet, or the database could not be written.
+    pub fn close(&self) -> Result<(), StateError> {
+        let _head_lock = self.inner.eviction.lock();
+        // Without a genesis, `initialise` could still write.
+        let head = self.newest()?.meta.number;
+        self.inner.stop_writer();
+        self.inner.shared.queue.wait_for(head)?;
+        self.inner.shared.disk.close()
+    }
+
     fn newest(&self) -> Result<Recent, StateError> {
         self.inner.shared.chain.read().recent.back().cloned().ok_or(StateError::NoGenesis)
     }
@@ -444,8 +458,15 @@ impl StateStore {
 
 impl Drop for Inner {
     fn drop(&mut self) {
+        self.stop_writer();
+    }
+}
+
+impl Inner {
+    /// Waits until the writer thread has written the queued blocks and has ended.
+    fn stop_writer(&self) {
         self.shared.queue.close();
-        if let Some(writer) = self.writer.take()
+        if let Some(writer) = self.writer.lock().take()
             && writer.join().is_err()
         {
             tracing::error!("the thread that writes the state panicked");

@@ -25,6 +25,31 @@ fn options() -> StateOptions {
 }
 
 #[test]
+fn a_closed_store_reopens_whole_and_has_accepted_no_further_block() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut random, mut model) = (Random(2), Model::default());
+    let store = StateStore::open(dir.path(), options()).unwrap();
+    genesis(&store, &mut model, &mut random);
+    (0..10).for_each(|_| next_block(&store, &mut model, &mut random));
+    let apply_empty = |store: &StateStore, receipts: Bytes| {
+        let head = store.head().unwrap();
+        let prepared = store.prepare(BlockChanges::default()).unwrap();
+        store.apply(BlockMeta { number: head.number + 1, ..head }, prepared, receipts)
+    };
+    let large = Bytes::from(vec![7; 2 << 20]);
+    apply_empty(&store, large.clone()).unwrap();
+    store.close().unwrap();
+    assert_eq!(std::fs::metadata(dir.path().join("0.jnl")).unwrap().len(), 0);
+    assert!(matches!(apply_empty(&store, Bytes::new()), Err(StateError::Failed(_))));
+    drop(store);
+
+    let store = StateStore::open(dir.path(), options()).unwrap();
+    assert_eq!((store.persisted(), store.receipts(11).unwrap()), (11, Some(large)));
+    check_state(&store.at(10).unwrap(), &model, 10);
+    apply_empty(&store, Bytes::new()).unwrap();
+}
+
+#[test]
 fn a_store_answers_like_the_model_now_and_for_the_past() {
     let dir = tempfile::tempdir().unwrap();
     let mut random = Random(1);

@@ -127,7 +127,7 @@ async fn open_node(config: &NodeConfig) -> Result<(Store, execution::Execution),
     let execution =
         execution::open(genesis, None, config, &store, Arc::new(SenderCache::new())).await?;
     recover(&store, &*execution.executor).await?;
-    execution.close().await;
+    execution.flush().await;
     Ok((store, execution))
 }
 

@@ -136,7 +136,7 @@ impl Node {
             self.store.commit(&certified(block, &keys())).await.unwrap();
         }
         self.store.set_settled(Height(last), Height(last)).await.unwrap();
-        self.execution.close().await;
+        self.execution.flush().await;
     }
 
     async fn advance(&mut self) -> u64 {
