@@ -10,7 +10,7 @@ use crate::{
 };
 
 pub(crate) fn run(args: &[OsString]) -> Result<ExitCode> {
-    setup::contracts()?;
+    setup::benchmarks()?;
     let mut build = cargo();
     build.args(["build", "--release", "--package", "ande-node", "--package", "ande-bench"]);
     build.args(["--features", "ande-node/packaged,ande-bench/jemalloc"]);

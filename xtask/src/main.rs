@@ -45,7 +45,7 @@ enum Task {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         args: Vec<std::ffi::OsString>,
     },
-    /// Build for release and measure one node, a cluster and anvil.
+    /// Build for release and measure one node and a cluster, beside anvil, ethrex and bare revm.
     #[command(disable_help_flag = true)]
     Bench {
         /// Options of the measurement; `cargo xtask bench --help` lists them.

@@ -41,7 +41,13 @@ const CHECKS: [Tool; 14] = [
 pub(crate) fn contracts() -> Result<()> {
     install(&COMPILERS)?;
     node()?;
-    node_modules()
+    node_modules(&root(), "install the contract tools (npm)")
+}
+
+/// Prepares the benchmarks, which call the published builds of other projects' contracts.
+pub(crate) fn benchmarks() -> Result<()> {
+    contracts()?;
+    node_modules(&root().join("tools/bench-contracts"), "install the benchmark's contracts (npm)")
 }
 
 /// Prepares a local network.
@@ -53,7 +59,7 @@ pub(crate) fn network() -> Result<()> {
 /// Prepares every check.
 pub(crate) fn checks() -> Result<()> {
     install(&[&COMPILERS[..], &NETWORK, &CHECKS].concat())?;
-    contracts()
+    benchmarks()
 }
 
 /// Whether cargo-nextest is there; without it the tests run with `cargo test`.
@@ -129,19 +135,18 @@ fn node() -> Result<()> {
 
 /// Installs what the lockfile names when it is missing or older than the lockfile. Not `npm ci`: that
 /// refuses a lockfile without the binaries of platforms that a registry does not carry.
-fn node_modules() -> Result<()> {
-    let root = root();
+fn node_modules(dir: &Path, title: &str) -> Result<()> {
     // npm writes this file last.
-    let installed = modified(&root.join("node_modules/.package-lock.json"));
-    let wanted = modified(&root.join("package-lock.json"));
+    let installed = modified(&dir.join("node_modules/.package-lock.json"));
+    let wanted = modified(&dir.join("package-lock.json"));
     if installed.is_some() && installed >= wanted {
         return Ok(());
     }
     step(
-        "install the contract tools (npm)",
+        title,
         Command::new("npm")
             .args(["install", "--no-save", "--no-fund", "--no-audit"])
-            .current_dir(&root),
+            .current_dir(dir),
     )
 }
 

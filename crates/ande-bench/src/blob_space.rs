@@ -10,7 +10,7 @@ use alloy::{
 use ande_batch_codec::BLOB_DATA_BYTES;
 use ande_contracts::AndeSequencerCoordinator::{self, submitBatchWithBlobsCall};
 use ande_devnet::{Account, L2_CHAIN_ID};
-use eyre::{ContextCompat as _, Result, bail, ensure};
+use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
 use crate::{
@@ -62,7 +62,7 @@ pub(crate) async fn run(
     say: &dyn Fn(&str),
 ) -> Result<()> {
     let settings = [&NODE_LIMITS[..], &SETTINGS].concat();
-    let target = Target::cluster(dir, options.validators, options, &settings).await?;
+    let target = Target::start(dir, options.validators, options, &settings).await?;
     let report = measure(options, &target, minutes.into(), say).await;
     target.stop().await?;
     options.print(&report?)
@@ -75,8 +75,8 @@ async fn measure(
     minutes: u64,
     say: &dyn Fn(&str),
 ) -> Result<Report> {
-    let Target::Cluster(cluster) = target else { bail!("anvil posts nothing") };
-    let count = (minutes as usize + 1) * 60 * options.rate as usize;
+    let cluster = target.cluster()?;
+    let count = (minutes as usize + 1) * 60 * options.rate() as usize;
     say(&format!("signing {count} transfers"));
     let signed = sign_all(
         &mut target.senders(options.senders).await?,
@@ -101,7 +101,7 @@ async fn measure(
         }
         Ok(seen)
     };
-    let plan = options.drive(target, 100, Some(options.rate))?;
+    let plan = options.drive(target, 100, Some(options.rate()))?;
     let (outcome, minutes) = tokio::try_join!(drive(&plan, Arc::new(signed)), watch)?;
     ensure!(outcome.refused == 0, "the nodes rejected transactions: use a lower --rate");
     Ok(Report {

@@ -6,8 +6,8 @@ use clap::Parser as _;
 use eyre::Result;
 
 use crate::{
-    blob_space, compare, data, failover, fees, followers, options::Options, overload, serial, sets,
-    soak, states, virtual_time,
+    blob_space, compare, contracts, data, failover, fees, followers, options::Options, overload,
+    serial, sets, soak, states, virtual_time,
 };
 
 /// Parses the command line, measures, and gives the exit code.
@@ -59,8 +59,10 @@ async fn run(options: &Options) -> Result<()> {
         overload::run(options, dir.path(), &say).await
     } else if options.start {
         states::run(options, dir.path(), &say).await
-    } else {
+    } else if options.compares_transfers() {
         compare::run(options, dir.path(), &say).await
+    } else {
+        contracts::run(options, dir.path(), &say).await
     };
     if outcome.is_err() && dir.path().read_dir().is_ok_and(|mut files| files.next().is_some()) {
         say(&format!("data and logs of what failed stay in {}", dir.keep().display()));

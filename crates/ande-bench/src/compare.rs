@@ -1,4 +1,4 @@
-//! The main measurement: one node and a cluster, with anvil as the yardstick of the same run.
+//! `--transfers`: ETH and token transfers on one node and a cluster, with anvil as the yardstick of the same run.
 
 use std::{collections::BTreeSet, path::Path, sync::Arc, time::Duration};
 
@@ -52,32 +52,33 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
             for kind in kinds(options) {
                 let name = kind.name();
                 let what = if *token { "token" } else { "transfer" };
-                say(&format!("{name}: {} {what}s, {batch} per request", options.transactions));
+                say(&format!("{name}: {} {what}s, {batch} per request", options.transactions()));
                 let dir = dir.join(format!("{name}-{what}-{batch}"));
                 std::fs::create_dir_all(&dir)?;
                 let target = kind.start(&dir, options).await?;
                 let plan = options.drive(&target, batch, None)?;
-                let outcome = measure(&target, &plan, options, *token, options.transactions).await;
+                let outcome =
+                    measure(&target, &plan, options, *token, options.transactions()).await;
                 target.stop().await?;
                 report.rows.push(Row::new(&name, what, batch, None, bound()?, &outcome?)?);
             }
         }
     }
-    if let (Some(&batch), true) = (options.batch.last(), options.sustained > 0) {
+    if let (Some(&batch), true) = (options.batch.last(), options.sustained() > 0) {
         let kind = Kind::Nodes(options.validators);
         let name = kind.name();
         let rate = match (options.percent, options.percent_of_anvil) {
             (Some(percent), _) => report.part_of_burst(&name, percent),
             (_, Some(percent)) => report.part_of_burst(&Kind::Anvil.name(), percent),
-            (None, None) => Some(options.rate),
+            (None, None) => Some(options.rate()),
         };
         let rate = rate.wrap_err("no burst")?;
-        say(&format!("{name}: {rate} tx/s for {} s, {batch} per request", options.sustained));
+        say(&format!("{name}: {rate} tx/s for {} s, {batch} per request", options.sustained()));
         let dir = dir.join("sustained");
         std::fs::create_dir_all(&dir)?;
         let target = kind.start(&dir, options).await?;
         let plan = options.drive(&target, batch, Some(rate))?;
-        let count = usize::try_from(u64::from(rate) * options.sustained)?;
+        let count = usize::try_from(u64::from(rate) * options.sustained())?;
         let outcome = measure(&target, &plan, options, false, count).await;
         let settled = left_to_post(&target).await;
         target.stop().await?;

@@ -2,7 +2,7 @@
 
 use std::{fmt, path::Path};
 
-use ande_devnet::{Cluster, ClusterConfig, Fees, Mode, Ports};
+use ande_devnet::{ClusterConfig, Fees, Mode, Ports};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -60,7 +60,7 @@ pub(crate) async fn run(
         // The order alternates, so that a drift in the machine's speed favours neither kind.
         for has_fees in [round % 2 == 0, round % 2 == 1] {
             let name = if has_fees { "with" } else { "without" };
-            say(&format!("round {round}: {} transfers {name} fees", options.transactions));
+            say(&format!("round {round}: {} transfers {name} fees", options.transactions()));
             let dir = dir.join(format!("{round}-{name}"));
             let outcome = burst(options, has_fees, &dir).await?;
             std::fs::remove_dir_all(dir)?;
@@ -85,11 +85,9 @@ async fn burst(options: &Options, has_fees: bool, dir: &Path) -> Result<Outcome>
         fee_schedule: Some(schedule),
         ..config(dir, Mode::Contract, options.validators, options, &NODE_LIMITS)?
     };
-    let mut cluster = Cluster::start(config, &|_| ()).await?;
-    cluster.wait_healthy(&|_| ()).await?;
-    let target = Target::Cluster(Box::new(cluster));
+    let target = Target::healthy(config).await?;
     let plan = options.drive(&target, *options.batch.last().wrap_err("no --batch")?, None)?;
-    let outcome = measure(&target, &plan, options, false, options.transactions).await?;
+    let outcome = measure(&target, &plan, options, false, options.transactions()).await?;
     let fund: Value =
         target.rpc()?.call("eth_getBalance", json!([ande_fees::FUND, "latest"])).await?;
     ensure!((fund != "0x0") == has_fees, "the fee fund has an unexpected balance of {fund}");

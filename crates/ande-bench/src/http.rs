@@ -5,12 +5,14 @@ use std::net::SocketAddr;
 
 use ande_devnet::SignedTransaction;
 use eyre::{Result, bail, eyre};
+use memchr::memmem::find;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
 };
 
-const MAX_ANSWER: usize = 8 << 20;
+/// Maximum size of a response. The logs of one full block of anvil take tens of megabytes.
+const MAX_ANSWER: usize = 256 << 20;
 
 /// Writes the request that sends one transaction, or a batch of requests for several.
 pub(crate) fn write_request(body: &mut Vec<u8>, chunk: &[SignedTransaction]) {
@@ -19,7 +21,7 @@ pub(crate) fn write_request(body: &mut Vec<u8>, chunk: &[SignedTransaction]) {
         body.extend_from_slice(b"{\"jsonrpc\":\"2.0\",\"id\":");
         body.extend_from_slice(id.to_string().as_bytes());
         body.extend_from_slice(b",\"method\":\"eth_sendRawTransaction\",\"params\":[\"0x");
-        body.extend_from_slice(hex::encode(&signed.raw).as_bytes());
+        body.extend_from_slice(alloy_primitives::hex::encode(&signed.raw).as_bytes());
         body.extend_from_slice(b"\"]}");
     };
     match chunk {
@@ -85,10 +87,6 @@ impl Connection {
             return Ok(&self.answer[head + 4..end]);
         }
     }
-}
-
-fn find(bytes: &[u8], pattern: &[u8]) -> Option<usize> {
-    bytes.windows(pattern.len()).position(|window| window == pattern)
 }
 
 fn content_length(head: &[u8]) -> Result<usize> {

@@ -1,6 +1,6 @@
 //! Fills the data directory of a stopped node with accounts and slots, as if blocks had made them.
 
-use std::{fs, ops::Range, path::Path};
+use std::{fs, path::Path};
 
 use alloy_consensus::{EMPTY_ROOT_HASH, Header as ExecutionHeader};
 use alloy_primitives::{Address, B256, Bloom, Bytes, U256, keccak256};
@@ -32,6 +32,14 @@ pub(crate) struct Size {
     pub(crate) blocks: u64,
 }
 
+/// A contract, and the slots of it that are set to 1.
+#[derive(Debug)]
+pub(crate) struct Contract {
+    pub(crate) address: Address,
+    pub(crate) code: Bytes,
+    pub(crate) slots: Vec<U256>,
+}
+
 /// An account of the state.
 pub(crate) fn account(index: u64) -> Address {
     Address::from_word(keccak256(index.to_be_bytes()))
@@ -46,17 +54,17 @@ pub(crate) fn slot(index: u64) -> (Address, U256) {
 
 /// Numbers in the order that the state has for their keys. A block whose accounts stand side by side there
 /// is made many times as fast.
-fn in_order(numbers: Range<u64>, key: impl Fn(u64) -> B256) -> Vec<u64> {
-    let mut numbers: Vec<u64> = numbers.collect();
+fn in_order<T: Copy>(numbers: impl IntoIterator<Item = T>, key: impl Fn(T) -> B256) -> Vec<T> {
+    let mut numbers = Vec::from_iter(numbers);
     numbers.sort_by_cached_key(|number| key(*number));
     numbers
 }
 
-/// Adds accounts and slots to the chain of a node that is stopped.
+/// Adds accounts and slots to the chain of a node that is stopped, and the slots of a further contract.
 ///
 /// # Errors
 /// The node has no block yet, or its data cannot be written.
-pub(crate) async fn fill(config_file: &Path, size: Size) -> Result<()> {
+pub(crate) async fn fill(config_file: &Path, size: Size, contract: Option<Contract>) -> Result<()> {
     let config = ande_config::load(config_file, &Overrides::default())?;
     let ExecutorConfig::Evm { genesis, .. } = &config.chain.executor else { bail!("no EVM") };
     let genesis = EvmGenesis::from_json(&fs::read_to_string(genesis)?)?;
@@ -77,15 +85,17 @@ pub(crate) async fn fill(config_file: &Path, size: Size) -> Result<()> {
         let changes = BlockChanges { accounts, ..BlockChanges::default() };
         parent = add(&store, &state, &parent, changes).await?;
     }
-    let code = Bytes::from_static(&CODE);
-    let held = Account { nonce: 1, code_hash: keccak256(&code), ..Account::default() };
-    for first in (0..size.slots).step_by(PER_CONTRACT as usize) {
-        let numbers = first..(first + PER_CONTRACT).min(size.slots);
-        let contract = slot(first).0;
-        for numbers in in_order(numbers, |it| keccak256(B256::from(slot(it).1))).chunks(PER_BLOCK) {
-            let slots = numbers.iter().map(|it| (slot(*it).1, U256::from(1))).collect();
+    let synthetic = (0..size.slots).step_by(PER_CONTRACT as usize).map(|first| Contract {
+        address: slot(first).0,
+        code: Bytes::from_static(&CODE),
+        slots: (first..(first + PER_CONTRACT).min(size.slots)).map(|it| slot(it).1).collect(),
+    });
+    for Contract { address, code, slots } in synthetic.chain(contract) {
+        let held = Account { nonce: 1, code_hash: keccak256(&code), ..Account::default() };
+        for slots in in_order(slots, |it| keccak256(B256::from(it))).chunks(PER_BLOCK) {
+            let slots = slots.iter().map(|it| (*it, U256::from(1))).collect();
             let change = AccountChange { account: Some(held), slots, ..AccountChange::default() };
-            let accounts = [(contract, change)].into_iter().collect();
+            let accounts = [(address, change)].into_iter().collect();
             let codes = [(held.code_hash, code.clone())].into();
             parent = add(&store, &state, &parent, BlockChanges { accounts, codes }).await?;
         }

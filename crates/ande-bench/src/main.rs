@@ -1,22 +1,25 @@
-//! `ande-bench`: measures transactions per second of one node and of a cluster, with anvil measured
-//! in the same run.
+//! `ande-bench`: measures the throughput of one node and of a cluster, with anvil and other peers
+//! measured in the same run.
 //!
 //! | Where | What |
 //! |---|---|
 //! | `options`, `command` | the command line, and which measurement it asks for |
-//! | `compare`, `serial`, `soak`, `overload`, `states`, `followers`, `failover`, `fees`, `data`, `blob_space`, `sets`, `virtual_time` | the measurements |
+//! | `contracts` | the default benchmark: gas per second on published contracts, and reads |
+//! | `compare`, `serial`, `soak`, `overload`, `states`, `followers`, `failover`, `fees`, `data`, `blob_space`, `sets`, `virtual_time` | the other measurements |
 //! | `target` | what is measured: nodes or anvil |
 //! | `drive` | sends transactions and watches until they are in blocks |
 //! | `signed`, `token` | transactions, signed before the clock starts |
 //! | `validators` | keys and set of a chain without contracts |
 //! | `large_state` | many accounts and slots |
 //! | `recovery_rate`, `request_rate` | what this machine can do at all |
-//! | `process`, `steps`, `report` | processor time and memory, times of blocks, tables |
+//! | `process`, `disk`, `steps`, `report` | CPU time and memory, disk space, times of blocks, tables |
 
 mod blob_space;
 mod command;
 mod compare;
+mod contracts;
 mod data;
+mod disk;
 mod drive;
 mod failover;
 mod fees;

@@ -3,20 +3,32 @@
 use std::{fmt::Display, time::Duration};
 
 use ande_devnet::L1_FINAL_AFTER;
-use clap::Parser;
+use clap::{Parser, builder::RangedU64ValueParser};
 use eyre::Result;
 use serde::Serialize;
 
-use crate::{drive::Drive, target::Target};
+use crate::{contracts::ContractOptions, drive::Drive, target::Target};
 
 /// Maximum number of connections that send batches. A node counts each as 32 calls, and allows 8,192.
 const BATCH_CONNECTIONS: usize = 64;
+/// Requests per second of a steady load whose latency is measured.
+const STEADY_REQUESTS: u32 = 200;
 
-/// Measures one node, a cluster of four validators, and anvil beside them.
+/// Measures gas per second on published contracts (ERC-20, Uniswap, ERC-721, ERC-4337) and the rate of
+/// reads: one node and four validators, beside anvil, ethrex and bare revm.
+///
+/// ANDE_NODE_BIN selects the node binary, and ANDE_DEV_EL_BIN a release build of tools/dev-el.
 #[derive(Debug, Parser)]
 #[command(
     name = "cargo xtask bench",
-    after_help = "Examples:\n  cargo xtask bench\n  cargo xtask bench --transactions 20000 --sustained 10\n  \
+    after_help = "Examples:\n  cargo xtask bench\n  \
+                  cargo xtask bench --loads v3-one,mix --targets anvil,node --repeats 1\n  \
+                  cargo xtask bench --block-times 200,500,1000 --targets node --loads mix\n  \
+                  cargo xtask bench --targets anvil,validators --loads mix --latency 5\n  \
+                  cargo xtask bench --targets node,node-no-index --loads erc20 --reads\n  \
+                  cargo xtask bench --large-state 10000000\n  \
+                  cargo xtask bench --soak 10 --loads mix --rate 500\n  \
+                  cargo xtask bench --transfers --transactions 20000 --sustained 10\n  \
                   cargo xtask bench --percent 80 --block-time-ms 1000\n  \
                   cargo xtask bench --json > bench.json\n  cargo xtask bench --soak 10 --rate 1000\n  \
                   cargo xtask bench --soak 10 --final-after 900 --node-config evm.proof_blocks=1\n  \
@@ -30,15 +42,18 @@ const BATCH_CONNECTIONS: usize = 64;
                   cargo xtask bench --failover 30 --block-time-ms 200"
 )]
 pub(crate) struct Options {
-    /// Transactions of each burst.
-    #[arg(long, default_value_t = 60_000)]
-    pub(crate) transactions: usize,
+    /// Transactions of each burst [default: --mgas for contracts, and 60000 for transfers].
+    #[arg(long, value_parser = RangedU64ValueParser::<usize>::new().range(1..))]
+    pub(crate) transactions: Option<usize>,
+    /// Repeats of the contract benchmark and of the starts of --start. The tables show medians.
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) repeats: u16,
     /// Validators of the cluster.
     #[arg(long, default_value_t = 4)]
     pub(crate) validators: usize,
-    /// Time between blocks, milliseconds.
-    #[arg(long, default_value_t = 500)]
-    pub(crate) block_time_ms: u64,
+    /// Time between blocks, milliseconds [default: 200 for the contract benchmark, otherwise 500].
+    #[arg(long)]
+    pub(crate) block_time_ms: Option<u64>,
     /// Maximum blobs per batch, which determines the maximum block size [default: that of the nodes].
     #[arg(long, value_parser = clap::value_parser!(u8).range(0..=ande_batch_codec::MAX_BLOBS as i64), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs"])]
     max_blobs: Option<u8>,
@@ -48,12 +63,16 @@ pub(crate) struct Options {
     /// L1 blocks until finality. 900 matches Ethereum, or 180 with --blobs, whose L1 blocks are slower.
     #[arg(long, value_name = "BLOCKS", default_value_t = L1_FINAL_AFTER, value_parser = clap::value_parser!(u16).range(i64::from(L1_FINAL_AFTER)..=1_000), conflicts_with_all = ["start", "failover", "data", "virtual_time"])]
     pub(crate) final_after: u16,
-    /// Seconds of steady load on the cluster; 0 skips it.
-    #[arg(long, default_value_t = 60)]
-    pub(crate) sustained: u64,
-    /// Transactions per second of the steady load.
-    #[arg(long, default_value_t = 5_000)]
-    pub(crate) rate: u32,
+    /// Run only the transfer benchmark: bursts of ETH and token transfers, and then a steady load.
+    /// --transfers-only, --sustained, --rate, --percent and --percent-of-anvil also select it.
+    #[arg(long, conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "serial", "fees"])]
+    transfers: bool,
+    /// Seconds of steady load on the cluster; 0 skips it [default: 60].
+    #[arg(long)]
+    sustained: Option<u64>,
+    /// Transactions per second of the steady load [default: 5000].
+    #[arg(long)]
+    rate: Option<u32>,
     /// Instead of --rate: this percentage of the cluster's throughput in its last burst.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=100), conflicts_with_all = ["rate", "soak", "blobs"])]
     pub(crate) percent: Option<u16>,
@@ -61,9 +80,9 @@ pub(crate) struct Options {
     #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["rate", "percent", "without_anvil", "soak", "blobs"])]
     pub(crate) percent_of_anvil: Option<u16>,
     /// Number of sender accounts.
-    #[arg(long, default_value_t = 1_000)]
+    #[arg(long, default_value_t = 1_000, value_parser = RangedU64ValueParser::<usize>::new().range(1..))]
     pub(crate) senders: usize,
-    /// Transactions per request, each number in turn; the steady load and --fees use the last, --soak the first.
+    /// Transactions per request, each number in turn; the contracts, the steady load and --fees use the last, --soak the first.
     #[arg(long, value_delimiter = ',', default_values_t = [1, 100])]
     pub(crate) batch: Vec<usize>,
     /// Open connections; batches of requests use at most 64.
@@ -127,6 +146,8 @@ pub(crate) struct Options {
     /// Print one JSON document instead of tables.
     #[arg(long)]
     pub(crate) json: bool,
+    #[command(flatten)]
+    pub(crate) contracts: ContractOptions,
 }
 
 /// The environment variable that sets a configuration key.
@@ -141,8 +162,31 @@ fn variable_name(key: &str) -> String {
 
 impl Options {
     /// Time between blocks.
-    pub(crate) const fn block_time(&self) -> Duration {
-        Duration::from_millis(self.block_time_ms)
+    pub(crate) fn block_time(&self) -> Duration {
+        Duration::from_millis(self.block_time_ms.unwrap_or(500))
+    }
+
+    /// Transactions of each burst of transfers.
+    pub(crate) fn transactions(&self) -> usize {
+        self.transactions.unwrap_or(60_000)
+    }
+
+    /// Seconds of the steady load.
+    pub(crate) fn sustained(&self) -> u64 {
+        self.sustained.unwrap_or(60)
+    }
+
+    /// Transactions per second of the steady load.
+    pub(crate) fn rate(&self) -> u32 {
+        self.rate.unwrap_or(5_000)
+    }
+
+    /// Whether an option selects the transfer benchmark instead of the contract benchmark.
+    pub(crate) fn compares_transfers(&self) -> bool {
+        let has_steady_load = self.sustained.is_some()
+            || self.rate.is_some()
+            || self.percent.or(self.percent_of_anvil).is_some();
+        self.transfers || self.transfers_only || has_steady_load
     }
 
     /// The nodes' environment variables. If a name occurs twice, the later value wins.
@@ -169,6 +213,16 @@ impl Options {
         })
     }
 
+    /// Sends as fast as the target accepts, in batches of the last size of `--batch`.
+    pub(crate) fn burst(&self, target: &Target) -> Result<Drive> {
+        self.drive(target, self.batch.last().copied().unwrap_or(1), None)
+    }
+
+    /// Sends at a rate, in batches that are small enough to arrive evenly.
+    pub(crate) fn steady(&self, target: &Target, rate: u32) -> Result<Drive> {
+        self.drive(target, (rate / STEADY_REQUESTS).max(2) as usize, Some(rate))
+    }
+
     /// Prints figures for people or for programs.
     pub(crate) fn print<T: Display + Serialize>(&self, figures: &T) -> Result<()> {
         if self.json {
@@ -193,5 +247,18 @@ mod tests {
         let env = options.node_env().map(|(name, value)| format!("{name} {value}"));
         assert_eq!(Vec::from_iter(env), expected);
         assert!(parse("log.filter").is_err());
+    }
+
+    #[test]
+    fn the_options_of_the_transfer_benchmark_select_it() {
+        let parse = |line: &str| Options::try_parse_from(line.split(' '));
+        for line in ["bench", "bench --transactions 9 --block-time-ms 9 --loads nft"] {
+            assert!(!parse(line).unwrap().compares_transfers(), "{line}");
+        }
+        for line in ["bench --transfers", "bench --transfers-only", "bench --sustained 0"] {
+            assert!(parse(line).unwrap().compares_transfers(), "{line}");
+            assert!(parse(&format!("{line} --loads nft")).is_err(), "{line}");
+        }
+        assert!(parse("bench --soak 1 --loads mix --rate 9").is_ok());
     }
 }

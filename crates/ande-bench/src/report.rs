@@ -7,6 +7,13 @@ use serde::Serialize;
 
 use crate::{drive::Outcome, growth::Growth, process::STAGES, steps::STEPS};
 
+/// Returns the median of the repeats, or the lower middle value of an even number of them.
+pub(crate) fn median(values: impl Iterator<Item = f64>) -> f64 {
+    let mut values: Vec<f64> = values.collect();
+    values.sort_by(f64::total_cmp);
+    values.get(values.len().saturating_sub(1) / 2).copied().unwrap_or(f64::NAN)
+}
+
 /// One measurement.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Row {
@@ -48,7 +55,7 @@ pub(crate) struct Row {
     /// Memory of all processes after, MiB.
     pub(crate) memory_after_mib: u64,
     /// Blocks made meanwhile.
-    pub(crate) blocks: u64,
+    pub(crate) blocks: usize,
 }
 
 impl Row {
@@ -65,7 +72,7 @@ impl Row {
         outcome: &Outcome,
     ) -> Result<Self> {
         eyre::ensure!(outcome.included > 0, "{target}: no transaction got into a block");
-        let per = |time: Duration| time.as_secs_f64() * 1e6 / outcome.included as f64;
+        let per = |time| outcome.micros_per_transaction(time);
         Ok(Self {
             target: target.into(),
             nodes: outcome.nodes,
@@ -85,7 +92,7 @@ impl Row {
             own_cpu_us: per(outcome.own_cpu),
             memory_before_mib: outcome.memory.0 >> 20,
             memory_after_mib: outcome.memory.1 >> 20,
-            blocks: outcome.blocks,
+            blocks: outcome.blocks.len(),
         })
     }
 }

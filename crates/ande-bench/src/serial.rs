@@ -47,7 +47,7 @@ pub(crate) async fn run(
     dir: &Path,
     say: &dyn Fn(&str),
 ) -> Result<()> {
-    let (count, rate) = (options.validators, options.rate);
+    let (count, rate) = (options.validators, options.rate());
     ensure!(count > 1, "one validator checks no blocks of others: give --validators 2 or more");
     say(&format!("starting {count} validators"));
     let usual = target::config(dir, Mode::Contract, count, options, &NODE_LIMITS)?;

@@ -55,7 +55,7 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
     for &validators in &options.sets {
         say(&format!("{validators} validators"));
         let dir = dir.join(validators.to_string());
-        let mut target = Target::cluster(&dir, validators.into(), options, &SETTINGS).await?;
+        let mut target = Target::start(&dir, validators.into(), options, &SETTINGS).await?;
         let row = measure(options, &mut target, validators).await;
         target.stop().await?;
         rows.push(row?);
@@ -71,7 +71,7 @@ async fn measure(options: &Options, target: &mut Target, validators: u16) -> Res
     let before = loopback()?;
     let outcome = drive(&plan, Arc::new(signed)).await?;
     let after = loopback()?;
-    let each = |total: f64| total / outcome.blocks as f64 / f64::from(validators);
+    let each = |total: f64| total / outcome.blocks.len() as f64 / f64::from(validators);
     let Target::Cluster(cluster) = target else { bail!("anvil has no validators") };
     Ok(Row {
         validators,

@@ -13,7 +13,7 @@ use eyre::Result;
 use crate::large_state::{Size, account, slot};
 
 const FEE_WEI: u128 = 20_000_000_000;
-const TIP_WEI: u128 = 1_000_000_000;
+pub(crate) const TIP_WEI: u128 = 1_000_000_000;
 /// Bytes of [`Work::Data`].
 const DATA: usize = 1024;
 

@@ -7,17 +7,18 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::L2_CHAIN_ID;
-use eyre::{ContextCompat as _, Result};
+use ande_devnet::{L2_CHAIN_ID, Mode};
+use eyre::{ContextCompat as _, Result, bail};
 use serde::Serialize;
 
 use crate::{
+    contracts::{Traffic, World},
     drive::{Drive, drive},
     growth::Growth,
     options::Options,
     process::Usage,
     signed::{Work, sign_all},
-    target::{Kind, NODE_LIMITS, Target},
+    target::{Kind, NODE_LIMITS, Target, config},
 };
 
 /// Transactions are signed for so much load at a time.
@@ -98,17 +99,29 @@ pub(crate) async fn run(
     say: &dyn Fn(&str),
 ) -> Result<()> {
     let kind = Kind::Nodes(options.validators);
-    say(&format!("{}: {} tx/s for {minutes} minutes", kind.name(), options.rate));
-    let target = Target::cluster(dir, options.validators, options, &NODE_LIMITS).await?;
+    say(&format!("{}: {} tx/s for {minutes} minutes", kind.name(), options.rate()));
+    let mut config = config(dir, Mode::Contract, options.validators, options, &NODE_LIMITS)?;
+    let traffic = match options.contracts.loads[..] {
+        [] => None,
+        [load] => {
+            let mut world = World::new()?;
+            let traffic = world.add_users(load, options.senders)?;
+            config.accounts = Some(world.allocation()?);
+            Some(traffic)
+        }
+        _ => bail!("--soak runs one load; pass --loads mix for a mix of all kinds"),
+    };
+    let target = Target::healthy(config).await?;
     let batch = options.batch.first().copied().unwrap_or(1);
-    let plan = options.drive(&target, batch, Some(options.rate))?;
+    let plan = options.drive(&target, batch, Some(options.rate()))?;
     let time = Duration::from_secs(minutes * 60);
-    let soak = soak(&target, &plan, options.senders, time, say).await;
+    let soak = soak(&target, &plan, options.senders, traffic, time, say).await;
     target.stop().await?;
     options.print(&soak?)
 }
 
-/// Loads a chain for so long. The accounts stay the same, so the state does not grow.
+/// Loads a chain for so long, with contract calls or else with ETH transfers. The transfers keep to
+/// the same accounts, so the state does not grow. Token transfers and mints add to the state.
 ///
 /// # Errors
 /// When transactions are refused or lost, or the chain does not answer.
@@ -116,6 +129,7 @@ async fn soak(
     target: &Target,
     plan: &Drive,
     senders: usize,
+    mut traffic: Option<Traffic>,
     time: Duration,
     say: &dyn Fn(&str),
 ) -> Result<Soak> {
@@ -125,7 +139,10 @@ async fn soak(
     let start = Instant::now();
     let (mut soak, mut total) = (Soak::default(), 0);
     while start.elapsed() < time {
-        let signed = sign_all(&mut senders, L2_CHAIN_ID, Work::Transfer, count, 0)?;
+        let signed = match &mut traffic {
+            Some(traffic) => traffic.sign(count)?,
+            None => sign_all(&mut senders, L2_CHAIN_ID, Work::Transfer, count, 0)?,
+        };
         let outcome = drive(plan, Arc::new(signed)).await?.without_refusals()?;
         total += outcome.included;
         let disk = target.disk()?;

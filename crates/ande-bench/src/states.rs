@@ -1,17 +1,12 @@
 //! What a large state costs a node: its start, its memory, its speed, and a new node that copies it. A small
 //! one is measured in the same run.
 
-use std::{
-    fmt,
-    path::Path,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{fmt, path::Path, sync::Arc, time::Instant};
 
 use ande_config::Overrides;
-use ande_devnet::{Cluster, L2_CHAIN_ID, Mode, Rpc, wait_until};
+use ande_devnet::{L2_CHAIN_ID, Mode};
 use ande_sync::fetch_snapshot;
-use eyre::{Result, ensure};
+use eyre::Result;
 use serde::Serialize;
 
 use crate::{
@@ -19,19 +14,17 @@ use crate::{
     large_state::{Size, fill},
     options::Options,
     process::Usage,
+    report::median,
     signed::{Work, sign_all},
-    target::{self, NODE_LIMITS, Target},
+    target::{self, NODE_LIMITS, Target, start_alone},
 };
 
 /// Accounts of the small state.
 const FEW: u64 = 10_000;
 /// Slots for each account.
 const SLOTS: u64 = 2;
-/// Steady load, transactions a second, and for how long.
+/// Steady load, transactions a second.
 const RATE: u32 = 1_000;
-const STEADY: usize = 60;
-const START_LIMIT: Duration = Duration::from_secs(900);
-const CALL_LIMIT: Duration = Duration::from_secs(2);
 
 /// What one state costs.
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -41,9 +34,13 @@ pub(crate) struct Cost {
     /// Blocks of the chain before the load.
     pub(crate) blocks: u64,
     /// From the start of the process to its first answer, after it was told to stop, milliseconds.
-    pub(crate) after_stop_ms: u128,
+    pub(crate) after_stop_ms: f64,
     /// The same after SIGKILL.
-    pub(crate) after_kill_ms: u128,
+    pub(crate) after_kill_ms: f64,
+    /// The start time after an orderly stop that directly follows a burst.
+    pub(crate) loaded_stop_ms: f64,
+    /// The start time after a SIGKILL that directly follows a burst.
+    pub(crate) loaded_kill_ms: f64,
     /// Resident memory after the steady load, MiB.
     pub(crate) memory_mib: u64,
     /// Percent of a core that the steady load took.
@@ -64,11 +61,13 @@ impl fmt::Display for Costs {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(
             f,
-            "{:>10} {:>8} {:>9} {:>9} {:>6} {:>7} {:>9} {:>9} {:>9}",
+            "{:>10} {:>8} {:>9} {:>9} {:>14} {:>14} {:>6} {:>7} {:>9} {:>9} {:>9}",
             "accounts",
             "blocks",
             "stop ms",
             "kill ms",
+            "load, stop ms",
+            "load, kill ms",
             "MiB",
             "core %",
             "blocks/s",
@@ -77,11 +76,12 @@ impl fmt::Display for Costs {
         )?;
         for cost in &self.0 {
             let Cost { accounts, blocks, after_stop_ms, after_kill_ms, memory_mib, .. } = cost;
+            let Cost { loaded_stop_ms, loaded_kill_ms, .. } = cost;
             let Cost { percent, blocks_per_second, most_per_second, join_ms, .. } = cost;
             writeln!(
                 f,
-                "{accounts:>10} {blocks:>8} {after_stop_ms:>9} {after_kill_ms:>9} {memory_mib:>6} {percent:>7.1} \
-                 {blocks_per_second:>9.2} {most_per_second:>9.0} {join_ms:>9}"
+                "{accounts:>10} {blocks:>8} {after_stop_ms:>9.0} {after_kill_ms:>9.0} {loaded_stop_ms:>14.0} \
+                 {loaded_kill_ms:>14.0} {memory_mib:>6} {percent:>7.1} {blocks_per_second:>9.2} {most_per_second:>9.0} {join_ms:>9}"
             )?;
         }
         Ok(())
@@ -104,9 +104,8 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
         let mut cluster = target::start(&dir, Mode::Single, 1, options, &NODE_LIMITS).await?;
         cluster.wait_healthy(&|_| ()).await?;
         cluster.node_mut(0)?.stop().await?;
-        fill(&cluster.nodes()[0].config_file(), size).await?;
-        cluster.start_node(0)?;
-        answers(&mut cluster).await?;
+        fill(&cluster.nodes()[0].config_file(), size, None).await?;
+        start_alone(&mut cluster, &[]).await?;
         say("measuring");
         let target = Target::Cluster(Box::new(cluster));
         costs.push(measure(options, target, size).await?);
@@ -116,23 +115,30 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
 }
 
 async fn measure(options: &Options, mut target: Target, size: Size) -> Result<Cost> {
-    let Target::Cluster(cluster) = &mut target else { eyre::bail!("anvil has no such state") };
-    let blocks = Rpc::new(cluster.nodes()[0].rpc_url(), CALL_LIMIT)?.height().await?;
-    cluster.node_mut(0)?.stop().await?;
-    let after_stop_ms = restart(cluster).await?.as_millis();
-    cluster.node_mut(0)?.kill().await?;
-    let after_kill_ms = restart(cluster).await?.as_millis();
-    cluster.wait_healthy(&|_| ()).await?;
+    let blocks = target.rpc()?.height().await?;
+    // Each pair of series is for an orderly stop and for SIGKILL.
+    let (mut idle, mut loaded, mut rates) = ([vec![], vec![]], [vec![], vec![]], vec![]);
+    for _ in 0..options.repeats {
+        for (times, is_orderly) in idle.iter_mut().zip([true, false]) {
+            times.push(restart(&mut target, is_orderly).await?);
+        }
+    }
+    for _ in 0..options.repeats {
+        for (times, is_orderly) in loaded.iter_mut().zip([true, false]) {
+            rates.push(burst(options, &target, size, 1 + rates.len() as u64).await?);
+            times.push(restart(&mut target, is_orderly).await?);
+        }
+    }
+    let [after_stop_ms, after_kill_ms] = idle.map(|times| median(times.into_iter()));
+    let [loaded_stop_ms, loaded_kill_ms] = loaded.map(|times| median(times.into_iter()));
 
     let mut senders = target.senders(options.senders).await?;
-    let work = Work::Anywhere(size);
-    let burst = sign_all(&mut senders, L2_CHAIN_ID, work, options.transactions / 3, 0)?;
-    let burst = drive(&options.drive(&target, 100, None)?, Arc::new(burst)).await?;
-    let steady = sign_all(&mut senders, L2_CHAIN_ID, work, RATE as usize * STEADY, 1 << 32)?;
+    let count = usize::try_from(u64::from(RATE) * options.sustained().max(1))?;
+    let steady = sign_all(&mut senders, L2_CHAIN_ID, Work::Anywhere(size), count, 0)?;
     let steady = drive(&options.drive(&target, 10, Some(RATE))?, Arc::new(steady)).await?;
     let memory_mib = Usage::of_all(&target.pids())?.memory >> 20;
 
-    let Target::Cluster(cluster) = &mut target else { eyre::bail!("anvil has no such state") };
+    let cluster = target.cluster_mut()?;
     let source = cluster.nodes()[0].rpc_url();
     let follower = cluster.add_follower(std::slice::from_ref(&source))?;
     let joining =
@@ -146,28 +152,34 @@ async fn measure(options: &Options, mut target: Target, size: Size) -> Result<Co
         blocks,
         after_stop_ms,
         after_kill_ms,
+        loaded_stop_ms,
+        loaded_kill_ms,
         memory_mib,
         percent: steady.cpu.as_secs_f64() / steady.elapsed.as_secs_f64() * 100.0,
-        blocks_per_second: steady.blocks as f64 / steady.elapsed.as_secs_f64(),
-        most_per_second: burst.included as f64 / burst.elapsed.as_secs_f64(),
+        blocks_per_second: steady.blocks.len() as f64 / steady.elapsed.as_secs_f64(),
+        most_per_second: median(rates.into_iter()),
         join_ms,
     })
 }
 
-async fn restart(cluster: &mut Cluster) -> Result<Duration> {
-    let start = Instant::now();
-    cluster.start_node(0)?;
-    answers(cluster).await?;
-    Ok(start.elapsed())
+/// Stops or kills the node, and returns the milliseconds until its first response after a new start.
+async fn restart(target: &mut Target, is_orderly: bool) -> Result<f64> {
+    let cluster = target.cluster_mut()?;
+    let node = cluster.node_mut(0)?;
+    if is_orderly {
+        node.stop().await?
+    } else {
+        node.kill().await?
+    }
+    let time = start_alone(cluster, &[]).await?;
+    cluster.wait_healthy(&|_| ()).await?;
+    Ok(time.as_secs_f64() * 1e3)
 }
 
-async fn answers(cluster: &mut Cluster) -> Result<()> {
-    let rpc = Rpc::new(cluster.nodes()[0].rpc_url(), CALL_LIMIT)?;
-    let node = cluster.node_mut(0)?;
-    wait_until("the node answers", START_LIMIT, async || {
-        ensure!(node.is_running(), "the node ended");
-        Ok(rpc.height().await.ok())
-    })
-    .await?;
-    Ok(())
+/// Sends transactions on random accounts and slots as fast as the node accepts them.
+async fn burst(options: &Options, target: &Target, size: Size, seed: u64) -> Result<f64> {
+    let mut senders = target.senders(options.senders).await?;
+    let count = options.transactions().div_ceil(3);
+    let signed = sign_all(&mut senders, L2_CHAIN_ID, Work::Anywhere(size), count, seed << 32)?;
+    Ok(drive(&options.drive(target, 100, None)?, Arc::new(signed)).await?.per_second())
 }

@@ -19,11 +19,7 @@ pub(crate) struct StepTimes {
 impl StepTimes {
     /// Of all blocks so far.
     pub(crate) async fn read(ops_urls: &[String]) -> Result<Self> {
-        let (mut pages, http) = (Vec::new(), reqwest::Client::builder().no_proxy().build()?);
-        for url in ops_urls {
-            pages.push(http.get(format!("{url}/metrics")).send().await?.text().await?);
-        }
-        Self::of(&pages)
+        Self::of(&metrics_pages(ops_urls).await?)
     }
 
     /// From the metrics of each node.
@@ -56,6 +52,15 @@ impl StepTimes {
     pub(crate) fn serial(self) -> [Duration; 3] {
         minus(self.whole, self.parallel)
     }
+}
+
+/// Returns the `/metrics` page of each node.
+pub(crate) async fn metrics_pages(ops_urls: &[String]) -> Result<Vec<String>> {
+    let (mut pages, http) = (Vec::new(), reqwest::Client::builder().no_proxy().build()?);
+    for url in ops_urls {
+        pages.push(http.get(format!("{url}/metrics")).send().await?.text().await?);
+    }
+    Ok(pages)
 }
 
 fn minus(times: [Duration; 3], others: [Duration; 3]) -> [Duration; 3] {

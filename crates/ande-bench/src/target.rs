@@ -1,9 +1,8 @@
 //! What is measured: one node, a cluster, and anvil as the yardstick of the same run.
 
 use std::{
-    fs,
+    ffi::OsStr,
     net::SocketAddr,
-    os::unix::fs::MetadataExt as _,
     path::Path,
     time::{Duration, Instant},
 };
@@ -13,12 +12,19 @@ use ande_devnet::{
     Observation, OnOrphan, Ports, Process, Rpc, account_key, foundry_binary, genesis_file,
     wait_until, write_genesis,
 };
-use eyre::{ContextCompat as _, Result, eyre};
+use eyre::{ContextCompat as _, Result, bail, ensure, eyre};
 
-use crate::{options::Options, signed::Sender};
+use crate::{disk::Disk, options::Options, process::Usage, signed::Sender, steps::metrics_pages};
 
 const START_LIMIT: Duration = Duration::from_secs(30);
 const SETTLE_LIMIT: Duration = Duration::from_secs(300);
+/// Timeout for a node with a large state to start.
+const RESTART_TIMEOUT: Duration = Duration::from_secs(900);
+/// The pause between requests to a starting node, and so the resolution of start times.
+const RESTART_POLL: Duration = Duration::from_millis(2);
+/// A target is idle when it uses at most a quarter of a core for this long.
+const IDLE_WINDOW: Duration = Duration::from_millis(200);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Nothing is refused for want of room: the chain is measured, not the limits.
 pub(crate) const NODE_LIMITS: [(&str, &str); 3] = [
     ("ANDE_POOL__MAX_TRANSACTIONS", "400000"),
@@ -53,9 +59,9 @@ impl Kind {
         match self {
             Self::Anvil => {
                 write_genesis(dir, Executor::Evm, L2_CHAIN_ID)?;
-                Target::anvil(dir, &genesis_file(dir)).await
+                Target::anvil(dir, &genesis_file(dir), Duration::from_secs(1), &[]).await
             }
-            Self::Nodes(count) => Target::cluster(dir, count, options, &NODE_LIMITS).await,
+            Self::Nodes(count) => Target::start(dir, count, options, &NODE_LIMITS).await,
         }
     }
 }
@@ -71,6 +77,8 @@ pub(crate) enum Target {
         process: Process,
         /// Where it listens.
         address: SocketAddr,
+        /// The time between its blocks.
+        block_time: Duration,
     },
 }
 
@@ -88,6 +96,22 @@ pub(crate) async fn start(
     Cluster::start(config(dir, mode, validators, options, env)?, &|_| ()).await
 }
 
+/// Starts the stopped node of a cluster of one, and returns the time until its first response.
+///
+/// # Errors
+/// The node exits or does not respond in time.
+pub(crate) async fn start_alone(cluster: &mut Cluster, env: &[(&str, &str)]) -> Result<Duration> {
+    let env: Vec<_> = env.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
+    let (rpc, start) = (cluster.nodes()[0].rpc()?, Instant::now());
+    cluster.start_node_with(0, &env)?;
+    while rpc.height().await.is_err() {
+        cluster.check_alive()?;
+        ensure!(start.elapsed() < RESTART_TIMEOUT, "the node did not start in {RESTART_TIMEOUT:?}");
+        tokio::time::sleep(RESTART_POLL).await;
+    }
+    Ok(start.elapsed())
+}
+
 /// What [`start`] starts.
 pub(crate) fn config(
     dir: &Path,
@@ -101,6 +125,7 @@ pub(crate) fn config(
         gas_limit: ande_devnet::LOCAL_GAS_LIMIT,
         fees: None,
         fee_schedule: None,
+        accounts: None,
         mode,
         settles: mode == Mode::Contract,
         dir: dir.to_path_buf(),
@@ -140,22 +165,35 @@ impl Target {
     ///
     /// # Errors
     /// When it does not become healthy.
-    pub(crate) async fn cluster(
+    pub(crate) async fn start(
         dir: &Path,
         validators: usize,
         options: &Options,
         env: &[(&str, &str)],
     ) -> Result<Self> {
-        let mut cluster = start(dir, Mode::Contract, validators, options, env).await?;
+        Self::healthy(config(dir, Mode::Contract, validators, options, env)?).await
+    }
+
+    /// Starts a cluster and waits until it works.
+    ///
+    /// # Errors
+    /// When it does not become healthy.
+    pub(crate) async fn healthy(config: ClusterConfig) -> Result<Self> {
+        let mut cluster = Cluster::start(config, &|_| ()).await?;
         cluster.wait_healthy(&|_| ()).await?;
         Ok(Self::Cluster(Box::new(cluster)))
     }
 
-    /// anvil with the genesis of a cluster.
+    /// anvil with the genesis of a cluster, and further command line options.
     ///
     /// # Errors
     /// When it does not start.
-    pub(crate) async fn anvil(dir: &Path, genesis: &Path) -> Result<Self> {
+    pub(crate) async fn anvil(
+        dir: &Path,
+        genesis: &Path,
+        block_time: Duration,
+        more: &[&str],
+    ) -> Result<Self> {
         let port = ande_test_ports::reserve()?;
         let mut process = Process::spawn(&Launch {
             name: "anvil".into(),
@@ -164,17 +202,19 @@ impl Target {
                 "--port".as_ref(),
                 port.to_string().as_ref(),
                 "--block-time".as_ref(),
-                "1".as_ref(),
+                block_time.as_secs_f64().to_string().as_ref(),
                 "--init".as_ref(),
                 genesis.as_os_str(),
                 "--chain-id".as_ref(),
                 L2_CHAIN_ID.to_string().as_ref(),
                 "--gas-limit".as_ref(),
-                "1000000000".as_ref(),
+                ande_devnet::LOCAL_GAS_LIMIT.to_string().as_ref(),
                 "--silent".as_ref(),
             ]
-            .map(std::ffi::OsStr::to_os_string)
-            .to_vec(),
+            .into_iter()
+            .chain(more.iter().map(OsStr::new))
+            .map(OsStr::to_os_string)
+            .collect(),
             dir: dir.to_path_buf(),
             env: Vec::new(),
             log: dir.join("anvil.log"),
@@ -188,7 +228,56 @@ impl Target {
             Ok(rpc.height().await.ok())
         })
         .await?;
-        Ok(Self::Anvil { process, address: SocketAddr::from(([127, 0, 0, 1], port)) })
+        Ok(Self::Anvil { process, address: SocketAddr::from(([127, 0, 0, 1], port)), block_time })
+    }
+
+    /// Returns the nodes.
+    ///
+    /// # Errors
+    /// The target is anvil.
+    pub(crate) fn cluster(&self) -> Result<&Cluster> {
+        let Self::Cluster(cluster) = self else { bail!("anvil is not a cluster") };
+        Ok(cluster)
+    }
+
+    /// Like [`cluster`](Self::cluster), to stop and start nodes.
+    pub(crate) fn cluster_mut(&mut self) -> Result<&mut Cluster> {
+        let Self::Cluster(cluster) = self else { bail!("anvil is not a cluster") };
+        Ok(cluster)
+    }
+
+    /// Returns the configured time between blocks.
+    pub(crate) fn block_time(&self) -> Duration {
+        match self {
+            Self::Cluster(cluster) => cluster.config().block_time,
+            Self::Anvil { block_time, .. } => *block_time,
+        }
+    }
+
+    /// Returns the first endpoint.
+    pub(crate) fn endpoint(&self) -> Result<SocketAddr> {
+        self.endpoints()?.first().copied().wrap_err("no endpoint")
+    }
+
+    /// Returns the highest value of a metric among the nodes, or `None` if no node has the metric.
+    pub(crate) async fn metric(&self, name: &str) -> Result<Option<u64>> {
+        let pages = metrics_pages(&self.ops_urls()).await?;
+        Ok(pages.iter().filter_map(|page| ande_telemetry::sample(page, name)).max())
+    }
+
+    /// Waits until the target has finished its background work, and returns the CPU time of that work.
+    /// A target that stays busy is waited for until [`IDLE_TIMEOUT`].
+    pub(crate) async fn idle(&self) -> Result<Duration> {
+        let cpu = || Ok::<_, eyre::Report>(Usage::of_all(&self.pids())?.cpu);
+        let (start, first) = (Instant::now(), cpu()?);
+        loop {
+            let before = cpu()?;
+            tokio::time::sleep(IDLE_WINDOW).await;
+            let after = cpu()?;
+            if after.saturating_sub(before) <= IDLE_WINDOW / 4 || start.elapsed() > IDLE_TIMEOUT {
+                return Ok(after.saturating_sub(first));
+            }
+        }
     }
 
     /// Where transactions are sent.
@@ -242,8 +331,7 @@ impl Target {
     /// # Errors
     /// Never for addresses of this machine.
     pub(crate) fn rpc(&self) -> Result<Rpc> {
-        let first = *self.endpoints()?.first().wrap_err("no endpoint")?;
-        Rpc::new(format!("http://{first}"), Duration::from_secs(5))
+        Rpc::new(format!("http://{}", self.endpoint()?), Duration::from_secs(5))
     }
 
     /// Funded accounts with their next nonces.
@@ -298,32 +386,5 @@ impl Target {
             Self::Cluster(mut cluster) => cluster.stop().await,
             Self::Anvil { .. } => Ok(()),
         }
-    }
-}
-
-/// Bytes on disk.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Disk {
-    /// Journals of the databases: what is in no table yet. They go in pieces of 64 MiB.
-    pub(crate) journals: u64,
-    /// Everything else.
-    pub(crate) data: u64,
-}
-
-impl Disk {
-    fn add(&mut self, dir: &Path) -> Result<()> {
-        for entry in fs::read_dir(dir)? {
-            // A file may be removed meanwhile.
-            let path = entry?.path();
-            let Ok(found) = fs::symlink_metadata(&path) else { continue };
-            if found.is_dir() {
-                self.add(&path)?;
-                continue;
-            }
-            let is_journal = path.extension().is_some_and(|extension| extension == "jnl");
-            let part = if is_journal { &mut self.journals } else { &mut self.data };
-            *part += found.blocks() * 512;
-        }
-        Ok(())
     }
 }

@@ -13,7 +13,7 @@ use alloy::{
 use ande_execution::{EvmGenesis, NoneGenesis, system_contracts};
 use ande_forks::Fork;
 use clap::ValueEnum;
-use eyre::{Result, WrapErr as _, ensure};
+use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -132,6 +132,20 @@ pub(crate) fn edit_genesis(dir: &Path, edit: impl FnOnce(&str) -> Result<String>
     let text = edit(&fs::read_to_string(genesis_file(dir))?)?;
     fs::write(genesis_file(dir), &text)?;
     Ok(EvmGenesis::from_json(&text)?.hash())
+}
+
+/// Adds accounts in the format of `alloc` to the genesis in `dir`, and returns the new hash of block 0.
+///
+/// # Errors
+/// The file cannot be written, or the accounts are malformed.
+pub fn add_accounts(dir: &Path, accounts: &Value) -> Result<B256> {
+    edit_genesis(dir, |text| {
+        let (mut genesis, _) = editable(text)?;
+        for (address, account) in accounts.as_object().wrap_err("the accounts are no object")? {
+            genesis["alloc"][address] = account.clone();
+        }
+        Ok(serde_json::to_string_pretty(&genesis)?)
+    })
 }
 
 /// Parses the genesis of a new chain, both as JSON that can be edited without loss and as a chain.

@@ -129,6 +129,7 @@ impl Plan {
             gas_limit: if self.fees.is_some() { REACHABLE_GAS_LIMIT } else { LOCAL_GAS_LIMIT },
             fees: self.fees.is_some().then_some(Fees::L1),
             fee_schedule: self.fees,
+            accounts: None,
             block_time: self.block_time,
             rotation: self.rotation,
             windows_per_epoch: self.windows_per_epoch,

@@ -25,8 +25,7 @@ impl Answers {
     /// Notes the answer to the transactions from position `from` on; returns how many were taken.
     /// Cheap when all were: the generator must not be what is measured.
     pub(super) fn note(&self, from: usize, count: usize, answer: &[u8]) -> usize {
-        let pattern = b"\"result\":";
-        let results = answer.windows(pattern.len()).filter(|window| window == pattern).count();
+        let results = memchr::memmem::find_iter(answer, b"\"result\":").count();
         let taken = match results {
             results if results >= count => vec![true; count],
             _ => taken(answer, count),

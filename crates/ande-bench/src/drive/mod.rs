@@ -23,7 +23,7 @@ use self::{
 };
 pub(crate) use self::{
     outcome::{Outcome, percentile},
-    watcher::Watcher,
+    watcher::{SeenBlock, Watcher},
 };
 use crate::{growth::Growth, process::Usage, steps::StepTimes};
 
@@ -69,7 +69,7 @@ pub(crate) async fn drive(
     let sent = Arc::new(Sent::of(transactions.len()));
     let watched = *plan.endpoints.first().ok_or_else(|| eyre!("no endpoint"))?;
     let mut watcher = Watcher::open(watched).await?;
-    let first_block = watcher.height;
+    let mut found = Found::none_of(&transactions);
     let start = Instant::now();
 
     let mut senders = JoinSet::new();
@@ -80,7 +80,6 @@ pub(crate) async fn drive(
         senders.spawn(async move { send(address, batch, rate, start, &transactions, &sent).await });
     }
     let mut latencies = Vec::new();
-    let mut found = Found::none_of(&transactions);
     let mut last_inclusion = start;
     let mut deadline = None;
     let mut memory = vec![before.memory];
@@ -146,7 +145,7 @@ pub(crate) async fn drive(
         own_cpu: own_after.saturating_sub(own_before),
         memory: (before.memory, after.memory),
         memory_growth: Growth::of(&memory),
-        blocks: watcher.height - first_block,
+        blocks: watcher.blocks,
     })
 }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use eyre::{Result, ensure};
 
+use super::SeenBlock;
 use crate::{growth::Growth, process::Stages, steps::StepTimes};
 
 /// What was sent, and what became of it.
@@ -36,7 +37,7 @@ pub(crate) struct Outcome {
     /// How it went in between; none for a short time.
     pub(crate) memory_growth: Option<Growth>,
     /// Blocks that were made meanwhile.
-    pub(crate) blocks: u64,
+    pub(crate) blocks: Vec<SeenBlock>,
 }
 
 impl Outcome {
@@ -57,6 +58,19 @@ impl Outcome {
     #[must_use]
     pub(crate) fn latency(&self, share: f64) -> Duration {
         percentile(&self.latencies, share)
+    }
+
+    /// Returns the blocks from the first to the last one that has transactions.
+    pub(crate) fn blocks_with_transactions(&self) -> &[SeenBlock] {
+        let is_used = |block: &SeenBlock| block.gas_used > 0;
+        let first = self.blocks.iter().position(is_used).unwrap_or_default();
+        let end = self.blocks.iter().rposition(is_used).map_or(first, |last| last + 1);
+        &self.blocks[first..end]
+    }
+
+    /// Divides a time by the included transactions, in microseconds.
+    pub(crate) fn micros_per_transaction(&self, time: Duration) -> f64 {
+        time.as_secs_f64() * 1e6 / self.included as f64
     }
 
     /// CPU time of the processes per transaction.
@@ -94,7 +108,7 @@ mod tests {
             own_cpu: Duration::ZERO,
             memory: (0, 0),
             memory_growth: None,
-            blocks: 4,
+            blocks: Vec::new(),
         };
         assert_eq!(outcome.latency(0.5), Duration::from_millis(51));
         assert_eq!(outcome.latency(0.99), Duration::from_millis(99));

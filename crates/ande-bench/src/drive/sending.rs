@@ -17,8 +17,10 @@ use eyre::{Result, WrapErr as _};
 use super::inclusion::Answers;
 use crate::http::{Connection, write_request};
 
-/// Every so many transactions one is timed from its sending to its certified block.
+/// At least one in this many transactions is timed from its sending to its certified block.
 const SAMPLE_EVERY: usize = 16;
+/// A short load is sampled more densely, so that its percentiles rest on this many samples.
+const SAMPLES: usize = 2_000;
 
 /// What all connections sent so far, and what they were told.
 #[derive(Debug)]
@@ -64,6 +66,7 @@ pub(super) async fn send(
 ) -> Result<()> {
     let mut connection = Connection::open(address).await.wrap_err("the load generator connects")?;
     let mut body = Vec::new();
+    let sample_every = (transactions.len() / SAMPLES).clamp(1, SAMPLE_EVERY);
     loop {
         let from = sent.next.fetch_add(batch, Ordering::Relaxed);
         if from >= transactions.len() {
@@ -77,7 +80,7 @@ pub(super) async fn send(
         write_request(&mut body, chunk);
         let now = Instant::now();
         for (offset, signed) in chunk.iter().enumerate() {
-            if (from + offset).is_multiple_of(SAMPLE_EVERY) {
+            if (from + offset).is_multiple_of(sample_every) {
                 lock(&sent.sample).insert(signed.hash, now);
             }
         }

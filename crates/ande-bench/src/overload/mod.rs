@@ -42,7 +42,7 @@ const LIMITS: [(&str, &str); 2] =
 
 /// Brings a cluster up, measures, and prints what was seen.
 pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Result<()> {
-    let target = Target::cluster(dir, options.validators, options, &LIMITS).await?;
+    let target = Target::start(dir, options.validators, options, &LIMITS).await?;
     let plan = options.drive(&target, 1, None)?;
     let figures = overload(&target, &plan, say).await;
     target.stop().await?;

@@ -14,7 +14,7 @@ use crate::{
     contracts::{DeployPlan, allow, deploy, existing, fund, register},
     deployment::{Deployment, Registered},
     fees::devnet_schedule,
-    genesis::{Executor, edit_genesis, write_genesis_of},
+    genesis::{Executor, add_accounts, edit_genesis, write_genesis_of},
     node::Node,
     ports::Ports,
 };
@@ -64,6 +64,9 @@ pub(super) async fn new_chain(
             })
             .collect(),
     };
+    if let Some(accounts) = &config.accounts {
+        deployment.genesis_hash = add_accounts(&config.dir, accounts)?;
+    }
     if !attesters.is_empty() {
         deployment.genesis_hash = add_gate(&config.dir, config.l1_chain_id)?;
     }

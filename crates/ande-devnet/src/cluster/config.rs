@@ -33,6 +33,8 @@ pub struct ClusterConfig {
     pub fork: Fork,
     /// Block gas limit of a new chain.
     pub gas_limit: u64,
+    /// Further accounts in the genesis of a new chain, in the format of its `alloc`.
+    pub accounts: Option<serde_json::Value>,
     /// Fee policy of a new chain. With `None`, transactions pay only the base fee.
     pub fees: Option<Fees>,
     /// `config.fees` of a new chain with [`Fees::L1`], instead of a devnet's.

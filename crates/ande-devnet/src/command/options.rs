@@ -179,6 +179,7 @@ impl Options {
             gas_limit: if has_bridge { REACHABLE_GAS_LIMIT } else { LOCAL_GAS_LIMIT },
             fees,
             fee_schedule: None,
+            accounts: None,
             block_time,
             rotation,
             windows_per_epoch,

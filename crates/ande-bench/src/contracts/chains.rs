@@ -1,0 +1,74 @@
+//! Starts anvil and nodes with the contracts in their genesis.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use ande_devnet::{
+    ClusterConfig, Executor, L2_CHAIN_ID, Mode, add_accounts, genesis_file, write_genesis,
+};
+use eyre::Result;
+use serde_json::Value;
+
+use super::{options::Subject, world::World};
+use crate::{
+    options::Options,
+    target::{self, NODE_LIMITS, Target},
+};
+
+/// Lets a node return all logs of a block in one response, which the check after a burst needs.
+const ALL_LOGS: (&str, &str) = ("ANDE_RPC__LOGS", "1000000");
+/// Makes anvil as fast as it can be: it keeps no earlier states and does not look for `console.log`.
+const FAST_ANVIL: [&str; 2] = ["--prune-history", "--disable-console-log"];
+
+/// Starts one chain at a time, always from the same genesis.
+pub(super) struct Chains<'a> {
+    options: &'a Options,
+    accounts: Value,
+    /// The directory of the running chain.
+    dir: PathBuf,
+}
+
+impl<'a> Chains<'a> {
+    pub(super) fn new(options: &'a Options, world: &World, dir: &Path) -> Result<Self> {
+        Ok(Self { options, accounts: world.allocation()?, dir: dir.join("chain") })
+    }
+
+    pub(super) async fn anvil(&self) -> Result<Target> {
+        fs::create_dir_all(&self.dir)?;
+        write_genesis(&self.dir, Executor::Evm, L2_CHAIN_ID)?;
+        add_accounts(&self.dir, &self.accounts)?;
+        let block_time = Duration::from_millis(self.options.contracts.anvil_block_time_ms);
+        Target::anvil(&self.dir, &genesis_file(&self.dir), block_time, &FAST_ANVIL).await
+    }
+
+    /// Starts the nodes of a subject, with an L1.
+    pub(super) async fn nodes(&self, subject: Subject, block_time: Duration) -> Result<Target> {
+        Target::healthy(self.config(subject, Mode::Contract, block_time)?).await
+    }
+
+    pub(super) fn config(
+        &self,
+        subject: Subject,
+        mode: Mode,
+        block_time: Duration,
+    ) -> Result<ClusterConfig> {
+        let count = if subject == Subject::Validators { self.options.validators } else { 1 };
+        let env = [&NODE_LIMITS, &[ALL_LOGS][..], settings(subject)].concat();
+        let usual = target::config(&self.dir, mode, count, self.options, &env)?;
+        Ok(ClusterConfig { block_time, accounts: Some(self.accounts.clone()), ..usual })
+    }
+
+    /// Stops the running chain and deletes its files.
+    pub(super) async fn remove(&self, target: Target) -> Result<()> {
+        target.stop().await?;
+        Ok(fs::remove_dir_all(&self.dir)?)
+    }
+}
+
+/// Returns the environment variables in which a subject's nodes differ from the default.
+pub(super) fn settings(subject: Subject) -> &'static [(&'static str, &'static str)] {
+    if subject == Subject::NodeNoIndex { &[("ANDE_EVM__INDEX", "false")] } else { &[] }
+}

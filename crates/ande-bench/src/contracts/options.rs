@@ -1,0 +1,88 @@
+//! The command line of the contract benchmark.
+
+use std::fmt;
+
+use clap::{Args, ValueEnum};
+use serde::Serialize;
+
+use super::load::Load;
+
+/// What executes a load.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Subject {
+    /// Foundry's anvil.
+    Anvil,
+    /// One node that posts its blocks to an L1.
+    Node,
+    /// The same node without the log index. It is measured only on request.
+    NodeNoIndex,
+    /// A cluster of --validators validators.
+    Validators,
+    /// ethrex, importing the blocks of `node`.
+    Ethrex,
+    /// Bare revm on one core, with the state in memory.
+    Bound,
+}
+
+impl fmt::Display for Subject {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.to_possible_value().ok_or(fmt::Error)?.get_name())
+    }
+}
+
+/// The options that select another benchmark, in which these options would have no effect.
+const OTHERS: [&str; 14] = [
+    "transfers",
+    "transfers_only",
+    "sustained",
+    "percent",
+    "percent_of_anvil",
+    "start",
+    "overload",
+    "followers",
+    "failover",
+    "data",
+    "sets",
+    "blobs",
+    "serial",
+    "fees",
+];
+
+/// The options of the default benchmark.
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Contracts (the default benchmark)")]
+#[group(conflicts_with_all = OTHERS)]
+pub(crate) struct ContractOptions {
+    /// Run only these loads [default: all loads, and the reads]. --soak takes one load, and sends ETH
+    /// transfers without it.
+    #[arg(long, value_delimiter = ',')]
+    pub(crate) loads: Vec<Load>,
+    /// Run only the reads, or add them to --loads: eth_call, eth_estimateGas and eth_getLogs.
+    #[arg(long, conflicts_with_all = ["soak", "large_state"])]
+    pub(super) reads: bool,
+    /// What to measure.
+    #[arg(
+        long,
+        value_delimiter = ',',
+        default_value = "anvil,node,validators,ethrex,bound",
+        conflicts_with = "soak"
+    )]
+    pub(super) targets: Vec<Subject>,
+    /// Size of each burst, in million gas.
+    #[arg(long, default_value_t = 1_500, value_parser = clap::value_parser!(u32).range(1..), conflicts_with_all = ["transactions", "soak"])]
+    pub(super) mgas: u32,
+    /// Measure the nodes at each of these block times, in milliseconds. The reads and ethrex use the first.
+    #[arg(long, value_name = "NUMBERS", value_delimiter = ',', value_parser = clap::value_parser!(u64).range(1..), conflicts_with_all = ["block_time_ms", "soak", "large_state"])]
+    pub(super) block_times: Vec<u64>,
+    /// Time between anvil's blocks, in milliseconds.
+    #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "soak")]
+    pub(super) anvil_block_time_ms: u64,
+    /// After each burst on nodes, measure the latency at half the burst's rate for this many seconds.
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..), conflicts_with = "soak")]
+    pub(super) latency: Option<u32>,
+    /// Run the loads on a state with this many accounts, of which a tenth hold the token. Only one node
+    /// without an L1 and the bound can load this state.
+    #[arg(long, value_name = "ACCOUNTS", value_parser = clap::value_parser!(u64).range(10..), conflicts_with = "soak")]
+    pub(super) large_state: Option<u64>,
+}
