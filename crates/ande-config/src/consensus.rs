@@ -6,7 +6,10 @@ use alloy_primitives::Address;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::checker::{Checker, whole_millis};
+use super::{
+    Mode,
+    checker::{Checker, whole_millis},
+};
 
 /// Default proposal and vote timeouts for one operator's own nodes. These nodes are close to each
 /// other, and a late node is not penalized.
@@ -18,9 +21,10 @@ const NEAR_TIMEOUTS_MS: (u64, u64) = (1_000, 200);
 pub struct RawConsensus {
     /// Time that validators wait for a proposal in round 0, in milliseconds. The default is twice
     /// the block time, and at least 500. Outside mode `contract` the default is 1000, unless the
-    /// node has an execution client. Validators do not wait this long for a proposer that went
-    /// offline before its block was due. A proposer stops adding transactions after a fifth of this
-    /// time.
+    /// node has an execution client; mode `single` uses twice the block time if that is longer.
+    /// Validators do not wait this long for a proposer that went offline before its block was due.
+    /// A proposer stops adding transactions after a fifth of this time, or after the block time if
+    /// that is shorter. A sole validator can use the whole block time.
     pub propose_timeout_ms: Option<u64>,
     /// Time that validators wait for votes in round 0, in milliseconds. The default is half the
     /// block time, between 100 and 1000. Outside mode `contract` the default is 200, unless the
@@ -55,19 +59,23 @@ impl Checker {
         address
     }
 
-    /// Validates the timeouts. `is_near` means that one operator runs all nodes and that no
-    /// execution client has to validate blocks in time.
+    /// Validates the timeouts. With `has_client`, an execution client has to validate blocks in time.
     pub(super) fn consensus(
         &mut self,
         raw: &RawConsensus,
         block_time: Duration,
-        is_near: bool,
+        mode: Mode,
+        has_client: bool,
     ) -> ConsensusTimeouts {
         let block_time_ms = whole_millis(block_time);
-        let (propose_ms, vote_ms) = if is_near {
-            NEAR_TIMEOUTS_MS
+        let two_blocks_ms = block_time_ms.saturating_mul(2);
+        let (propose_ms, vote_ms) = if mode == Mode::Contract || has_client {
+            (two_blocks_ms.max(500), (block_time_ms / 2).clamp(100, 1_000))
+        } else if mode == Mode::Single {
+            // No other node waits for the proposal, so the timeout only limits block building.
+            (two_blocks_ms.max(NEAR_TIMEOUTS_MS.0), NEAR_TIMEOUTS_MS.1)
         } else {
-            (block_time_ms.saturating_mul(2).max(500), (block_time_ms / 2).clamp(100, 1_000))
+            NEAR_TIMEOUTS_MS
         };
         let propose_ms = raw.propose_timeout_ms.unwrap_or(propose_ms);
         let vote_ms = raw.vote_timeout_ms.unwrap_or(vote_ms);
@@ -75,5 +83,23 @@ impl Checker {
             propose: self.millis("consensus.propose_timeout_ms", propose_ms, 50, 120_000),
             vote: self.millis("consensus.vote_timeout_ms", vote_ms, 20, 60_000),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checker::checked;
+
+    #[test]
+    fn the_default_propose_timeout_leaves_a_single_sequencer_its_whole_block_time() {
+        let propose_ms = |mode, block_ms| {
+            let (raw, block_time) = (RawConsensus::default(), Duration::from_millis(block_ms));
+            let timeouts = checked(None, |it| it.consensus(&raw, block_time, mode, false));
+            timeouts.unwrap().propose.as_millis()
+        };
+        let modes = [Mode::Contract, Mode::Single, Mode::Raft];
+        assert_eq!(modes.map(|mode| propose_ms(mode, 200)), [500, 1_000, 1_000]);
+        assert_eq!(modes.map(|mode| propose_ms(mode, 2_000)), [4_000, 4_000, 1_000]);
     }
 }

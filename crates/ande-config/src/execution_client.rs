@@ -237,7 +237,12 @@ mod tests {
     fn on(chain: RawChain, section: &str) -> Result<Option<ClientConfig>, ConfigProblems> {
         checked(None, |checker| {
             let chain = checker.chain(chain, &RawEvm::default());
-            let timeouts = checker.consensus(&RawConsensus::default(), chain.block_time, false);
+            let timeouts = checker.consensus(
+                &RawConsensus::default(),
+                chain.block_time,
+                crate::Mode::Contract,
+                true,
+            );
             checker.execution_client(toml::from_str(section).unwrap(), &chain, timeouts)
         })
     }

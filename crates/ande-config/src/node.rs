@@ -206,8 +206,8 @@ impl NodeConfig {
         }
         let mode = raw.mode.unwrap_or(Mode::Contract);
         let chain = c.chain(raw.chain, &raw.evm);
-        let is_near = mode != Mode::Contract && raw.execution_client.is_none();
-        let timeouts = c.consensus(&raw.consensus, chain.block_time, is_near);
+        let has_client = raw.execution_client.is_some();
+        let timeouts = c.consensus(&raw.consensus, chain.block_time, mode, has_client);
         let settles = mode == Mode::Contract || raw.l1.is_given();
         let beacon_urls = c.urls("l1.beacon_urls", &raw.l1.beacon_urls);
         let first_height = raw.l1.first_height;

@@ -20,6 +20,8 @@ pub struct SequencerConfig {
     pub bridge: Option<Address>,
     /// The account that gets the tips of this node's blocks from Prague on, in place of the signer.
     pub fee_recipient: Option<Address>,
+    /// Target time between blocks.
+    pub block_time: Duration,
     /// Maximum time without a block on an idle chain.
     pub heartbeat: Duration,
     /// Maximum number of transactions in a block that this node builds.
@@ -57,6 +59,7 @@ impl SequencerConfig {
             takes_unprotected: false,
             bridge: None,
             fee_recipient: None,
+            block_time: Duration::from_secs(2),
             heartbeat: Duration::from_secs(10),
             max_block_transactions: MAX_BLOCK_TRANSACTIONS,
             max_block_bytes: MAX_BLOCK_BYTES / 2,

@@ -67,9 +67,8 @@ impl KvStore for FjallStore {
                 None => writes.remove(self.keyspace(space), key),
             }
         }
-        let written = writes
-            .commit()
-            .and_then(|()| self.flusher.after_batch(&self.database, &self.spaces));
+        let written =
+            writes.commit().and_then(|()| self.flusher.after_batch(&self.database, &self.spaces));
         written.map_err(failed("write a batch"))
     }
 

@@ -116,6 +116,7 @@ pub(super) async fn open(
 
 fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
     SequencerConfig {
+        block_time: config.chain.block_time,
         heartbeat: config.chain.heartbeat,
         max_block_bytes: config.batcher.max_block_transaction_bytes(MAX_COMMITTEE),
         fill_from_bytes: config.fill_from_bytes,

@@ -9,7 +9,7 @@ use ande_consensus_api::{AppError, Candidate, Turn};
 use ande_execution::Payload;
 use ande_failpoint::failpoint;
 use ande_forks::Fork;
-use ande_primitives::{Block, Header, Transactions};
+use ande_primitives::{Block, Header, Round, Transactions};
 use scopeguard::ScopeGuard;
 use tracing::{debug, warn};
 
@@ -62,7 +62,10 @@ impl Chain {
     /// engine cancels the build.
     async fn build_until(&self, turn: &Turn, deadline: Instant) -> Result<Block, AppError> {
         self.timely_bytes.lock().begin_turn(turn.start.height, turn.round);
-        let pace = Pace::of(turn, deadline, &self.timely_bytes.lock());
+        let mut pace = Pace::of(turn, deadline, &self.timely_bytes.lock());
+        if turn.round == Round(0) && turn.start.set.committee.size() == 1 {
+            pace = pace.of_sole_validator(&mut self.sole_budget.lock());
+        }
         self.parts.metrics.block_limit.set(self.room(pace) as u64);
         let note = |bytes| self.timely_bytes.lock().note(turn.round, bytes, pace.took());
         let unfinished = scopeguard::guard((), |()| {
@@ -93,6 +96,8 @@ impl Chain {
         if of_forced_only.is_none() && frame.fits_report() {
             frame.report = self.take_report(turn);
         }
+        let has_forced = !frame.forced.inputs.is_empty();
+        let pace = if has_forced { pace } else { pace.without_forced(config.block_time) };
         failpoint("build-before-execute").await;
         let payload = match (of_forced_only, config.ordering) {
             (Some(payload), _) => payload,

@@ -1,5 +1,7 @@
 //! Making a certified block part of the chain.
 
+use std::time::Instant;
+
 use alloy_rlp::Encodable as _;
 use ande_consensus_api::AppError;
 use ande_execution::Payload;
@@ -71,6 +73,7 @@ impl Chain {
         let sets_code = commit.block.transactions.iter().any(|raw| is_set_code(raw));
         pool.committed(&transactions, sets_code);
         failpoint("commit-after-pool").await;
+        self.sole_budget.lock().note_commit(Instant::now());
         self.observe(&tip, commit, &payload);
         Ok(())
     }

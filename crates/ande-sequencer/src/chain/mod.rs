@@ -17,6 +17,7 @@ mod omissions;
 mod ordering;
 mod pace;
 mod replay;
+mod sole_budget;
 mod startup;
 mod store_index;
 mod tip;
@@ -48,6 +49,7 @@ pub use store_index::StoreIndex;
 use crate::{SequencerConfig, SequencerError, TransactionPool};
 use forced_entries::InclusionGrace;
 use pace::TimelyBytes;
+use sole_budget::SoleBudget;
 use tip::Tip;
 use unposted::Unposted;
 
@@ -108,6 +110,7 @@ pub struct Chain {
     tip: Mutex<Tip>,
     unposted: Mutex<Unposted>,
     timely_bytes: Mutex<TimelyBytes>,
+    sole_budget: Mutex<SoleBudget>,
     omissions: Mutex<omissions::Omissions>,
     inclusion_grace: InclusionGrace,
     proposed_report: Mutex<fee_reports::ProposedReport>,
@@ -132,6 +135,7 @@ impl Chain {
         info!(height = tip.parent.height.0, hash = %tip.parent.hash, "chain opened");
         let unposted = Unposted::load(&parts.store).await?;
         Ok(Self {
+            sole_budget: Mutex::new(SoleBudget::new(parts.config.block_time)),
             parts,
             tip: Mutex::new(tip),
             unposted: Mutex::new(unposted),

@@ -8,6 +8,8 @@ use ande_primitives::{Height, MAX_TRANSACTION_BYTES, Round};
 use ande_txpool::PooledTransaction;
 use tracing::info;
 
+use super::sole_budget::SoleBudget;
+
 /// The most gas of one transaction from Osaka on: a round must have time for so much, however it is used.
 pub(super) const QUICK_GAS: u64 = 1 << 24;
 /// Gas that hardly adds to the time of [`QUICK_GAS`].
@@ -85,6 +87,10 @@ pub(super) struct Pace {
     begun: Instant,
     /// In which the block should be built.
     planned: Duration,
+    /// The time that a sole validator may execute; zero among several validators.
+    sole_execution: Duration,
+    /// Limits the execution time, unless `sole_execution` allows more.
+    max_execution: Duration,
     /// Most gas that the transactions of the pool may ask for.
     gas: Option<u64>,
     /// Most bytes of transactions.
@@ -101,9 +107,28 @@ impl Pace {
         Self {
             begun,
             planned: deadline.saturating_duration_since(begun) / Turn::OVERTIME,
+            sole_execution: Duration::ZERO,
+            max_execution: Duration::MAX,
             gas: (turn.round >= CAUTIOUS_ROUND).then_some(QUICK_GAS),
             bytes: bytes.min(timely.limit),
         }
+    }
+
+    /// Extends the limits to the block time, for the first round of a sole validator. A quarter of
+    /// the time until the deadline stays in reserve.
+    pub(super) fn of_sole_validator(self, budget: &mut SoleBudget) -> Self {
+        let latest = self.planned * Turn::OVERTIME * 3 / 4;
+        // A block that takes exactly the block time must not count as late.
+        let planned = (budget.block_time() * 9 / 8).clamp(self.planned, latest);
+        Self { planned, sole_execution: budget.begin(self.begun).min(planned * 8 / 9), ..self }
+    }
+
+    /// Limits the execution to the block time, for a block without forced transactions. The propose
+    /// timeout must be long enough for slow forced transactions, and with short blocks it would let
+    /// a backlog stretch every block to several block times.
+    pub(super) fn without_forced(self, block_time: Duration) -> Self {
+        let is_sole = !self.sole_execution.is_zero();
+        Self { max_execution: if is_sole { block_time / 2 } else { block_time }, ..self }
     }
 
     /// The part of the planned time that has passed.
@@ -113,7 +138,9 @@ impl Pace {
 
     /// For executing from now on. The other half is for the last transaction, the state's root and an execution client.
     pub(super) fn time(self) -> Duration {
-        self.planned.saturating_sub(self.begun.elapsed()) / 2
+        let elapsed = self.begun.elapsed();
+        let half = self.planned.saturating_sub(elapsed) / 2;
+        half.min(self.max_execution).max(self.sole_execution.saturating_sub(elapsed))
     }
 
     /// Tells of one transaction after the other whether there is gas for it.
@@ -174,6 +201,37 @@ mod tests {
         let others =
             [after(6, 0, FULL), after(7, 2, FULL), after(7, 0, LEAST_BYTES), after(7, 0, 4 * FULL)];
         assert_eq!(others, [FULL; 4]);
+    }
+
+    /// A turn that begins in the future, so that no time has elapsed.
+    fn pace(until_deadline_ms: u64) -> Pace {
+        Pace {
+            begun: Instant::now() + Duration::from_secs(3_600),
+            planned: Duration::from_millis(until_deadline_ms) / Turn::OVERTIME,
+            sole_execution: Duration::ZERO,
+            max_execution: Duration::MAX,
+            gas: None,
+            bytes: FULL,
+        }
+    }
+
+    #[test]
+    fn execution_takes_at_most_the_block_time_and_a_sole_validator_uses_all_of_it() {
+        let execution_ms = |block_ms, until_deadline_ms| {
+            let (block_time, shared) = (Duration::from_millis(block_ms), pace(until_deadline_ms));
+            let sole = shared.of_sole_validator(&mut SoleBudget::new(block_time));
+            [shared, sole].map(|pace| pace.without_forced(block_time).time().as_millis())
+        };
+        assert_eq!(execution_ms(200, 400), [100, 200]);
+        assert_eq!(execution_ms(1_000, 1_600), [400, 1_000]);
+        assert_eq!(execution_ms(200, 2_400), [200, 200]);
+        assert_eq!(execution_ms(2_000, 900), [225, 600], "the deadline comes first");
+    }
+
+    #[test]
+    fn forced_transactions_get_their_share_of_the_timeout_whatever_the_block_time() {
+        let sole = pace(2_400).of_sole_validator(&mut SoleBudget::new(Duration::from_millis(200)));
+        assert_eq!([pace(2_400), sole].map(|pace| pace.time().as_millis()), [600, 600]);
     }
 
     #[test]
