@@ -59,7 +59,7 @@ async fn run(options: &Options) -> Result<()> {
         overload::run(options, dir.path(), &say).await
     } else if options.start {
         states::run(options, dir.path(), &say).await
-    } else if options.compares_transfers() {
+    } else if options.compares_transfers() && options.loads.is_empty() {
         compare::run(options, dir.path(), &say).await
     } else {
         contracts::run(options, dir.path(), &say).await

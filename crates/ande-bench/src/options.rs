@@ -7,7 +7,11 @@ use clap::{Parser, builder::RangedU64ValueParser};
 use eyre::Result;
 use serde::Serialize;
 
-use crate::{contracts::ContractOptions, drive::Drive, target::Target};
+use crate::{
+    contracts::{ContractOptions, Load, OTHER_BENCHMARKS},
+    drive::Drive,
+    target::Target,
+};
 
 /// Maximum number of connections that send batches. A node counts each as 32 calls, and allows 8,192.
 const BATCH_CONNECTIONS: usize = 64;
@@ -146,6 +150,10 @@ pub(crate) struct Options {
     /// Print one JSON document instead of tables.
     #[arg(long)]
     pub(crate) json: bool,
+    /// Run only these loads of the contract benchmark [default: all loads, and the reads]. --soak takes
+    /// one load, and sends ETH transfers without this option.
+    #[arg(long, value_delimiter = ',', conflicts_with_all = OTHER_BENCHMARKS)]
+    pub(crate) loads: Vec<Load>,
     #[command(flatten)]
     pub(crate) contracts: ContractOptions,
 }
@@ -260,5 +268,6 @@ mod tests {
             assert!(parse(&format!("{line} --loads nft")).is_err(), "{line}");
         }
         assert!(parse("bench --soak 1 --loads mix --rate 9").is_ok());
+        assert!(parse("bench --soak 1 --reads").is_err());
     }
 }

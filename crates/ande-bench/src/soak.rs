@@ -101,7 +101,7 @@ pub(crate) async fn run(
     let kind = Kind::Nodes(options.validators);
     say(&format!("{}: {} tx/s for {minutes} minutes", kind.name(), options.rate()));
     let mut config = config(dir, Mode::Contract, options.validators, options, &NODE_LIMITS)?;
-    let traffic = match options.contracts.loads[..] {
+    let traffic = match options.loads[..] {
         [] => None,
         [load] => {
             let mut world = World::new()?;
@@ -139,11 +139,13 @@ async fn soak(
     let start = Instant::now();
     let (mut soak, mut total) = (Soak::default(), 0);
     while start.elapsed() < time {
-        let signed = match &mut traffic {
-            Some(traffic) => traffic.sign(count)?,
-            None => sign_all(&mut senders, L2_CHAIN_ID, Work::Transfer, count, 0)?,
+        let outcome = match &mut traffic {
+            Some(traffic) => traffic.sign(count)?.send_checked(target, plan).await?,
+            None => {
+                let signed = sign_all(&mut senders, L2_CHAIN_ID, Work::Transfer, count, 0)?;
+                drive(plan, Arc::new(signed)).await?.without_refusals()?
+            }
         };
-        let outcome = drive(plan, Arc::new(signed)).await?.without_refusals()?;
         total += outcome.included;
         let disk = target.disk()?;
         let sample = Sample {

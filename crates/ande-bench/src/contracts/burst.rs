@@ -1,32 +1,24 @@
 //! One burst of a load: signed once, and then measured on each target.
 
-use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, ops::RangeInclusive, time::Duration};
 
 use ande_bound::{Call, Execution};
-use ande_devnet::SignedTransaction;
-use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
+use eyre::{ContextCompat as _, Result, WrapErr as _};
 use serde::Serialize;
 
-use super::{load::Load, options::Subject, queries::count_logs, traffic::Traffic, world::World};
-use crate::{
-    drive::{Outcome, SeenBlock, drive},
-    options::Options,
-    steps::STEPS,
-    target::Target,
-};
+use super::{load::Load, options::Subject, signed::Signed, traffic::Traffic, world::World};
+use crate::{drive::SeenBlock, options::Options, steps::STEPS, target::Target};
 
 /// A block counts as full from this share of a limit.
 const FULL: f64 = 0.9;
 /// Blocks count as on time while their mean interval is at most this multiple of the block time.
 const ON_TIME: f64 = 1.15;
 
-/// The transactions of a load, with the result that every target must reach.
+/// The transactions of a load.
 pub(super) struct Burst {
     load: Load,
     calls: Vec<Call>,
-    signed: Arc<Vec<SignedTransaction>>,
-    /// The number of logs when all transactions succeed. A failed transaction emits none.
-    logs: usize,
+    signed: Signed,
     /// The transactions that follow the burst.
     rest: Traffic,
 }
@@ -96,9 +88,9 @@ impl Burst {
                 (f64::from(options.contracts.mgas) * 1e6 / gas).ceil() as usize
             }
         };
-        let calls = traffic.peek(count)?;
-        let logs = execute(load, world, &calls)?.logs;
-        Ok(Self { load, calls, signed: Arc::new(traffic.sign(count)?), logs, rest: traffic })
+        let (calls, signed) = (traffic.peek(count)?, traffic.sign(count)?);
+        signed.check_logs(execute(load, world, &calls)?.logs)?;
+        Ok(Self { load, calls, signed, rest: traffic })
     }
 
     pub(super) fn on_bound(&self, world: &World) -> Result<Run> {
@@ -116,25 +108,14 @@ impl Burst {
         target: &Target,
         options: &Options,
     ) -> Result<Run> {
-        let load = self.load;
+        let context = || format!("{} on {subject}", self.load);
         target.idle().await?;
-        let outcome = drive(&options.burst(target)?, self.signed.clone())
-            .await
-            .and_then(Outcome::without_refusals)
-            .wrap_err_with(|| format!("{load} on {subject}"))?;
+        let outcome = self.signed.send(&options.burst(target)?).await.wrap_err_with(context)?;
         let afterwards = target.idle().await?;
+        self.signed.check(target, &outcome).await.wrap_err_with(context)?;
 
         let blocks = outcome.blocks_with_transactions();
         let (first, last) = blocks.first().zip(blocks.last()).wrap_err("the burst is empty")?;
-        let numbers = first.number..=last.number;
-        let logs = count_logs(target, numbers.clone()).await?;
-        ensure!(
-            logs == self.logs,
-            "transactions of {load} failed on {subject}: its blocks have {logs} logs, but revm \
-             emits {}",
-            self.logs
-        );
-
         let block_time = target.block_time();
         let interval = (last.seen - first.seen).div_f64((blocks.len() - 1).max(1) as f64);
         let max_bytes = target.metric("ande_block_limit_bytes").await?;
@@ -149,7 +130,7 @@ impl Burst {
         let micros = |time| outcome.micros_per_transaction(time);
         let chain = ChainRun {
             block_time_ms: block_time.as_millis(),
-            blocks: numbers,
+            blocks: first.number..=last.number,
             interval_ms: millis(interval),
             limited_by: limit(blocks, max_bytes).filter(|_| is_on_time),
             cpu_us: micros(outcome.cpu),
@@ -171,8 +152,8 @@ impl Burst {
         rate: u32,
         seconds: u32,
     ) -> Result<Latency> {
-        let signed = Arc::new(self.rest.clone().sign(rate as usize * seconds as usize)?);
-        let outcome = drive(&options.steady(target, rate)?, signed).await?.without_refusals()?;
+        let signed = self.rest.clone().sign(rate as usize * seconds as usize)?;
+        let outcome = signed.send_checked(target, &options.steady(target, rate)?).await?;
         let [p50_ms, p99_ms] = [0.5, 0.99].map(|share| millis(outcome.latency(share)));
         Ok(Latency { per_second: rate, p50_ms, p99_ms })
     }

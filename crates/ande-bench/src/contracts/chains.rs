@@ -18,8 +18,9 @@ use crate::{
     target::{self, NODE_LIMITS, Target},
 };
 
-/// Lets a node return all logs of a block in one response, which the check after a burst needs.
-const ALL_LOGS: (&str, &str) = ("ANDE_RPC__LOGS", "1000000");
+/// The time after which an idle chain makes a block. Only a later block completes a batch, so a
+/// short heartbeat shortens the waits between measurements.
+const HEARTBEAT: Duration = Duration::from_secs(1);
 /// Makes anvil as fast as it can be: it keeps no earlier states and does not look for `console.log`.
 const FAST_ANVIL: [&str; 2] = ["--prune-history", "--disable-console-log"];
 
@@ -56,8 +57,9 @@ impl<'a> Chains<'a> {
         block_time: Duration,
     ) -> Result<ClusterConfig> {
         let count = if subject == Subject::Validators { self.options.validators } else { 1 };
-        let env = [&NODE_LIMITS, &[ALL_LOGS][..], settings(subject)].concat();
-        let usual = target::config(&self.dir, mode, count, self.options, &env)?;
+        let env = [&NODE_LIMITS, settings(subject)].concat();
+        let mut usual = target::config(&self.dir, mode, count, self.options, &env)?;
+        usual.nodes.heartbeat = HEARTBEAT.max(block_time);
         Ok(ClusterConfig { block_time, accounts: Some(self.accounts.clone()), ..usual })
     }
 

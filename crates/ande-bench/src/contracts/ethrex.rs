@@ -49,7 +49,7 @@ impl Ethrex {
         let own = env::current_exe()?;
         let dir = own.ancestors().nth(2).wrap_err("no target directory")?.join("dev-el");
         let status = Command::new("cargo")
-            .args(["build", "--release", "--locked", "--manifest-path"])
+            .args(["build", "--release", "--locked", "--features", "jemalloc", "--manifest-path"])
             .arg(repository_root().join("tools/dev-el/Cargo.toml"))
             .arg("--target-dir")
             .arg(&dir)

@@ -68,6 +68,21 @@ impl Load {
     }
 }
 
+impl Role {
+    /// Returns the number of logs that a successful transaction emits.
+    pub(super) const fn logs(self) -> usize {
+        match self {
+            Self::Transfer | Self::Mint => 1,
+            // Two transfers, `Sync` and `Swap`.
+            Self::SwapV2(_) => 4,
+            // Two transfers and `Swap`.
+            Self::SwapV3(_) => 3,
+            // `BeforeExecution`, and a transfer and `UserOperationEvent` for each operation.
+            Self::Bundle => 1 + 2 * BUNDLE,
+        }
+    }
+}
+
 impl fmt::Display for Load {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(self.to_possible_value().ok_or(fmt::Error)?.get_name())

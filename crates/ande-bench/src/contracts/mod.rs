@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `options`, `load` | the command line, and the loads that it selects |
 //! | `artifacts`, `world` | the contracts, and the genesis in which they are deployed |
-//! | `traffic`, `burst` | the transactions of a load, and their measurement on one target |
+//! | `traffic`, `signed`, `burst` | the transactions of a load, their check, and their measurement on one target |
 //! | `chains`, `large`, `ethrex` | the targets: anvil and nodes, a node with a large state, and ethrex |
 //! | `reads`, `queries` | the read benchmark, and its RPC clients |
 //! | `report` | medians, ratios and tables |
@@ -19,6 +19,7 @@ mod options;
 mod queries;
 mod reads;
 mod report;
+mod signed;
 mod traffic;
 mod world;
 
@@ -32,12 +33,16 @@ use self::{
     chains::Chains,
     ethrex::Ethrex,
     large::LargeNode,
-    load::Load,
     options::Subject,
     reads::Reads,
     report::Results,
 };
-pub(crate) use self::{options::ContractOptions, traffic::Traffic, world::World};
+pub(crate) use self::{
+    load::Load,
+    options::{ContractOptions, OTHER_BENCHMARKS},
+    traffic::Traffic,
+    world::World,
+};
 use crate::{compare::warm_up, options::Options, process::load_average, target::Target};
 
 /// The block time of the nodes, unless an option sets it.
@@ -45,9 +50,13 @@ const BLOCK_TIME_MS: u64 = 200;
 
 /// Measures every selected load on every selected target, and then the reads, once per repeat.
 pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Result<()> {
+    ensure!(
+        !options.compares_transfers(),
+        "a burst of --loads has no --rate; add --soak MINUTES for a steady load"
+    );
     let own = &options.contracts;
     let mut results = Results::new(load_average()?);
-    let (loads, has_reads) = match (&own.loads[..], own.reads) {
+    let (loads, has_reads) = match (&options.loads[..], own.reads) {
         ([], false) => (Load::value_variants(), own.large_state.is_none()),
         chosen => chosen,
     };
@@ -194,21 +203,18 @@ mod tests {
 
     use super::*;
 
-    /// An ERC-4337 bundle succeeds even if its operations fail, so the test also counts the logs.
     #[test]
     fn every_load_executes_successfully() {
         let mut world = World::new().unwrap();
-        let logs = [40, 160, 160, 120, 120, 40, 440, 18 + 32 + 24 + 4 + 22];
-        for (load, logs) in Load::value_variants().iter().zip(logs) {
+        for load in Load::value_variants() {
             let mut traffic = world.add_users(*load, 20).unwrap();
-            let calls = traffic.peek(40).unwrap();
-            assert_eq!(world.chain.execute(&calls).unwrap().logs, logs, "{load}");
-
-            let signed = traffic.sign(40).unwrap().pop().unwrap();
-            let decoded = TxEnvelope::decode_2718(&mut signed.raw.as_ref()).unwrap();
-            assert_eq!(decoded.recover_signer().unwrap(), calls[39].from);
-            assert_eq!(signed.nonce, calls[39].nonce);
-            world.chain.execute(&traffic.peek(1).unwrap()).unwrap();
+            // The second round continues the nonces of the senders and of their smart accounts.
+            for _ in 0..2 {
+                let (calls, signed) = (traffic.peek(30).unwrap(), traffic.sign(30).unwrap());
+                assert_eq!(world.chain.execute(&calls).unwrap().logs, signed.logs, "{load}");
+                let last = TxEnvelope::decode_2718(&mut &signed.transactions[29].raw[..]).unwrap();
+                assert_eq!(last.recover_signer().unwrap(), calls[29].from);
+            }
         }
     }
 }

@@ -5,8 +5,6 @@ use std::fmt;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 
-use super::load::Load;
-
 /// What executes a load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -31,8 +29,8 @@ impl fmt::Display for Subject {
     }
 }
 
-/// The options that select another benchmark, in which these options would have no effect.
-const OTHERS: [&str; 14] = [
+/// The options that select another benchmark, in which --loads and the options below have no effect.
+pub(crate) const OTHER_BENCHMARKS: [&str; 14] = [
     "transfers",
     "transfers_only",
     "sustained",
@@ -52,37 +50,28 @@ const OTHERS: [&str; 14] = [
 /// The options of the default benchmark.
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Contracts (the default benchmark)")]
-#[group(conflicts_with_all = OTHERS)]
+#[group(conflicts_with_all = OTHER_BENCHMARKS, conflicts_with_all = ["soak", "rate"])]
 pub(crate) struct ContractOptions {
-    /// Run only these loads [default: all loads, and the reads]. --soak takes one load, and sends ETH
-    /// transfers without it.
-    #[arg(long, value_delimiter = ',')]
-    pub(crate) loads: Vec<Load>,
     /// Run only the reads, or add them to --loads: eth_call, eth_estimateGas and eth_getLogs.
-    #[arg(long, conflicts_with_all = ["soak", "large_state"])]
+    #[arg(long, conflicts_with = "large_state")]
     pub(super) reads: bool,
     /// What to measure.
-    #[arg(
-        long,
-        value_delimiter = ',',
-        default_value = "anvil,node,validators,ethrex,bound",
-        conflicts_with = "soak"
-    )]
+    #[arg(long, value_delimiter = ',', default_value = "anvil,node,validators,ethrex,bound")]
     pub(super) targets: Vec<Subject>,
     /// Size of each burst, in million gas.
-    #[arg(long, default_value_t = 1_500, value_parser = clap::value_parser!(u32).range(1..), conflicts_with_all = ["transactions", "soak"])]
+    #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..), conflicts_with = "transactions")]
     pub(super) mgas: u32,
     /// Measure the nodes at each of these block times, in milliseconds. The reads and ethrex use the first.
-    #[arg(long, value_name = "NUMBERS", value_delimiter = ',', value_parser = clap::value_parser!(u64).range(1..), conflicts_with_all = ["block_time_ms", "soak", "large_state"])]
+    #[arg(long, value_name = "NUMBERS", value_delimiter = ',', value_parser = clap::value_parser!(u64).range(1..), conflicts_with_all = ["block_time_ms", "large_state"])]
     pub(super) block_times: Vec<u64>,
     /// Time between anvil's blocks, in milliseconds.
-    #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "soak")]
+    #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u64).range(1..))]
     pub(super) anvil_block_time_ms: u64,
     /// After each burst on nodes, measure the latency at half the burst's rate for this many seconds.
-    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..), conflicts_with = "soak")]
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..))]
     pub(super) latency: Option<u32>,
     /// Run the loads on a state with this many accounts, of which a tenth hold the token. Only one node
     /// without an L1 and the bound can load this state.
-    #[arg(long, value_name = "ACCOUNTS", value_parser = clap::value_parser!(u64).range(10..), conflicts_with = "soak")]
+    #[arg(long, value_name = "ACCOUNTS", value_parser = clap::value_parser!(u64).range(10..))]
     pub(super) large_state: Option<u64>,
 }

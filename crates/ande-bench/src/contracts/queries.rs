@@ -2,7 +2,6 @@
 
 use std::{
     net::SocketAddr,
-    ops::RangeInclusive,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -49,7 +48,10 @@ async fn send(connection: &mut Connection, body: &[u8]) -> Result<usize> {
 }
 
 /// Returns the number of logs in these blocks.
-pub(super) async fn count_logs(target: &Target, blocks: RangeInclusive<u64>) -> Result<usize> {
+pub(super) async fn count_logs(
+    target: &Target,
+    blocks: impl Iterator<Item = u64>,
+) -> Result<usize> {
     let (mut connection, mut logs) = (Connection::open(target.endpoint()?).await?, 0);
     for number in blocks.map(|number| format!("{number:#x}")) {
         let filter = json!([{ "fromBlock": number, "toBlock": number }]);

@@ -4,10 +4,10 @@
 use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
 
 use alloy::sol_types::SolEvent as _;
-use ande_devnet::{SignedTransaction, wait_until};
+use ande_devnet::wait_until;
 use eyre::Result;
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{
     artifacts::Transfer,
@@ -16,14 +16,10 @@ use super::{
     load::Load,
     options::Subject,
     queries::{Query, rate},
+    signed::Signed,
     world::World,
 };
-use crate::{
-    compare::warm_up,
-    drive::{drive, percentile},
-    options::Options,
-    target::Target,
-};
+use crate::{compare::warm_up, drive::percentile, options::Options, target::Target};
 
 /// The users whose transfers are queried. Each request asks for the next user.
 const USERS: usize = 500;
@@ -89,11 +85,11 @@ pub(super) struct Reads<'a> {
     options: &'a Options,
     chains: Chains<'a>,
     /// The transfers of the queried users.
-    history: Arc<Vec<SignedTransaction>>,
+    history: Signed,
     /// The transfers of other users, which make the history longer.
-    more_history: Arc<Vec<SignedTransaction>>,
+    more_history: Signed,
     /// The steady loads without and with reads.
-    steady: [Arc<Vec<SignedTransaction>>; 2],
+    steady: [Signed; 2],
     calls: Arc<[Query]>,
     estimates: Arc<[Query]>,
     logs: Arc<[Query]>,
@@ -127,9 +123,9 @@ impl<'a> Reads<'a> {
             calls: of_swaps("eth_call"),
             estimates: of_swaps("eth_estimateGas"),
             logs: logs.collect(),
-            history: Arc::new(queried.sign(USERS * MATCHES)?),
-            more_history: Arc::new(others.sign(USERS * MATCHES * (LONGER - 1))?),
-            steady: [Arc::new(others.sign(steady)?), Arc::new(others.sign(steady)?)],
+            history: queried.sign(USERS * MATCHES)?,
+            more_history: others.sign(USERS * MATCHES * (LONGER - 1))?,
+            steady: [others.sign(steady)?, others.sign(steady)?],
         })
     }
 
@@ -197,8 +193,8 @@ impl<'a> Reads<'a> {
     /// Measures the time between blocks under a light load, first alone and then beside reads.
     async fn intervals(&self, target: &Target, figures: &mut Figures) -> Result<()> {
         let plan = self.options.steady(target, STEADY_RATE)?;
-        let intervals = async |signed: &Arc<Vec<SignedTransaction>>| {
-            let outcome = drive(&plan, signed.clone()).await?.without_refusals()?;
+        let intervals = async |signed: &Signed| {
+            let outcome = signed.send(&plan).await?;
             let blocks = outcome.blocks_with_transactions().windows(2);
             let mut times: Vec<_> = blocks.map(|pair| pair[1].seen - pair[0].seen).collect();
             times.sort_unstable();
@@ -223,11 +219,14 @@ impl<'a> Reads<'a> {
         &self,
         subject: Subject,
         target: &Target,
-        transfers: &Arc<Vec<SignedTransaction>>,
+        transfers: &Signed,
     ) -> Result<()> {
-        drive(&self.options.burst(target)?, transfers.clone()).await?.without_refusals()?;
+        transfers.send_checked(target, &self.options.burst(target)?).await?;
         target.settled().await?;
-        if subject == Subject::Node {
+        if subject == Subject::Anvil {
+            // Without earlier states, anvil fails a call that overlaps a new block.
+            target.rpc()?.call::<Value>("evm_setIntervalMining", json!([0])).await?;
+        } else if subject == Subject::Node {
             let head = target.rpc()?.height().await?;
             wait_until("the log index reaches the head", INDEX_TIMEOUT, async || {
                 let indexed = target.metric("ande_index_height").await?;

@@ -1,5 +1,7 @@
 //! Generates and signs the transactions of a load. The same users always send the same sequence.
 
+use std::sync::Arc;
+
 use alloy::{
     consensus::{TxEip1559, crypto::secp256k1::sign_message},
     signers::local::PrivateKeySigner,
@@ -11,13 +13,14 @@ use alloy_primitives::{
     eip191_hash_message, keccak256,
 };
 use ande_bound::Call;
-use ande_devnet::{L2_CHAIN_ID, SignedTransaction};
+use ande_devnet::L2_CHAIN_ID;
 use eyre::Result;
 use rayon::prelude::*;
 
 use super::{
     artifacts::{self as abi, Collection},
     load::{BUNDLE, Role},
+    signed::Signed,
     world::Contracts,
 };
 use crate::{
@@ -78,7 +81,7 @@ impl Traffic {
     }
 
     /// Signs the next `count` transactions on all cores.
-    pub(crate) fn sign(&mut self, count: usize) -> Result<Vec<SignedTransaction>> {
+    pub(crate) fn sign(&mut self, count: usize) -> Result<Signed> {
         let positions = self.next..self.next + count;
         self.next += count;
         let sign = |index| {
@@ -95,7 +98,9 @@ impl Traffic {
             };
             ande_devnet::sign(&self.user(index).sender.key, transaction)
         };
-        positions.into_par_iter().map(sign).collect()
+        let logs = positions.clone().map(|index| self.user(index).role.logs()).sum();
+        let transactions = Arc::new(positions.into_par_iter().map(sign).collect::<Result<_>>()?);
+        Ok(Signed { transactions, logs })
     }
 
     fn user(&self, index: usize) -> &User {

@@ -1,5 +1,7 @@
 //! What is measured: one node, a cluster, and anvil as the yardstick of the same run.
 
+mod observe;
+
 use std::{
     ffi::OsStr,
     net::SocketAddr,
@@ -9,27 +11,24 @@ use std::{
 
 use ande_devnet::{
     Cluster, ClusterConfig, Executor, L1_CHAIN_ID, L2_CHAIN_ID, Launch, Mode, NodeSettings,
-    Observation, OnOrphan, Ports, Process, Rpc, account_key, foundry_binary, genesis_file,
-    wait_until, write_genesis,
+    OnOrphan, Ports, Process, Rpc, account_key, foundry_binary, genesis_file, wait_until,
+    write_genesis,
 };
 use eyre::{ContextCompat as _, Result, bail, ensure, eyre};
 
-use crate::{disk::Disk, options::Options, process::Usage, signed::Sender, steps::metrics_pages};
+use crate::{options::Options, signed::Sender};
 
 const START_LIMIT: Duration = Duration::from_secs(30);
-const SETTLE_LIMIT: Duration = Duration::from_secs(300);
 /// Timeout for a node with a large state to start.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(900);
 /// The pause between requests to a starting node, and so the resolution of start times.
 const RESTART_POLL: Duration = Duration::from_millis(2);
-/// A target is idle when it uses at most a quarter of a core for this long.
-const IDLE_WINDOW: Duration = Duration::from_millis(200);
-const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Nothing is refused for want of room: the chain is measured, not the limits.
-pub(crate) const NODE_LIMITS: [(&str, &str); 3] = [
+pub(crate) const NODE_LIMITS: [(&str, &str); 4] = [
     ("ANDE_POOL__MAX_TRANSACTIONS", "400000"),
     ("ANDE_POOL__MAX_BYTES", "268435456"),
     ("ANDE_POOL__MAX_PER_SENDER", "4096"),
+    ("ANDE_RPC__LOGS", "1000000"),
 ];
 
 /// Which chain is measured.
@@ -259,27 +258,6 @@ impl Target {
         self.endpoints()?.first().copied().wrap_err("no endpoint")
     }
 
-    /// Returns the highest value of a metric among the nodes, or `None` if no node has the metric.
-    pub(crate) async fn metric(&self, name: &str) -> Result<Option<u64>> {
-        let pages = metrics_pages(&self.ops_urls()).await?;
-        Ok(pages.iter().filter_map(|page| ande_telemetry::sample(page, name)).max())
-    }
-
-    /// Waits until the target has finished its background work, and returns the CPU time of that work.
-    /// A target that stays busy is waited for until [`IDLE_TIMEOUT`].
-    pub(crate) async fn idle(&self) -> Result<Duration> {
-        let cpu = || Ok::<_, eyre::Report>(Usage::of_all(&self.pids())?.cpu);
-        let (start, first) = (Instant::now(), cpu()?);
-        loop {
-            let before = cpu()?;
-            tokio::time::sleep(IDLE_WINDOW).await;
-            let after = cpu()?;
-            if after.saturating_sub(before) <= IDLE_WINDOW / 4 || start.elapsed() > IDLE_TIMEOUT {
-                return Ok(after.saturating_sub(first));
-            }
-        }
-    }
-
     /// Where transactions are sent.
     ///
     /// # Errors
@@ -312,20 +290,6 @@ impl Target {
         cluster.nodes().iter().map(ande_devnet::Node::ops_url).collect()
     }
 
-    /// What the nodes have on disk.
-    ///
-    /// # Errors
-    /// When their directories cannot be read.
-    pub(crate) fn disk(&self) -> Result<Disk> {
-        let mut disk = Disk::default();
-        if let Self::Cluster(cluster) = self {
-            for node in cluster.nodes() {
-                disk.add(node.dir())?;
-            }
-        }
-        Ok(disk)
-    }
-
     /// JSON-RPC of the first endpoint.
     ///
     /// # Errors
@@ -347,34 +311,6 @@ impl Target {
             senders.push(Sender { key, nonce });
         }
         Ok(senders)
-    }
-
-    /// Waits until the settlement chain accepted every block there is now; how long that took. anvil
-    /// as a yardstick has none.
-    ///
-    /// # Errors
-    /// When it did not in five minutes, or the first node has ended.
-    pub(crate) async fn settled(&self) -> Result<Duration> {
-        let start = Instant::now();
-        if matches!(self, Self::Anvil { .. }) {
-            return Ok(start.elapsed());
-        }
-        let head = self.rpc()?.height().await?;
-        let http = reqwest::Client::builder().no_proxy().build()?;
-        let node = self.ops_urls().into_iter().next().wrap_err("no node")?;
-        wait_until("all blocks are posted", SETTLE_LIMIT, async || {
-            // Not the block `safe`: answering with its thousands of hashes would count as posting.
-            let status = match Observation::fetch(&http, &node).await {
-                // A busy machine may answer late.
-                Err(error) if error.downcast_ref().is_some_and(reqwest::Error::is_timeout) => {
-                    return Ok(None);
-                }
-                status => status?,
-            };
-            Ok(status.count("/chain/safe").filter(|safe| *safe >= head))
-        })
-        .await?;
-        Ok(start.elapsed())
     }
 
     /// Stops everything.
