@@ -3,8 +3,11 @@
 //! blocks it makes them itself: a chain to settle on, by the rules that its genesis names.
 //!
 //! `dev-el stateless <genesis.json>` executes the blocks on standard input from their witnesses.
+//!
+//! `dev-el import <genesis.json> <blocks.rlp>` imports a chain and prints the time of each block.
 #![forbid(unsafe_code)]
 
+mod import;
 mod stateless;
 
 use std::{
@@ -43,6 +46,11 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 /// A public key that nobody connects to: there is no listener for peers.
 const PUBLIC_KEY: [u8; 64] = [0x11; 64];
 
+/// The allocator of ethrex's own releases.
+#[cfg(feature = "jemalloc")]
+#[global_allocator]
+static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
+
 #[tokio::main]
 async fn main() -> Result<()> {
     tracing_subscriber::fmt()
@@ -55,6 +63,12 @@ async fn main() -> Result<()> {
         && command == "stateless"
     {
         return stateless::run(genesis_of(Path::new(genesis))?.config, std::io::stdin().lock());
+    }
+    if let [command, genesis, blocks] = args.as_slice()
+        && command == "import"
+    {
+        let blocks = std::fs::read(blocks).wrap_err("reading the blocks")?;
+        return import::run(genesis_of(Path::new(genesis))?, &blocks).await;
     }
     let ([genesis, secret, engine, http] | [genesis, secret, engine, http, _]) = args.as_slice()
     else {
