@@ -58,7 +58,8 @@ pub(crate) struct Options {
     /// Time between blocks, milliseconds [default: 200 for the contract benchmark, otherwise 500].
     #[arg(long)]
     pub(crate) block_time_ms: Option<u64>,
-    /// Maximum blobs per batch, which determines the maximum block size [default: that of the nodes].
+    /// Maximum blobs per batch, which determines the maximum block size [default: the highest value
+    /// for the contract benchmark, otherwise that of the nodes].
     #[arg(long, value_parser = clap::value_parser!(u8).range(0..=ande_batch_codec::MAX_BLOBS as i64), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs"])]
     max_blobs: Option<u8>,
     /// A key of the nodes' configuration, such as `evm.proof_blocks=1`; may be repeated.
@@ -71,7 +72,7 @@ pub(crate) struct Options {
     /// --transfers-only, --sustained, --rate, --percent and --percent-of-anvil also select it.
     #[arg(long, conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "serial", "fees"])]
     transfers: bool,
-    /// Seconds of steady load on the cluster; 0 skips it [default: 60].
+    /// Seconds of steady load in the transfer benchmark, where 0 skips it, and in --start [default: 60].
     #[arg(long)]
     sustained: Option<u64>,
     /// Transactions per second of the steady load [default: 5000].

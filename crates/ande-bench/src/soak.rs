@@ -99,7 +99,6 @@ pub(crate) async fn run(
     say: &dyn Fn(&str),
 ) -> Result<()> {
     let kind = Kind::Nodes(options.validators);
-    say(&format!("{}: {} tx/s for {minutes} minutes", kind.name(), options.rate()));
     let mut config = config(dir, Mode::Contract, options.validators, options, &NODE_LIMITS)?;
     let traffic = match options.loads[..] {
         [] => None,
@@ -111,6 +110,7 @@ pub(crate) async fn run(
         }
         _ => bail!("--soak runs one load; pass --loads mix for a mix of all kinds"),
     };
+    say(&format!("{}: {} tx/s for {minutes} minutes", kind.name(), options.rate()));
     let target = Target::healthy(config).await?;
     let batch = options.batch.first().copied().unwrap_or(1);
     let plan = options.drive(&target, batch, Some(options.rate()))?;

@@ -25,5 +25,5 @@ pub(crate) fn bytecode() -> Result<Vec<u8>> {
     let artifact = std::fs::read(dir.path().join("out/Ledger.sol/Ledger.json"))?;
     let artifact: Value = serde_json::from_slice(&artifact)?;
     let code = artifact["bytecode"]["object"].as_str().wrap_err("no bytecode")?;
-    Ok(hex::decode(code.trim_start_matches("0x"))?)
+    Ok(alloy_primitives::hex::decode(code)?)
 }

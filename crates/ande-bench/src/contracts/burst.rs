@@ -43,6 +43,8 @@ pub(super) struct ChainRun {
     pub(super) blocks: RangeInclusive<u64>,
     /// The mean time between these blocks.
     pub(super) interval_ms: f64,
+    /// The node's limit on the transaction bytes of a block.
+    pub(super) max_block_bytes: Option<u64>,
     /// The limit that most of these blocks reached while they were on time: `size` or `gas`.
     pub(super) limited_by: Option<&'static str>,
     /// The CPU time of the target per transaction, during the burst.
@@ -85,7 +87,8 @@ impl Burst {
             None => {
                 let sample = traffic.peek(2 * traffic.senders().len())?;
                 let gas = execute(load, world, &sample)?.gas as f64 / sample.len() as f64;
-                (f64::from(options.contracts.mgas) * 1e6 / gas).ceil() as usize
+                (f64::from(options.contracts.mgas) * load.burst_factor() * 1e6 / gas).ceil()
+                    as usize
             }
         };
         let (calls, signed) = (traffic.peek(count)?, traffic.sign(count)?);
@@ -132,6 +135,7 @@ impl Burst {
             block_time_ms: block_time.as_millis(),
             blocks: first.number..=last.number,
             interval_ms: millis(interval),
+            max_block_bytes: max_bytes,
             limited_by: limit(blocks, max_bytes).filter(|_| is_on_time),
             cpu_us: micros(outcome.cpu),
             cpu_afterwards_us: micros(afterwards),

@@ -57,7 +57,10 @@ impl<'a> Chains<'a> {
         block_time: Duration,
     ) -> Result<ClusterConfig> {
         let count = if subject == Subject::Validators { self.options.validators } else { 1 };
-        let env = [&NODE_LIMITS, settings(subject)].concat();
+        // With the nodes' default, the size of a block would limit every load. --max-blobs overrides this.
+        let max_blobs = ande_batch_codec::MAX_BLOBS.to_string();
+        let largest_blocks = [("ANDE_BATCHER__MAX_BLOBS", max_blobs.as_str())];
+        let env = [&NODE_LIMITS[..], &largest_blocks, settings(subject)].concat();
         let mut usual = target::config(&self.dir, mode, count, self.options, &env)?;
         usual.nodes.heartbeat = HEARTBEAT.max(block_time);
         Ok(ClusterConfig { block_time, accounts: Some(self.accounts.clone()), ..usual })

@@ -45,6 +45,16 @@ pub(super) enum Role {
 }
 
 impl Load {
+    /// Returns the size of a burst as a multiple of `--mgas`. Transfers and mints spend most of their
+    /// gas on storage, which takes little time, so their bursts need more gas to span many blocks.
+    pub(super) const fn burst_factor(self) -> f64 {
+        match self {
+            Self::Erc20 => 2.0,
+            Self::Nft => 3.0,
+            _ => 1.0,
+        }
+    }
+
     /// Returns the roles of the senders, for a load with this many users. A bundler serves
     /// [`BUNDLE`] users, so the load of bundles has fewer senders.
     pub(super) fn roles(self, users: usize) -> impl Iterator<Item = Role> {

@@ -58,7 +58,7 @@ pub(crate) struct ContractOptions {
     /// What to measure.
     #[arg(long, value_delimiter = ',', default_value = "anvil,node,validators,ethrex,bound")]
     pub(super) targets: Vec<Subject>,
-    /// Size of each burst, in million gas.
+    /// Size of each burst, in million gas. The loads `erc20` and `nft` get a multiple of it.
     #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..), conflicts_with = "transactions")]
     pub(super) mgas: u32,
     /// Measure the nodes at each of these block times, in milliseconds. The reads and ethrex use the first.

@@ -116,6 +116,7 @@ impl Row {
         if let Some(chain) = &run.chain {
             cells.push(chain.blocks.clone().count().to_string());
             cells.push(format!("{:.0}", chain.interval_ms));
+            cells.push(cell(chain.max_block_bytes.map(|bytes| bytes as f64 / 1e3), 0));
             cells.push(chain.limited_by.unwrap_or_default().into());
         }
         cells
@@ -168,10 +169,12 @@ impl Report {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "load average {:.2} before, {:.2} after", self.load_before, self.load_after)?;
+        let rates = ["Mgas/s", "range", "tx/s", "x anvil", "x ethrex", "x bound"];
+        let blocks = ["blocks", "interval ms", "max kB", "limit"];
         self.write_rows(
             f,
-            "Throughput, median of the repeats. `limit` names a limit that most blocks reached on time",
-            &["Mgas/s", "range", "tx/s", "x anvil", "x ethrex", "x bound", "blocks", "interval ms", "limit"],
+            "Throughput, median of the repeats. `limit` says whether block size or gas set the rate",
+            &[&rates[..], &blocks].concat(),
             |row| Some(row.throughput()),
         )?;
         self.write_rows(

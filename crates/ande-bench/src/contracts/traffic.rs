@@ -28,7 +28,7 @@ use crate::{
     signed::{Sender, TIP_WEI},
 };
 
-/// The fee cap is high enough for the base fee after a hundred full blocks.
+/// The fee cap covers the base fee after a hundred full blocks.
 const FEE_CAP_WEI: u128 = 1_000_000 * TIP_WEI;
 /// Gas limits, with the margin that a wallet adds to its estimate.
 const TRANSFER_GAS: u64 = 65_000;

@@ -21,8 +21,12 @@ impl Target {
     }
 
     /// Waits until the target has finished its background work, and returns the CPU time of that work.
-    /// A target that stays busy is waited for until [`IDLE_TIMEOUT`].
+    /// The wait ends after [`IDLE_TIMEOUT`] in any case.
     pub(crate) async fn idle(&self) -> Result<Duration> {
+        // anvil defers no work, and never rests: it hashes its whole state even for empty blocks.
+        if matches!(self, Self::Anvil { .. }) {
+            return Ok(Duration::ZERO);
+        }
         let cpu = || Ok::<_, eyre::Report>(Usage::of_all(&self.pids())?.cpu);
         let (start, first) = (Instant::now(), cpu()?);
         loop {
