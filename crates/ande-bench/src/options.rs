@@ -7,7 +7,11 @@ use clap::{Parser, builder::RangedU64ValueParser};
 use eyre::Result;
 use serde::Serialize;
 
-use crate::{contracts::ContractOptions, drive::Drive, target::Target};
+use crate::{
+    contracts::{ContractOptions, Load, OTHER_BENCHMARKS},
+    drive::Drive,
+    target::Target,
+};
 
 /// Maximum number of connections that send batches. A node counts each as 32 calls, and allows 8,192.
 const BATCH_CONNECTIONS: usize = 64;
@@ -54,7 +58,8 @@ pub(crate) struct Options {
     /// Time between blocks, milliseconds [default: 200 for the contract benchmark, otherwise 500].
     #[arg(long)]
     pub(crate) block_time_ms: Option<u64>,
-    /// Maximum blobs per batch, which determines the maximum block size [default: that of the nodes].
+    /// Maximum blobs per batch, which determines the maximum block size [default: the highest value
+    /// for the contract benchmark, otherwise that of the nodes].
     #[arg(long, value_parser = clap::value_parser!(u8).range(0..=ande_batch_codec::MAX_BLOBS as i64), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs"])]
     max_blobs: Option<u8>,
     /// A key of the nodes' configuration, such as `evm.proof_blocks=1`; may be repeated.
@@ -67,7 +72,7 @@ pub(crate) struct Options {
     /// --transfers-only, --sustained, --rate, --percent and --percent-of-anvil also select it.
     #[arg(long, conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "serial", "fees"])]
     transfers: bool,
-    /// Seconds of steady load on the cluster; 0 skips it [default: 60].
+    /// Seconds of steady load in the transfer benchmark, where 0 skips it, and in --start [default: 60].
     #[arg(long)]
     sustained: Option<u64>,
     /// Transactions per second of the steady load [default: 5000].
@@ -146,6 +151,10 @@ pub(crate) struct Options {
     /// Print one JSON document instead of tables.
     #[arg(long)]
     pub(crate) json: bool,
+    /// Run only these loads of the contract benchmark [default: all loads, and the reads]. --soak takes
+    /// one load, and sends ETH transfers without this option.
+    #[arg(long, value_delimiter = ',', conflicts_with_all = OTHER_BENCHMARKS)]
+    pub(crate) loads: Vec<Load>,
     #[command(flatten)]
     pub(crate) contracts: ContractOptions,
 }
@@ -260,5 +269,6 @@ mod tests {
             assert!(parse(&format!("{line} --loads nft")).is_err(), "{line}");
         }
         assert!(parse("bench --soak 1 --loads mix --rate 9").is_ok());
+        assert!(parse("bench --soak 1 --reads").is_err());
     }
 }

@@ -45,6 +45,16 @@ pub(super) enum Role {
 }
 
 impl Load {
+    /// Returns the size of a burst as a multiple of `--mgas`. Transfers and mints spend most of their
+    /// gas on storage, which takes little time, so their bursts need more gas to span many blocks.
+    pub(super) const fn burst_factor(self) -> f64 {
+        match self {
+            Self::Erc20 => 2.0,
+            Self::Nft => 3.0,
+            _ => 1.0,
+        }
+    }
+
     /// Returns the roles of the senders, for a load with this many users. A bundler serves
     /// [`BUNDLE`] users, so the load of bundles has fewer senders.
     pub(super) fn roles(self, users: usize) -> impl Iterator<Item = Role> {
@@ -65,6 +75,21 @@ impl Load {
                 _ => Role::Bundle,
             },
         })
+    }
+}
+
+impl Role {
+    /// Returns the number of logs that a successful transaction emits.
+    pub(super) const fn logs(self) -> usize {
+        match self {
+            Self::Transfer | Self::Mint => 1,
+            // Two transfers, `Sync` and `Swap`.
+            Self::SwapV2(_) => 4,
+            // Two transfers and `Swap`.
+            Self::SwapV3(_) => 3,
+            // `BeforeExecution`, and a transfer and `UserOperationEvent` for each operation.
+            Self::Bundle => 1 + 2 * BUNDLE,
+        }
     }
 }
 
