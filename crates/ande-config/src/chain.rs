@@ -72,6 +72,8 @@ pub enum ExecutorConfig {
         kept: StateOptions,
         /// The number of recent blocks to retain, or `None` to retain all.
         blocks: Option<u64>,
+        /// Whether to keep the index of logs and addresses.
+        index: bool,
     },
     /// Order without execution.
     None,
@@ -98,6 +100,7 @@ impl Checker {
                 genesis: self.required_path("chain.genesis", genesis),
                 kept: self.evm(evm),
                 blocks: evm.history.blocks(),
+                index: evm.index,
             },
             (ExecutorKind::None, None) => ExecutorConfig::None,
             (ExecutorKind::None, Some(_)) => {

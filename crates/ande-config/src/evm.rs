@@ -1,4 +1,4 @@
-//! `[evm]`: pruning, archive mode and state caches.
+//! `[evm]`: pruning, archive mode, state caches and the log index.
 
 use ande_execution::state::StateOptions;
 use schemars::JsonSchema;
@@ -32,6 +32,10 @@ pub struct RawEvm {
     /// the same amount again for the changes of recent blocks. It reads all other state from disk
     /// on demand.
     pub state_mib: usize,
+    /// Whether the node keeps an index of logs and addresses, which it builds in the background.
+    /// Without the index, log queries and Otterscan's search by address read every block of their
+    /// range. A validator that serves no such queries can turn the index off.
+    pub index: bool,
 }
 
 /// The pruning mode.
@@ -76,6 +80,7 @@ impl Default for RawEvm {
             receipt_blocks: kept.receipt_blocks,
             proof_blocks: kept.recent,
             state_mib: kept.state_bytes >> 20,
+            index: true,
         }
     }
 }

@@ -89,7 +89,8 @@ pub struct RawRpc {
     pub heavy_reads: usize,
     /// Gas cap of `eth_call` and `eth_estimateGas`.
     pub call_gas: u64,
-    /// Maximum number of blocks that one log query scans.
+    /// Maximum number of blocks that one log query reads. With `evm.index`, a query for an address
+    /// or a topic skips the blocks without a match, so its range can be longer.
     pub log_blocks: u64,
     /// Maximum number of logs in one response.
     pub logs: usize,

@@ -66,9 +66,10 @@ pub use evm::{
     BlockOverrides, BlockReceipts, BlockRequest, BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS,
     Call, CallError, CallRequest, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader,
     ExecutedReceipt, GATE, GenesisError, ImportError, MAX_GENESIS_BYTES, NextFees, NoSenders,
-    Position, PrecompileOverrides, ReadError, SenderSource, SimulatedBlock, SimulationError,
-    SimulationRequest, StateOverrides, Trace, TraceTypes, TracedTransaction, Tracer,
-    TransactionTrace, Witness, finish_import, simulation_code, system_contracts,
+    Position, PrecompileOverrides, ReadError, ReceiptView, SenderSource, SimulatedBlock,
+    SimulationError, SimulationRequest, StateOverrides, StoredReceipts, Trace, TraceTypes,
+    TracedTransaction, Tracer, TransactionTrace, Witness, finish_import, simulation_code,
+    system_contracts,
 };
 pub use executor::{
     Attributes, BlockTerms, ExecHead, Executor, FeeReport, ForcedInput, InclusionIndex,

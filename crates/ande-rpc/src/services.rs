@@ -7,6 +7,7 @@ use ande_consensus_api::{TransactionIngress, Transfer, View};
 use ande_execution::{ClientStatus, EvmReader};
 use ande_forks::ForkOutlook;
 use ande_http::IpNet;
+use ande_index::Index;
 use ande_l1::L1View;
 use ande_peer::Hello;
 use ande_primitives::{EpochSet, NodeId};
@@ -123,7 +124,7 @@ pub struct RpcLimits {
     pub heavy_reads: usize,
     /// Most gas of a call or an estimate.
     pub call_gas: u64,
-    /// Most blocks that one log search looks at.
+    /// Maximum number of blocks that one log or address search reads.
     pub log_blocks: u64,
     /// Most logs of one answer.
     pub logs: usize,
@@ -212,6 +213,8 @@ pub struct RpcServices {
     /// State, receipts and execution; none with an executor that has no state. Methods that need
     /// it are then unknown.
     pub evm: Option<EvmReader>,
+    /// Finds transactions by their logs and addresses.
+    pub index: Index,
     /// How the external execution client is doing; none without one.
     pub client: Option<watch::Receiver<ClientStatus>>,
     /// Signs roots for the bridge; `None` unless the node is an attester.

@@ -11,6 +11,8 @@ use ande_store::sync_parent;
 pub const ENGINE_DIR: &str = "engine";
 /// The subdirectory of the EVM state.
 pub(crate) const STATE_DIR: &str = "state";
+/// The subdirectory of the index of logs and addresses.
+const INDEX_DIR: &str = "index";
 
 /// Maximum length of a chain of symbolic links, as in Linux.
 const MAX_LINKS: usize = 40;
@@ -33,6 +35,12 @@ pub(crate) fn resolve(dir: &Path) -> PathBuf {
 /// Returns the directory of the EVM state, which an operator may have linked to another disk.
 pub(crate) fn state_dir(data_dir: &Path) -> PathBuf {
     resolve(&data_dir.join(STATE_DIR))
+}
+
+/// Returns the directory of the log index, which an operator may have linked to another disk.
+#[must_use]
+pub fn index_dir(data_dir: &Path) -> PathBuf {
+    resolve(&data_dir.join(INDEX_DIR))
 }
 
 /// Durably removes the consensus WAL from a data directory.

@@ -420,6 +420,14 @@ metrics! {
     peer_requests: CounterFamily<PeerLabels> = "ande_peer_requests_total", "requests",
         "Requests from other nodes, by route and outcome";
 
+    // Log index.
+    index_height: Gauge = "ande_index_height", "blocks",
+        "The newest block in the index of logs and addresses. 0 while the index is off";
+    index_size: Gauge = "ande_index_size_bytes", "bytes",
+        "Disk space of the index of logs and addresses, measured after each write";
+    index_rebuilds: Counter = "ande_index_rebuilds_total", "rebuilds",
+        "Times that the node deleted a damaged or incomplete log index to build it again";
+
     // Node.
     build_info: GaugeFamily<BuildLabels> = "ande_build_info", "flag",
         "Always 1. The labels give the version and commit of the binary";

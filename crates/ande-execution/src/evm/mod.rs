@@ -40,6 +40,7 @@ mod request;
 mod senders;
 mod simulate;
 mod spec;
+mod stored_receipts;
 mod trace;
 mod witness;
 
@@ -59,5 +60,6 @@ pub use request::{
 };
 pub use senders::{NoSenders, SenderSource};
 pub use simulate::{SimulatedBlock, code as simulation_code};
+pub use stored_receipts::{ReceiptView, StoredReceipts};
 pub use trace::{Position, Trace, TraceTypes, TracedTransaction, Tracer, TransactionTrace};
 pub use witness::Witness;

@@ -12,7 +12,7 @@ use super::{BlockReceipts, ExecutedReceipt};
 use crate::header::requests_hash;
 
 /// Version in front of every record.
-const VERSION: u8 = 1;
+pub(super) const VERSION: u8 = 1;
 
 /// Bytes that are no record of a block.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -43,8 +43,9 @@ struct Stored {
     requests: Option<Vec<Bytes>>,
 }
 
+/// [`ReceiptView`](super::ReceiptView) also reads these fields, in this order.
 #[derive(RlpEncodable, RlpDecodable)]
-struct StoredReceipt {
+pub(super) struct StoredReceipt {
     kind: u8,
     success: bool,
     cumulative_gas_used: u64,
@@ -119,7 +120,7 @@ impl Record {
 }
 
 impl StoredReceipt {
-    fn read(self, gas_before: u64) -> Result<ExecutedReceipt, &'static str> {
+    pub(super) fn read(self, gas_before: u64) -> Result<ExecutedReceipt, &'static str> {
         let gas_used = self
             .cumulative_gas_used
             .checked_sub(gas_before)

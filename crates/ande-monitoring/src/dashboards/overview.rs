@@ -192,6 +192,26 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
             ],
         },
         Row {
+            title: "Log index",
+            panels: &[
+                lines(
+                    "Newest indexed block",
+                    "none",
+                    &[q("ande_index_height{instance=~\"$instance\"}", "{{instance}}")],
+                ),
+                lines(
+                    "Index size",
+                    "bytes",
+                    &[q("ande_index_size_bytes{instance=~\"$instance\"}", "{{instance}}")],
+                ),
+                lines(
+                    "Index rebuilds since startup",
+                    "none",
+                    &[q("ande_index_rebuilds_total{instance=~\"$instance\"}", "{{instance}}")],
+                ),
+            ],
+        },
+        Row {
             title: "External execution client (if configured)",
             panels: &[
                 states(

@@ -13,6 +13,7 @@ mod forced_watch;
 mod fork_contract;
 mod fork_watch;
 mod fraud_alarm;
+mod index;
 mod keys;
 mod l1;
 mod listeners;

@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
 use super::{
-    Node, VERSION, batches::Signers, chain::ChainServices, listeners::Listeners,
+    Node, VERSION, batches::Signers, chain::ChainServices, index, listeners::Listeners,
     peer_service::PeerService, services::Services, tx_relay,
 };
 use crate::error::NodeError;
@@ -42,6 +42,7 @@ pub(super) fn start(
         forks: chain.outlook.subscribe(),
         finances: node.finances.subscribe(),
         evm: chain.execution.reader(),
+        index: index::start(node, chain, services),
         client: chain.execution.client(),
         attester,
         apis: config.rpc.apis.clone(),

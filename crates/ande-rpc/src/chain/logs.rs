@@ -4,12 +4,20 @@ use std::ops::Deref;
 
 use alloy::rpc::types::{Filter, Log};
 use alloy_primitives::B256;
-use ande_execution::BlockReceipts;
+use ande_execution::{BlockReceipts, ExecutedReceipt};
+use ande_index::Query;
 
 use super::{Sealed, Timed};
 
 /// Addresses and topics of a filter that count as one more filter.
 const ALTERNATIVES_PER_WEIGHT: usize = 32;
+/// Size of a log in JSON beside its data.
+pub(crate) const LOG_OVERHEAD: usize = 700;
+
+/// Returns the approximate size of a log in JSON.
+pub(crate) fn json_size(log: &Log) -> usize {
+    LOG_OVERHEAD + 2 * log.data().data.len()
+}
 
 /// What a client looks for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,6 +42,11 @@ impl LogFilter {
         1 + (self.address.len() + topics) / ALTERNATIVES_PER_WEIGHT
     }
 
+    /// Returns the query for the transactions that may have matching logs.
+    pub(crate) fn query(&self) -> Query {
+        Query::logs(self.address.iter(), self.topics.iter().map(|topic| topic.iter()))
+    }
+
     fn matches(&self, log: &alloy_primitives::Log) -> bool {
         log.topics().len() >= self.positions
             && self.matches_address(log.address)
@@ -48,22 +61,35 @@ pub(crate) fn matching_logs(
     hashes: &[B256],
     receipts: &BlockReceipts,
 ) -> impl Iterator<Item = Timed<Log>> + Send {
+    let mut next_log = 0;
     let transactions = receipts.receipts.iter().zip(hashes).zip(0..);
-    let logs = transactions.flat_map(|((executed, hash), index)| {
-        executed.receipt.logs.iter().map(move |log| (log, *hash, index))
-    });
-    logs.zip(0..).filter(|((log, ..), _)| filter.matches(log)).map(
-        |((log, hash, index), log_index)| {
-            sealed.timed(Log {
-                inner: log.clone(),
-                block_hash: Some(sealed.hash),
-                block_number: Some(sealed.header.number),
-                block_timestamp: Some(sealed.header.timestamp),
-                transaction_hash: Some(hash),
-                transaction_index: Some(index),
-                log_index: Some(log_index),
-                removed: false,
-            })
-        },
-    )
+    transactions.flat_map(move |((executed, hash), index)| {
+        let first_log = next_log;
+        next_log += executed.receipt.logs.len() as u64;
+        logs_of(filter, sealed, (index, *hash), executed, first_log)
+    })
+}
+
+/// Returns the matching logs of the transaction with this index and hash. `first_log` is the number
+/// of logs in the block before the transaction.
+pub(crate) fn logs_of(
+    filter: &LogFilter,
+    sealed: &Sealed,
+    (index, hash): (u64, B256),
+    executed: &ExecutedReceipt,
+    first_log: u64,
+) -> impl Iterator<Item = Timed<Log>> + Send {
+    let logs = executed.receipt.logs.iter().zip(first_log..);
+    logs.filter(|(log, _)| filter.matches(log)).map(move |(log, log_index)| {
+        sealed.timed(Log {
+            inner: log.clone(),
+            block_hash: Some(sealed.hash),
+            block_number: Some(sealed.header.number),
+            block_timestamp: Some(sealed.header.timestamp),
+            transaction_hash: Some(hash),
+            transaction_index: Some(index),
+            log_index: Some(log_index),
+            removed: false,
+        })
+    })
 }

@@ -11,7 +11,7 @@ mod transactions;
 pub(crate) use self::{
     blocks::{Body, HeaderCache, Sealed, block_rlp, envelope, eth_block, eth_transaction},
     feed::{Feed, Fresh, feed},
-    logs::{LogFilter, matching_logs},
+    logs::{LOG_OVERHEAD, LogFilter, json_size, logs_of, matching_logs},
     milliseconds::{Timed, TimedBlock, TimedHeader, TimedReceipt},
     reference::Reference,
     state::{StateAt, blocking, receipts_of},

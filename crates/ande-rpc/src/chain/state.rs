@@ -68,6 +68,12 @@ impl Context {
         blocking(&self.trie_rebuilds, move || work(&evm)).await
     }
 
+    /// Returns the first block after the genesis that the node has with its receipts.
+    pub(crate) async fn oldest_with_receipts(&self) -> Result<u64, RpcError> {
+        let receipts = self.read(|evm| Ok(evm.retention()?.oldest_receipts)).await?;
+        Ok(self.services.store.oldest().await?.0.max(receipts))
+    }
+
     /// Receipts of a block that clients see.
     pub(crate) async fn receipts(&self, number: u64) -> Result<Arc<BlockReceipts>, RpcError> {
         self.read(move |evm| receipts_of(evm, number)).await

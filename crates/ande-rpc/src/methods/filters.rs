@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::sync::broadcast::{Receiver, error::TryRecvError};
 
-use super::{FILTER_CHANGES, args::Args, logs};
+use super::{FILTER_CHANGES, args::Args, log_search, logs};
 use crate::{
     RpcError,
     chain::{LogFilter, Timed, blocking, eth_transaction},
@@ -253,7 +253,7 @@ pub(crate) async fn get_filter_changes(
             if first > last {
                 return Ok(FilterChanges::Logs(Vec::new()));
             }
-            let found = logs::scan(&context, &filter, first..=last).await?;
+            let found = log_search::find(&context, &filter, first..=last).await?;
             let next = match found.stopped_before {
                 Some(stop) if stop == first || found.logs.is_empty() => {
                     // Told once; the next call goes on behind it.

@@ -1,4 +1,4 @@
-//! Searching logs.
+//! `eth_getLogs`: parses log filters, and turns the result of a search into a response.
 
 use std::{ops::RangeInclusive, sync::Arc};
 
@@ -10,17 +10,18 @@ use ande_primitives::Height;
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::args::{Args, invalid, missing};
+use super::{
+    args::{Args, invalid, missing},
+    log_search::find,
+};
 use crate::{
     RpcError,
-    chain::{LogFilter, Reference, Timed, matching_logs},
+    chain::{LogFilter, Reference, Timed},
     context::Context,
 };
 
 /// Maximum number of addresses, and of topics per position, as in geth.
 const MAX_ALTERNATIVES: usize = 1000;
-/// Size of a log in JSON beside its data.
-const LOG_OVERHEAD: usize = 700;
 /// The members of a filter; geth ignores others.
 const MEMBERS: [&str; 5] = ["fromBlock", "toBlock", "blockHash", "address", "topics"];
 
@@ -112,16 +113,7 @@ pub(crate) async fn search(
             range
         }
     };
-    let most = context.services.limits.log_blocks.max(1);
-    // Count as reth does, and use its message with decimal numbers, which clients parse.
-    if range.end() - range.start() > most {
-        return Err(RpcError::TooLarge(format!(
-            "query exceeds max block range {most}, retry with the range {}-{}",
-            range.start(),
-            range.start() + most
-        )));
-    }
-    let found = scan(context, filter, range.clone()).await?;
+    let found = find(context, filter, range.clone()).await?;
     match found.stopped_before {
         None => Ok(found.logs),
         Some(stop) if range == (stop..=stop) => Err(too_large(stop)),
@@ -142,54 +134,6 @@ pub(crate) fn too_large(block: u64) -> RpcError {
         "the logs of block {block:#x} are larger than a response may be: ask for fewer addresses \
          or topics, or use a node with a larger rpc.answer_bytes (response is too big)"
     ))
-}
-
-/// Result of a scan.
-pub(crate) struct Found {
-    /// Logs of whole blocks.
-    pub(crate) logs: Vec<Timed<Log>>,
-    /// The block whose logs would have been too many.
-    pub(crate) stopped_before: Option<u64>,
-}
-
-/// Scans a range of blocks up to the head, until there are too many logs.
-pub(crate) async fn scan(
-    context: &Context,
-    filter: &LogFilter,
-    range: RangeInclusive<u64>,
-) -> Result<Found, RpcError> {
-    let limits = &context.services.limits;
-    let most_bytes = limits.answer_bytes as usize;
-    let mut found = Found { logs: Vec::new(), stopped_before: None };
-    let mut bytes = 0usize;
-    // One after the other: a search keeps one core busy at most.
-    let place = context.heavy_reads.acquire().await;
-    for sealed in context.sealed_range(range).await? {
-        if !filter.matches_bloom(sealed.header.logs_bloom) {
-            continue;
-        }
-        let number = sealed.header.number;
-        let Some(body) = context.body(Height(number)).await? else { break };
-        let receipts = context.receipts(number).await?;
-        let wanted = filter.clone();
-        let mut logs: Vec<Timed<Log>> = tokio::task::spawn_blocking(move || {
-            let logs = matching_logs(&wanted, &body.sealed, body.transactions.hashes(), &receipts);
-            // This many logs already exceed the limit.
-            logs.take(most_bytes / LOG_OVERHEAD + 1).collect()
-        })
-        .await
-        .map_err(|_| RpcError::Internal("the log search failed"))?;
-        bytes += logs.iter().map(|log| LOG_OVERHEAD + 2 * log.data().data.len()).sum::<usize>();
-        // The logs of one block are never too many, only too large.
-        let many = !found.logs.is_empty() && found.logs.len() + logs.len() > limits.logs;
-        if many || bytes > most_bytes {
-            found.stopped_before = Some(number);
-            break;
-        }
-        found.logs.append(&mut logs);
-    }
-    drop(place);
-    Ok(found)
 }
 
 #[cfg(test)]

@@ -15,10 +15,12 @@ mod fill;
 mod filters;
 mod forced;
 mod least_tip;
+mod log_search;
 mod logs;
 mod node;
 mod openrpc;
 mod ots;
+mod ots_search;
 mod receipts;
 mod state;
 mod submit;
@@ -216,6 +218,8 @@ impl Table {
             2,
             ots::get_transaction_by_sender_and_nonce,
         )?;
+        self.add("ots_searchTransactionsBefore", 3, ots_search::before)?;
+        self.add("ots_searchTransactionsAfter", 3, ots_search::after)?;
         self.add("ots_getContractCreator", 1, ots::get_contract_creator)
     }
 

@@ -1,4 +1,5 @@
-//! `ots_*`: what the explorer Otterscan asks of a node, except its search by address.
+//! `ots_*`: what the explorer Otterscan asks of a node, except its
+//! [search by address](super::ots_search).
 
 use std::{ops::Range, sync::Arc};
 

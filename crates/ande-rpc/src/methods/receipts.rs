@@ -7,7 +7,7 @@ use alloy::{
     rpc::types::{Log, TransactionReceipt},
 };
 use alloy_primitives::B256;
-use ande_execution::BlockReceipts;
+use ande_execution::{BlockReceipts, ExecutedReceipt};
 
 use super::args::Args;
 use crate::{
@@ -103,6 +103,18 @@ fn convert_at(
         tracing::error!(number = sealed.header.number, index, "a receipt is missing");
         RpcError::Internal("a receipt of the block is missing")
     })?;
+    eth_receipt(sealed, executed, index, raw, first_log)
+}
+
+/// Converts the receipt of the transaction `raw` to Ethereum's form. `first_log` is the number of
+/// logs in the block before the transaction.
+pub(crate) fn eth_receipt(
+    sealed: &Sealed,
+    executed: &ExecutedReceipt,
+    index: usize,
+    raw: &[u8],
+    first_log: u64,
+) -> Result<TransactionReceipt, RpcError> {
     let transaction = envelope(raw)?;
     let hash = *transaction.tx_hash();
     let mut log_index = first_log;

@@ -24,6 +24,7 @@ use ande_execution::{
     Attributes, EmbeddedExecutor, EvmConfig, EvmGenesis, Executor as _, FeeReport, ForcedInput,
     NoSenders, state::StateOptions,
 };
+use ande_index::Index;
 use ande_l1::{L1View, ValidatorInfo, ValidatorStatus};
 use ande_peer::{CheckpointRequest, Hello, PeerAuth, PeerHandler, PeerRefusal};
 use ande_primitives::{
@@ -362,6 +363,8 @@ pub(crate) struct Node {
     pub(crate) public: JoinHandle<()>,
     pub(crate) commits: Vec<Commit>,
     pub(crate) evm: Option<EmbeddedExecutor>,
+    /// Covers no block until a test starts an indexer.
+    pub(crate) index: Index,
     genesis: EthHeader,
     _dir: tempfile::TempDir,
 }
@@ -449,6 +452,7 @@ impl Node {
         let (draining, stop) = (Draining::default(), CancellationToken::new());
         let transfer = Transfer::default();
         let (forks, finances) = (watch::Sender::default(), watch::Sender::default());
+        let index = Index::default();
         let services = RpcServices {
             attester: None,
             access: ande_rpc::OpsAccess::default(),
@@ -482,6 +486,7 @@ impl Node {
             l1: l1.subscribe(),
             peers: peers.subscribe(),
             evm: evm.as_ref().map(EmbeddedExecutor::reader),
+            index: index.clone(),
             client: None,
             apis,
             ingress: pool.clone(),
@@ -530,6 +535,7 @@ impl Node {
             public,
             commits: Vec::new(),
             evm,
+            index,
             genesis,
             _dir: dir,
         }

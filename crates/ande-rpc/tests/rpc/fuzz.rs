@@ -26,7 +26,7 @@ fn runner() -> TestRunner {
     TestRunner::new_with_rng(Config::default(), seed)
 }
 
-const METHODS: [&str; 62] = [
+const METHODS: [&str; 64] = [
     "eth_getBalance",
     "eth_getTransactionCount",
     "eth_getCode",
@@ -86,6 +86,8 @@ const METHODS: [&str; 62] = [
     "ots_getBlockTransactions",
     "ots_getTransactionBySenderAndNonce",
     "ots_getContractCreator",
+    "ots_searchTransactionsBefore",
+    "ots_searchTransactionsAfter",
     "eth_simulateV1",
     "eth_config",
     "eth_chainId",

@@ -13,6 +13,7 @@ mod health;
 mod hostile;
 mod http;
 mod ids;
+mod index;
 mod limits;
 mod namespaces;
 mod openrpc;

@@ -17,6 +17,7 @@ mod flood;
 mod followers;
 mod forced;
 mod forks;
+mod index;
 mod invalid_config;
 mod membership;
 mod modes;
