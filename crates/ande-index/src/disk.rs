@@ -19,7 +19,7 @@ use std::{
 };
 
 use alloy_primitives::B256;
-use ande_kv::{Reads, Sizes};
+use ande_kv::{Flusher, Reads, Sizes};
 use fjall::{Database, Keyspace, OwnedWriteBatch, PersistMode, Readable as _, Slice, Snapshot};
 
 use crate::{
@@ -29,7 +29,7 @@ use crate::{
     query::{Order, Term},
 };
 
-const SIZES: Sizes = Sizes { cache: 16 << 20, memtable: 8 << 20, journal: 64 << 20 };
+const SIZES: Sizes = Sizes { cache: 16 << 20, memtable: 8 << 20 };
 /// The names end with the version of the format. An index of another format lacks these keyspaces,
 /// and is rebuilt.
 const TABLES: [(&str, Reads); 2] = [("postings1", Reads::FewRanges), ("summaries1", Reads::Keys)];
@@ -51,6 +51,7 @@ pub(crate) struct Disk {
     database: Database,
     /// In the order of [`TABLES`].
     tables: Vec<Keyspace>,
+    flusher: Flusher,
     /// Set by a search that finds damage, and read by the writer.
     pub(crate) is_damaged: AtomicBool,
 }
@@ -58,7 +59,12 @@ pub(crate) struct Disk {
 impl Disk {
     pub(crate) fn open(dir: &Path) -> Result<Arc<Self>, IndexError> {
         let (database, tables) = ande_kv::open(dir, SIZES, &TABLES, &[])?;
-        Ok(Arc::new(Self { database, tables, is_damaged: AtomicBool::new(false) }))
+        Ok(Arc::new(Self {
+            database,
+            tables,
+            flusher: Flusher::new(SIZES),
+            is_damaged: AtomicBool::new(false),
+        }))
     }
 
     fn postings(&self) -> &Keyspace {
@@ -129,7 +135,7 @@ impl Disk {
     /// Does not sync, because the indexer repeats whatever a power failure loses.
     fn commit(&self, batch: OwnedWriteBatch) -> Result<(), IndexError> {
         batch.durability(Some(PersistMode::Buffer)).commit()?;
-        Ok(ande_kv::rotate_full(&self.database, &self.tables, SIZES)?)
+        Ok(self.flusher.after_batch(&self.database, &self.tables)?)
     }
 }
 
