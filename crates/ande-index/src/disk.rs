@@ -33,6 +33,8 @@ const SIZES: Sizes = Sizes { cache: 16 << 20, memtable: 8 << 20, journal: 64 << 
 /// The names end with the version of the format. An index of another format lacks these keyspaces,
 /// and is rebuilt.
 const TABLES: [(&str, Reads); 2] = [("postings1", Reads::FewRanges), ("summaries1", Reads::Keys)];
+/// The extension of a directory that is being deleted.
+const REMOVED: &str = "removed";
 
 const GROUP: &[u8] = b"g";
 const TERMS: &[u8] = b"t";
@@ -57,6 +59,7 @@ pub(crate) struct Disk {
 
 impl Disk {
     pub(crate) fn open(dir: &Path) -> Result<Arc<Self>, IndexError> {
+        finish_deletion(dir).map_err(IndexError::Remove)?;
         let (database, tables) = ande_kv::open(dir, SIZES, &TABLES, &[])?;
         Ok(Arc::new(Self { database, tables, is_damaged: AtomicBool::new(false) }))
     }
@@ -213,12 +216,17 @@ pub(crate) fn size(dir: &Path) -> u64 {
 
 /// Deletes a closed database. The directory is renamed first, so a crash leaves no partial database.
 pub(crate) fn delete(dir: &Path) -> io::Result<()> {
-    let unless_absent = |outcome: io::Result<()>| match outcome {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        outcome => outcome,
-    };
-    let removed = dir.with_added_extension("removed");
-    unless_absent(fs::remove_dir_all(&removed))?;
-    unless_absent(fs::rename(dir, &removed))?;
-    unless_absent(fs::remove_dir_all(&removed))
+    finish_deletion(dir)?;
+    unless_absent(fs::rename(dir, dir.with_added_extension(REMOVED)))?;
+    finish_deletion(dir)
+}
+
+/// Deletes the directory that [`delete`] has renamed.
+fn finish_deletion(dir: &Path) -> io::Result<()> {
+    unless_absent(fs::remove_dir_all(dir.with_added_extension(REMOVED)))
+}
+
+fn unless_absent(outcome: io::Result<()>) -> io::Result<()> {
+    outcome
+        .or_else(|error| if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) })
 }

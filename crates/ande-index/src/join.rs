@@ -45,8 +45,8 @@ impl Join {
         Ok(Self { clauses, groups: blocks.start..last + 1, order })
     }
 
-    /// Moves past at least one group. Returns the last group that it passed with that group's
-    /// matches, or `None` if no remaining group has a match.
+    /// Moves past at least one group. Returns a group that it passed with that group's matches. The
+    /// other passed groups have none. Returns `None` if no remaining group has a match.
     pub(crate) fn step(
         &mut self,
         disk: &DiskSnapshot,
@@ -57,9 +57,9 @@ impl Join {
                 return Ok(None);
             };
             self.order.skip_to(&mut self.groups, group);
-            match *first_reached.get_or_insert(group) {
-                passed if passed != group => return Ok(Some((passed, Vec::new()))),
-                _ => {}
+            let first = *first_reached.get_or_insert(group);
+            if first != group {
+                return Ok(Some((first, Vec::new())));
             }
         }
         let Some(group) = first_reached else { return Ok(None) };

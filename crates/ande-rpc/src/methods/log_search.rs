@@ -10,6 +10,7 @@ use alloy::rpc::types::Log;
 use ande_execution::EvmReader;
 use ande_index::{BlockSummary, Order, Search, Step};
 use ande_primitives::Height;
+use tokio::sync::OwnedSemaphorePermit;
 
 use crate::{
     RpcError, RpcLimits,
@@ -38,11 +39,9 @@ pub(crate) async fn find(
     range: RangeInclusive<u64>,
 ) -> Result<Found, RpcError> {
     let (start, end) = (*range.start(), *range.end() + 1);
-    let mut collector = Collector::new(filter, start, context.services.limits);
     // The index may still have pruned blocks. Scanning them gives the error that names the oldest.
     let oldest = context.oldest_with_receipts().await?.clamp(start, end);
-    // A search keeps at most one core busy.
-    let _permit = context.heavy_reads.acquire().await;
+    let mut collector = Collector::new(context, filter, start).await;
     collector.scan(context, start..oldest).await?;
     let mut search = context.services.index.search(filter.query(), oldest..end, Order::Ascending);
     while collector.found.stopped_before.is_none() {
@@ -80,10 +79,14 @@ struct Collector {
     /// The size of the logs so far, in JSON.
     bytes: usize,
     found: Found,
+    /// The permit for a heavy read. A search keeps at most one core busy, and holds the permit
+    /// until its thread ends, even if the client has left.
+    _permit: Option<OwnedSemaphorePermit>,
 }
 
 impl Collector {
-    fn new(filter: &LogFilter, start: u64, limits: RpcLimits) -> Self {
+    async fn new(context: &Context, filter: &LogFilter, start: u64) -> Self {
+        let limits = context.services.limits;
         Self {
             filter: Arc::new(filter.clone()),
             limits,
@@ -92,6 +95,7 @@ impl Collector {
             reads_left: limits.log_blocks.saturating_add(1),
             bytes: 0,
             found: Found { logs: Vec::new(), stopped_before: None },
+            _permit: context.heavy_reads.clone().acquire_owned().await.ok(),
         }
     }
 
