@@ -21,7 +21,7 @@ const STEADY_REQUESTS: u32 = 200;
 /// Measures gas per second on published contracts (ERC-20, Uniswap, ERC-721, ERC-4337) and the rate of
 /// reads: one node and four validators, beside anvil, ethrex and bare revm.
 ///
-/// ANDE_NODE_BIN selects the node binary, and ANDE_DEV_EL_BIN a release build of tools/dev-el.
+/// ANDE_NODE_BIN selects the node binary, and DEV_EL_BIN a release build of tools/dev-el.
 #[derive(Debug, Parser)]
 #[command(
     name = "cargo xtask bench",

@@ -21,7 +21,7 @@ use super::{burst::Run, options::Subject};
 use crate::target::Target;
 
 /// The variable that names a built `dev-el`.
-const BINARY_VARIABLE: &str = "ANDE_DEV_EL_BIN";
+const BINARY_VARIABLE: &str = "DEV_EL_BIN";
 /// The file with the concatenated RLP of the blocks.
 const BLOCKS_FILE: &str = "blocks.rlp";
 /// Timeout for a node to return a block.
