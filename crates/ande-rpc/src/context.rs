@@ -15,6 +15,7 @@ use crate::{
     Namespace, RpcError, RpcServices,
     chain::{Feed, HeaderCache, Reference},
     methods::{FeeCache, Filters},
+    read_pool::ReadPool,
     views::RecentBlocks,
 };
 
@@ -26,11 +27,11 @@ pub(crate) struct Context {
     /// Bounds clients that wait for their transaction to be in a block.
     pub(crate) sync_waits: Arc<Semaphore>,
     /// Bounds small reads of the state.
-    pub(crate) state_reads: Arc<Semaphore>,
+    pub(crate) state_reads: ReadPool,
     /// Bounds reads that may keep a core busy.
-    pub(crate) heavy_reads: Arc<Semaphore>,
+    pub(crate) heavy_reads: ReadPool,
     /// Bounds reads of old tries.
-    pub(crate) trie_rebuilds: Arc<Semaphore>,
+    pub(crate) trie_rebuilds: ReadPool,
     /// Bounds the calls that keep a whole block in memory while they wait for `heavy_reads`.
     pub(crate) block_reads: Semaphore,
     /// Bounds the subscriptions of all clients.
@@ -73,9 +74,9 @@ impl Context {
         let stored = *heads.borrow();
         Arc::new(Self {
             sync_waits: Arc::new(Semaphore::new(limits.sync_waits)),
-            state_reads: Arc::new(Semaphore::new(limits.state_reads.max(1))),
-            heavy_reads: Arc::new(Semaphore::new(limits.heavy_reads.max(1))),
-            trie_rebuilds: Arc::new(Semaphore::new(1)),
+            state_reads: ReadPool::new(limits.state_reads),
+            heavy_reads: ReadPool::new(limits.heavy_reads),
+            trie_rebuilds: ReadPool::new(1),
             block_reads: Semaphore::new(2 * limits.heavy_reads.max(4)),
             subscriptions: Semaphore::new(limits.total_subscriptions),
             budget: AnswerBudget::new(limits.unsent_bytes),

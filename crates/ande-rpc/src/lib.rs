@@ -46,6 +46,7 @@ mod error_codes;
 mod finances;
 mod methods;
 mod namespaces;
+mod read_pool;
 mod server;
 mod services;
 mod views;

@@ -17,7 +17,7 @@ use ande_primitives::{Commit, Height, Transactions};
 use lru::LruCache;
 use parking_lot::Mutex;
 
-use super::{Reference, TimedBlock, blocking};
+use super::{Reference, TimedBlock};
 use crate::{RpcError, context::Context};
 
 /// Blocks with more transactions are converted off the async threads.
@@ -216,7 +216,7 @@ impl Context {
         let receipts = self.receipts_if_any(height.0).await?;
         let sender = move |index: usize| Some(receipts.as_ref()?.receipts.get(index)?.sender);
         let block = move || Ok(body.sealed.timed_block(eth_block(&body, true, sender)?));
-        blocking(&self.heavy_reads, block).await.map(Some)
+        self.heavy_reads.run(block).await.map(Some)
     }
 }
 

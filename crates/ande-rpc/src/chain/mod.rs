@@ -14,6 +14,6 @@ pub(crate) use self::{
     logs::{LOG_OVERHEAD, LogFilter, json_size, logs_of, matching_logs},
     milliseconds::{Timed, TimedBlock, TimedHeader, TimedReceipt},
     reference::Reference,
-    state::{StateAt, blocking, receipts_of},
+    state::{StateAt, receipts_of},
     transactions::{Found, Located, find, locate},
 };

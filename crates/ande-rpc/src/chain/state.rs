@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use alloy::eips::BlockNumberOrTag;
 use ande_execution::{BlockReceipts, EvmReader};
-use tokio::sync::Semaphore;
 
 use super::Reference;
 use crate::{RpcError, context::Context};
@@ -41,7 +40,7 @@ impl Context {
         W: FnOnce(&EvmReader) -> Result<T, RpcError> + Send + 'static,
     {
         let evm = self.evm()?.clone();
-        blocking(&self.state_reads, move || work(&evm)).await
+        self.state_reads.run(move || work(&evm)).await
     }
 
     /// A read that may take long.
@@ -51,7 +50,7 @@ impl Context {
         W: FnOnce(&EvmReader) -> Result<T, RpcError> + Send + 'static,
     {
         let evm = self.evm()?.clone();
-        blocking(&self.heavy_reads, move || work(&evm)).await
+        self.heavy_reads.run(move || work(&evm)).await
     }
 
     /// A read of the trie after block `number`. Tries that are not in memory are rebuilt one at a
@@ -65,7 +64,7 @@ impl Context {
             return self.read_heavy(work).await;
         }
         let evm = self.evm()?.clone();
-        blocking(&self.trie_rebuilds, move || work(&evm)).await
+        self.trie_rebuilds.run(move || work(&evm)).await
     }
 
     /// Returns the first block after the genesis that the node has with its receipts.
@@ -90,22 +89,4 @@ pub(crate) fn receipts_of(evm: &EvmReader, number: u64) -> Result<Arc<BlockRecei
             Err(RpcError::Internal("the receipts of the block are missing"))
         }
     }
-}
-
-/// Runs `work` on a thread that may block. The place is held until the work ends, also when the
-/// client no longer waits for it.
-pub(crate) async fn blocking<T, W>(places: &Arc<Semaphore>, work: W) -> Result<T, RpcError>
-where
-    T: Send + 'static,
-    W: FnOnce() -> Result<T, RpcError> + Send + 'static,
-{
-    let place = places.clone().acquire_owned().await;
-    let done = tokio::task::spawn_blocking(move || {
-        let _place = place;
-        work()
-    });
-    done.await.unwrap_or_else(|error| {
-        tracing::error!(%error, "a state read task failed");
-        Err(RpcError::Internal("the state read failed"))
-    })
 }

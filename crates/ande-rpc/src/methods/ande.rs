@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::args::{Args, missing};
 use crate::{
     RpcError,
-    chain::{Reference, blocking, locate},
+    chain::{Reference, locate},
     context::Context,
     views::{BatchView, CertificateView, CommitteeView, ScheduleEntry, TransactionProof, status},
 };
@@ -157,11 +157,11 @@ pub(crate) async fn get_transaction_proof(
             }
             Ok((hashes, position))
         };
-        (hashes, position) = blocking(&context.heavy_reads, hash_blocks).await?;
+        (hashes, position) = context.heavy_reads.run(hash_blocks).await?;
     }
     let prove =
         move || Ok(position.and_then(|index| Some((index, inclusion_proof(&hashes, index)?))));
-    let proof = blocking(&context.heavy_reads, prove).await?;
+    let proof = context.heavy_reads.run(prove).await?;
     Ok(proof.map(|(index, proof)| TransactionProof {
         batch_index: header.batch_index,
         batch_hash: header.content_hash(),

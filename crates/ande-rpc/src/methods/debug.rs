@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     RpcError,
-    chain::{Body, Reference, block_rlp, blocking, locate},
+    chain::{Body, Reference, block_rlp, locate},
     context::Context,
 };
 
@@ -143,8 +143,10 @@ pub(crate) async fn get_raw_receipts(
     let _block = context.block_reads.acquire().await;
     let body = body(&context, args.block(0)?).await?;
     let receipts = context.receipts(body.sealed.header.number).await?;
-    blocking(&context.heavy_reads, move || {
-        Ok(receipts.receipts.iter().map(|one| one.envelope().encoded_2718().into()).collect())
-    })
-    .await
+    context
+        .heavy_reads
+        .run(move || {
+            Ok(receipts.receipts.iter().map(|one| one.envelope().encoded_2718().into()).collect())
+        })
+        .await
 }

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     RpcError,
-    chain::{Body, Reference, blocking, envelope},
+    chain::{Body, Reference, envelope},
     context::Context,
 };
 
@@ -72,7 +72,7 @@ async fn paid(context: &Context, number: u64) -> Result<Arc<[Paid]>, RpcError> {
     let _block = context.block_reads.acquire().await;
     let body = context.body(Height(number)).await?.ok_or_else(RpcError::header_not_found)?;
     let receipts = context.receipts(number).await?;
-    let paid = blocking(&context.heavy_reads, move || tips(&body, &receipts)).await?;
+    let paid = context.heavy_reads.run(move || tips(&body, &receipts)).await?;
     context.fees.paid.lock().put(number, paid.clone());
     Ok(paid)
 }

@@ -19,7 +19,7 @@ use tokio::sync::broadcast::{Receiver, error::TryRecvError};
 use super::{FILTER_CHANGES, args::Args, log_search, logs};
 use crate::{
     RpcError,
-    chain::{LogFilter, Timed, blocking, eth_transaction},
+    chain::{LogFilter, Timed, eth_transaction},
     context::Context,
 };
 
@@ -230,7 +230,7 @@ pub(crate) async fn get_filter_changes(
         Changes::Transactions(hashes, false) => return Ok(FilterChanges::Hashes(hashes)),
         Changes::Transactions(hashes, true) => {
             let shared = context.clone();
-            let pooled = blocking(&context.heavy_reads, move || pooled(&shared, &hashes));
+            let pooled = context.heavy_reads.run(move || pooled(&shared, &hashes));
             return Ok(FilterChanges::Transactions(pooled.await?));
         }
         Changes::Blocks(from) => {

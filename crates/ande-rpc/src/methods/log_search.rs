@@ -95,7 +95,7 @@ impl Collector {
             reads_left: limits.log_blocks.saturating_add(1),
             bytes: 0,
             found: Found { logs: Vec::new(), stopped_before: None },
-            _permit: context.heavy_reads.clone().acquire_owned().await.ok(),
+            _permit: context.heavy_reads.permit().await,
         }
     }
 

@@ -22,7 +22,7 @@ use ande_primitives::Height;
 use super::{args::Args, receipts, trace};
 use crate::{
     RpcError,
-    chain::{TimedHeader, blocking, eth_block},
+    chain::{TimedHeader, eth_block},
     context::Context,
 };
 
@@ -165,12 +165,14 @@ async fn executed(
         true => None,
         false => Some(context.receipts(height.0).await?),
     };
-    blocking(&context.heavy_reads, move || {
-        let receipts = stored.map_or(Ok(Vec::new()), |stored| receipts::all(&body, &stored))?;
-        let sender = |index: usize| receipts.get(index).map(|receipt| receipt.from);
-        Ok(Some((eth_block(&body, full, sender)?, receipts)))
-    })
-    .await
+    context
+        .heavy_reads
+        .run(move || {
+            let receipts = stored.map_or(Ok(Vec::new()), |stored| receipts::all(&body, &stored))?;
+            let sender = |index: usize| receipts.get(index).map(|receipt| receipt.from);
+            Ok(Some((eth_block(&body, full, sender)?, receipts)))
+        })
+        .await
 }
 
 /// A block, by number or hash, with the sum of its fees. Nobody is rewarded for a block.

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     RpcError,
-    chain::{Body, blocking, eth_transaction, json_size},
+    chain::{Body, eth_transaction, json_size},
     context::Context,
 };
 
@@ -143,7 +143,7 @@ impl Candidates {
             }
             let Some(mut search) = self.search.take() else { return Ok(None) };
             let next = move || Ok(search.next().map(|step| (step, search)));
-            let Some((step, search)) = blocking(&context.state_reads, next).await? else {
+            let Some((step, search)) = context.state_reads.run(next).await? else {
                 return Ok(None);
             };
             self.search = Some(search);

@@ -12,7 +12,7 @@ use ande_execution::{BlockReceipts, ExecutedReceipt};
 use super::args::Args;
 use crate::{
     RpcError,
-    chain::{Body, Located, Sealed, TimedReceipt, blocking, envelope, locate},
+    chain::{Body, Located, Sealed, TimedReceipt, envelope, locate},
     context::Context,
 };
 
@@ -41,7 +41,7 @@ pub(crate) async fn receipt(
     // Loaded again, so that the block does not stay in memory while the call waits.
     let _block = context.block_reads.acquire().await;
     let Some((located, receipts)) = load(context, hash).await? else { return Ok(None) };
-    blocking(&context.heavy_reads, move || convert(&located, &receipts).map(Some)).await
+    context.heavy_reads.run(move || convert(&located, &receipts).map(Some)).await
 }
 
 async fn load(
@@ -61,11 +61,13 @@ pub(crate) async fn get_block_receipts(
     let _block = context.block_reads.acquire().await;
     let Some(body) = context.body(height).await? else { return Ok(None) };
     let receipts = context.receipts(height.0).await?;
-    blocking(&context.heavy_reads, move || {
-        let receipts = all(&body, &receipts)?.into_iter();
-        Ok(Some(receipts.map(|receipt| body.sealed.timed_receipt(receipt)).collect()))
-    })
-    .await
+    context
+        .heavy_reads
+        .run(move || {
+            let receipts = all(&body, &receipts)?.into_iter();
+            Ok(Some(receipts.map(|receipt| body.sealed.timed_receipt(receipt)).collect()))
+        })
+        .await
 }
 
 /// The receipts of a block in Ethereum's form.

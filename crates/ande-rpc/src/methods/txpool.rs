@@ -12,7 +12,7 @@ use ande_consensus_api::PooledEntry;
 use super::args::Args;
 use crate::{
     RpcError,
-    chain::{blocking, envelope, eth_transaction},
+    chain::{envelope, eth_transaction},
     context::Context,
 };
 
@@ -47,11 +47,13 @@ pub(crate) async fn content(context: Arc<Context>, _: Args) -> Result<TxpoolCont
         let text = "the mempool is larger than a response may be: use txpool_contentFrom or txpool_inspect";
         return Err(RpcError::TooLarge(text.into()));
     }
-    blocking(&context.heavy_reads, move || {
-        let (pending, queued) = sorted(&ingress.content(None), transaction)?;
-        Ok(TxpoolContent { pending, queued })
-    })
-    .await
+    context
+        .heavy_reads
+        .run(move || {
+            let (pending, queued) = sorted(&ingress.content(None), transaction)?;
+            Ok(TxpoolContent { pending, queued })
+        })
+        .await
 }
 
 pub(crate) async fn content_from(
@@ -60,20 +62,24 @@ pub(crate) async fn content_from(
 ) -> Result<TxpoolContentFrom, RpcError> {
     let sender: Address = args.required(0)?;
     let ingress = context.services.ingress.clone();
-    blocking(&context.heavy_reads, move || {
-        let (pending, queued) = sorted(&ingress.content(Some(sender)), transaction)?;
-        Ok(TxpoolContent { pending, queued }.remove_from(&sender))
-    })
-    .await
+    context
+        .heavy_reads
+        .run(move || {
+            let (pending, queued) = sorted(&ingress.content(Some(sender)), transaction)?;
+            Ok(TxpoolContent { pending, queued }.remove_from(&sender))
+        })
+        .await
 }
 
 pub(crate) async fn inspect(context: Arc<Context>, _: Args) -> Result<TxpoolInspect, RpcError> {
     let ingress = context.services.ingress.clone();
-    blocking(&context.heavy_reads, move || {
-        let summary =
-            |entry: &PooledEntry| Ok(TxpoolInspectSummary::from_tx(envelope(&entry.raw)?));
-        let (pending, queued) = sorted(&ingress.content(None), summary)?;
-        Ok(TxpoolInspect { pending, queued })
-    })
-    .await
+    context
+        .heavy_reads
+        .run(move || {
+            let summary =
+                |entry: &PooledEntry| Ok(TxpoolInspectSummary::from_tx(envelope(&entry.raw)?));
+            let (pending, queued) = sorted(&ingress.content(None), summary)?;
+            Ok(TxpoolInspect { pending, queued })
+        })
+        .await
 }
