@@ -1,32 +1,14 @@
 //! Parallel updates of a trie. The 16 children of the root are disjoint, so each can be changed and
 //! hashed on its own core.
 
-use alloy_primitives::B256;
 use ande_parallel::on_all_cores;
 
 use super::{
-    StateError,
-    nibbles::nibble,
     node::{Kind, Leaf, Link, Node},
-    subtries::Source,
     trie::Trie,
 };
 
 impl<V: Leaf> Trie<V> {
-    /// Loads the subtries on the paths to `keys` from disk, on all cores. Each core reads in key
-    /// order, so that consecutive reads share blocks of the database.
-    pub(super) fn load_in_parallel<'a>(
-        &self,
-        source: &(impl Source<V> + Sync),
-        keys: impl Iterator<Item = &'a B256>,
-    ) -> Result<(), StateError> {
-        let mut missing: Vec<_> = keys.filter(|key| self.find(key).is_err()).collect();
-        missing.sort_unstable();
-        let groups: Vec<_> = missing.chunk_by(|a, b| nibble(a, 0) == nibble(b, 0)).collect();
-        let load = |keys: &[&B256]| keys.iter().try_for_each(|key| self.get(source, key).map(drop));
-        on_all_cores(groups.into_iter(), load).into_iter().collect()
-    }
-
     /// Hashes the changed nodes on all cores with SIMD, so that [`Trie::root`] finds them cached.
     /// Worthwhile after many changes.
     pub(super) fn hash_in_parallel(&self) {

@@ -200,10 +200,6 @@ impl World {
             })?;
             storage = Trie::default();
         }
-        let new_slots: Vec<_> = new_slots.into_iter().collect();
-        if new_slots.len() >= PARALLEL_THRESHOLD {
-            storage.load_in_parallel(&stored, new_slots.iter().map(|(slot, _)| slot))?;
-        }
         for (slot, value) in new_slots {
             let now = storage.get(&stored, &slot)?.map_or(U256::ZERO, |slot| slot.0);
             if now == value {
