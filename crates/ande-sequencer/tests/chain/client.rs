@@ -27,6 +27,8 @@ enum Answer {
     Nothing,
     /// Nothing, and the first transaction takes the EVM all of its time.
     Slow,
+    /// Nothing, and the EVM's time limit is recorded.
+    Timed(Duration),
     /// A block of these transactions in this order, changed.
     Of(Vec<Bytes>, fn(&mut Payload)),
 }
@@ -55,8 +57,14 @@ impl Executor for WithBuilder {
         transactions: Transactions,
         report: Option<FeeReport>,
     ) -> Result<Payload, ExecutionError> {
-        let time =
-            if matches!(*self.answer.lock().await, Answer::Slow) { Duration::ZERO } else { time };
+        let time = match &mut *self.answer.lock().await {
+            Answer::Slow => Duration::ZERO,
+            Answer::Timed(recorded) => {
+                *recorded = time;
+                time
+            }
+            _ => time,
+        };
         self.evm.propose_within(time, attributes, forced, transactions, report).await
     }
 
@@ -66,7 +74,7 @@ impl Executor for WithBuilder {
         _: &[Bytes],
     ) -> Result<Option<Payload>, ExecutionError> {
         match &*self.answer.lock().await {
-            Answer::Nothing | Answer::Slow => {
+            Answer::Nothing | Answer::Slow | Answer::Timed(_) => {
                 Err(ExecutionError::Unavailable("the client is late".into()))
             }
             Answer::Of(transactions, change) => {
@@ -279,6 +287,24 @@ async fn a_block_ends_when_its_time_is_up_and_the_rest_stays_in_the_pool() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_distant_deadline_does_not_stretch_the_execution_beyond_the_block_time() {
+    let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let Pair { proposer, answer, .. } = Pair::open(dir_a.path(), dir_b.path()).await;
+    let block_time = SequencerConfig::new(L2_CHAIN).block_time;
+    let execution_time = async |round| {
+        *answer.lock().await = Answer::Timed(Duration::ZERO);
+        let turn = Turn { start: proposer.chain.start_height().await.unwrap(), round };
+        proposer.chain.build(&turn, Instant::now() + Duration::from_secs(3_600)).await.unwrap();
+        let Answer::Timed(time) = *answer.lock().await else { unreachable!() };
+        time
+    };
+    // The first round of a sole validator counts the time from the start of its turn.
+    let first = execution_time(Round(0)).await;
+    assert!((block_time / 2..block_time).contains(&first), "{first:?}");
+    assert_eq!(execution_time(Round(1)).await, block_time);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn after_a_block_that_took_too_long_the_next_are_smaller_and_grow_again() {
     let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let Pair { proposer, answer, .. } = Pair::open(dir_a.path(), dir_b.path()).await;
@@ -296,6 +322,7 @@ async fn after_a_block_that_took_too_long_the_next_are_smaller_and_grow_again() 
     tokio::time::timeout_at(deadline.into(), building).await.unwrap_err();
     drop(stall);
     let smaller = proposer.decide().await.block.transactions.len();
-    assert!((1..fitting / 2).contains(&smaller), "{smaller} of {fitting}");
+    // A sole validator plans three quarters of its time, and aims at three quarters of that.
+    assert!((1..=fitting * 9 / 16).contains(&smaller), "{smaller} of {fitting}");
     assert!(proposer.decide().await.block.transactions.len() > smaller);
 }
