@@ -16,10 +16,10 @@ use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::sync::broadcast::{Receiver, error::TryRecvError};
 
-use super::{FILTER_CHANGES, args::Args, logs};
+use super::{FILTER_CHANGES, args::Args, log_search, logs};
 use crate::{
     RpcError,
-    chain::{LogFilter, Timed, blocking, eth_transaction},
+    chain::{LogFilter, Timed, eth_transaction},
     context::Context,
 };
 
@@ -230,7 +230,7 @@ pub(crate) async fn get_filter_changes(
         Changes::Transactions(hashes, false) => return Ok(FilterChanges::Hashes(hashes)),
         Changes::Transactions(hashes, true) => {
             let shared = context.clone();
-            let pooled = blocking(&context.heavy_reads, move || pooled(&shared, &hashes));
+            let pooled = context.heavy_reads.run(move || pooled(&shared, &hashes));
             return Ok(FilterChanges::Transactions(pooled.await?));
         }
         Changes::Blocks(from) => {
@@ -253,7 +253,7 @@ pub(crate) async fn get_filter_changes(
             if first > last {
                 return Ok(FilterChanges::Logs(Vec::new()));
             }
-            let found = logs::scan(&context, &filter, first..=last).await?;
+            let found = log_search::find(&context, &filter, first..=last).await?;
             let next = match found.stopped_before {
                 Some(stop) if stop == first || found.logs.is_empty() => {
                     // Told once; the next call goes on behind it.

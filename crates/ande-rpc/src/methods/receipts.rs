@@ -7,12 +7,12 @@ use alloy::{
     rpc::types::{Log, TransactionReceipt},
 };
 use alloy_primitives::B256;
-use ande_execution::BlockReceipts;
+use ande_execution::{BlockReceipts, ExecutedReceipt};
 
 use super::args::Args;
 use crate::{
     RpcError,
-    chain::{Body, Located, Sealed, TimedReceipt, blocking, envelope, locate},
+    chain::{Body, Located, Sealed, TimedReceipt, envelope, locate},
     context::Context,
 };
 
@@ -41,7 +41,7 @@ pub(crate) async fn receipt(
     // Loaded again, so that the block does not stay in memory while the call waits.
     let _block = context.block_reads.acquire().await;
     let Some((located, receipts)) = load(context, hash).await? else { return Ok(None) };
-    blocking(&context.heavy_reads, move || convert(&located, &receipts).map(Some)).await
+    context.heavy_reads.run(move || convert(&located, &receipts).map(Some)).await
 }
 
 async fn load(
@@ -61,11 +61,13 @@ pub(crate) async fn get_block_receipts(
     let _block = context.block_reads.acquire().await;
     let Some(body) = context.body(height).await? else { return Ok(None) };
     let receipts = context.receipts(height.0).await?;
-    blocking(&context.heavy_reads, move || {
-        let receipts = all(&body, &receipts)?.into_iter();
-        Ok(Some(receipts.map(|receipt| body.sealed.timed_receipt(receipt)).collect()))
-    })
-    .await
+    context
+        .heavy_reads
+        .run(move || {
+            let receipts = all(&body, &receipts)?.into_iter();
+            Ok(Some(receipts.map(|receipt| body.sealed.timed_receipt(receipt)).collect()))
+        })
+        .await
 }
 
 /// The receipts of a block in Ethereum's form.
@@ -103,6 +105,18 @@ fn convert_at(
         tracing::error!(number = sealed.header.number, index, "a receipt is missing");
         RpcError::Internal("a receipt of the block is missing")
     })?;
+    eth_receipt(sealed, executed, index, raw, first_log)
+}
+
+/// Converts the receipt of the transaction `raw` to Ethereum's form. `first_log` is the number of
+/// logs in the block before the transaction.
+pub(crate) fn eth_receipt(
+    sealed: &Sealed,
+    executed: &ExecutedReceipt,
+    index: usize,
+    raw: &[u8],
+    first_log: u64,
+) -> Result<TransactionReceipt, RpcError> {
     let transaction = envelope(raw)?;
     let hash = *transaction.tx_hash();
     let mut log_index = first_log;

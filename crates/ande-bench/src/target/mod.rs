@@ -1,29 +1,34 @@
 //! What is measured: one node, a cluster, and anvil as the yardstick of the same run.
 
+mod observe;
+
 use std::{
-    fs,
+    ffi::OsStr,
     net::SocketAddr,
-    os::unix::fs::MetadataExt as _,
     path::Path,
     time::{Duration, Instant},
 };
 
 use ande_devnet::{
     Cluster, ClusterConfig, Executor, L1_CHAIN_ID, L2_CHAIN_ID, Launch, Mode, NodeSettings,
-    Observation, OnOrphan, Ports, Process, Rpc, account_key, foundry_binary, genesis_file,
-    wait_until, write_genesis,
+    OnOrphan, Ports, Process, Rpc, account_key, foundry_binary, genesis_file, wait_until,
+    write_genesis,
 };
-use eyre::{ContextCompat as _, Result, eyre};
+use eyre::{ContextCompat as _, Result, bail, ensure, eyre};
 
 use crate::{options::Options, signed::Sender};
 
 const START_LIMIT: Duration = Duration::from_secs(30);
-const SETTLE_LIMIT: Duration = Duration::from_secs(300);
+/// Timeout for a node with a large state to start.
+const RESTART_TIMEOUT: Duration = Duration::from_secs(900);
+/// The pause between requests to a starting node, and so the resolution of start times.
+const RESTART_POLL: Duration = Duration::from_millis(2);
 /// Nothing is refused for want of room: the chain is measured, not the limits.
-pub(crate) const NODE_LIMITS: [(&str, &str); 3] = [
+pub(crate) const NODE_LIMITS: [(&str, &str); 4] = [
     ("ANDE_POOL__MAX_TRANSACTIONS", "400000"),
     ("ANDE_POOL__MAX_BYTES", "268435456"),
     ("ANDE_POOL__MAX_PER_SENDER", "4096"),
+    ("ANDE_RPC__LOGS", "1000000"),
 ];
 
 /// Which chain is measured.
@@ -53,9 +58,9 @@ impl Kind {
         match self {
             Self::Anvil => {
                 write_genesis(dir, Executor::Evm, L2_CHAIN_ID)?;
-                Target::anvil(dir, &genesis_file(dir)).await
+                Target::anvil(dir, &genesis_file(dir), Duration::from_secs(1), &[]).await
             }
-            Self::Nodes(count) => Target::cluster(dir, count, options, &NODE_LIMITS).await,
+            Self::Nodes(count) => Target::start(dir, count, options, &NODE_LIMITS).await,
         }
     }
 }
@@ -71,6 +76,8 @@ pub(crate) enum Target {
         process: Process,
         /// Where it listens.
         address: SocketAddr,
+        /// The time between its blocks.
+        block_time: Duration,
     },
 }
 
@@ -88,6 +95,22 @@ pub(crate) async fn start(
     Cluster::start(config(dir, mode, validators, options, env)?, &|_| ()).await
 }
 
+/// Starts the stopped node of a cluster of one, and returns the time until its first response.
+///
+/// # Errors
+/// The node exits or does not respond in time.
+pub(crate) async fn start_alone(cluster: &mut Cluster, env: &[(&str, &str)]) -> Result<Duration> {
+    let env: Vec<_> = env.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
+    let (rpc, start) = (cluster.nodes()[0].rpc()?, Instant::now());
+    cluster.start_node_with(0, &env)?;
+    while rpc.height().await.is_err() {
+        cluster.check_alive()?;
+        ensure!(start.elapsed() < RESTART_TIMEOUT, "the node did not start in {RESTART_TIMEOUT:?}");
+        tokio::time::sleep(RESTART_POLL).await;
+    }
+    Ok(start.elapsed())
+}
+
 /// What [`start`] starts.
 pub(crate) fn config(
     dir: &Path,
@@ -101,6 +124,7 @@ pub(crate) fn config(
         gas_limit: ande_devnet::LOCAL_GAS_LIMIT,
         fees: None,
         fee_schedule: None,
+        accounts: None,
         mode,
         settles: mode == Mode::Contract,
         dir: dir.to_path_buf(),
@@ -140,22 +164,35 @@ impl Target {
     ///
     /// # Errors
     /// When it does not become healthy.
-    pub(crate) async fn cluster(
+    pub(crate) async fn start(
         dir: &Path,
         validators: usize,
         options: &Options,
         env: &[(&str, &str)],
     ) -> Result<Self> {
-        let mut cluster = start(dir, Mode::Contract, validators, options, env).await?;
+        Self::healthy(config(dir, Mode::Contract, validators, options, env)?).await
+    }
+
+    /// Starts a cluster and waits until it works.
+    ///
+    /// # Errors
+    /// When it does not become healthy.
+    pub(crate) async fn healthy(config: ClusterConfig) -> Result<Self> {
+        let mut cluster = Cluster::start(config, &|_| ()).await?;
         cluster.wait_healthy(&|_| ()).await?;
         Ok(Self::Cluster(Box::new(cluster)))
     }
 
-    /// anvil with the genesis of a cluster.
+    /// anvil with the genesis of a cluster, and further command line options.
     ///
     /// # Errors
     /// When it does not start.
-    pub(crate) async fn anvil(dir: &Path, genesis: &Path) -> Result<Self> {
+    pub(crate) async fn anvil(
+        dir: &Path,
+        genesis: &Path,
+        block_time: Duration,
+        more: &[&str],
+    ) -> Result<Self> {
         let port = ande_test_ports::reserve()?;
         let mut process = Process::spawn(&Launch {
             name: "anvil".into(),
@@ -164,17 +201,19 @@ impl Target {
                 "--port".as_ref(),
                 port.to_string().as_ref(),
                 "--block-time".as_ref(),
-                "1".as_ref(),
+                block_time.as_secs_f64().to_string().as_ref(),
                 "--init".as_ref(),
                 genesis.as_os_str(),
                 "--chain-id".as_ref(),
                 L2_CHAIN_ID.to_string().as_ref(),
                 "--gas-limit".as_ref(),
-                "1000000000".as_ref(),
+                ande_devnet::LOCAL_GAS_LIMIT.to_string().as_ref(),
                 "--silent".as_ref(),
             ]
-            .map(std::ffi::OsStr::to_os_string)
-            .to_vec(),
+            .into_iter()
+            .chain(more.iter().map(OsStr::new))
+            .map(OsStr::to_os_string)
+            .collect(),
             dir: dir.to_path_buf(),
             env: Vec::new(),
             log: dir.join("anvil.log"),
@@ -188,7 +227,35 @@ impl Target {
             Ok(rpc.height().await.ok())
         })
         .await?;
-        Ok(Self::Anvil { process, address: SocketAddr::from(([127, 0, 0, 1], port)) })
+        Ok(Self::Anvil { process, address: SocketAddr::from(([127, 0, 0, 1], port)), block_time })
+    }
+
+    /// Returns the nodes.
+    ///
+    /// # Errors
+    /// The target is anvil.
+    pub(crate) fn cluster(&self) -> Result<&Cluster> {
+        let Self::Cluster(cluster) = self else { bail!("anvil is not a cluster") };
+        Ok(cluster)
+    }
+
+    /// Like [`cluster`](Self::cluster), to stop and start nodes.
+    pub(crate) fn cluster_mut(&mut self) -> Result<&mut Cluster> {
+        let Self::Cluster(cluster) = self else { bail!("anvil is not a cluster") };
+        Ok(cluster)
+    }
+
+    /// Returns the configured time between blocks.
+    pub(crate) fn block_time(&self) -> Duration {
+        match self {
+            Self::Cluster(cluster) => cluster.config().block_time,
+            Self::Anvil { block_time, .. } => *block_time,
+        }
+    }
+
+    /// Returns the first endpoint.
+    pub(crate) fn endpoint(&self) -> Result<SocketAddr> {
+        self.endpoints()?.first().copied().wrap_err("no endpoint")
     }
 
     /// Where transactions are sent.
@@ -223,27 +290,12 @@ impl Target {
         cluster.nodes().iter().map(ande_devnet::Node::ops_url).collect()
     }
 
-    /// What the nodes have on disk.
-    ///
-    /// # Errors
-    /// When their directories cannot be read.
-    pub(crate) fn disk(&self) -> Result<Disk> {
-        let mut disk = Disk::default();
-        if let Self::Cluster(cluster) = self {
-            for node in cluster.nodes() {
-                disk.add(node.dir())?;
-            }
-        }
-        Ok(disk)
-    }
-
     /// JSON-RPC of the first endpoint.
     ///
     /// # Errors
     /// Never for addresses of this machine.
     pub(crate) fn rpc(&self) -> Result<Rpc> {
-        let first = *self.endpoints()?.first().wrap_err("no endpoint")?;
-        Rpc::new(format!("http://{first}"), Duration::from_secs(5))
+        Rpc::new(format!("http://{}", self.endpoint()?), Duration::from_secs(5))
     }
 
     /// Funded accounts with their next nonces.
@@ -261,34 +313,6 @@ impl Target {
         Ok(senders)
     }
 
-    /// Waits until the settlement chain accepted every block there is now; how long that took. anvil
-    /// as a yardstick has none.
-    ///
-    /// # Errors
-    /// When it did not in five minutes, or the first node has ended.
-    pub(crate) async fn settled(&self) -> Result<Duration> {
-        let start = Instant::now();
-        if matches!(self, Self::Anvil { .. }) {
-            return Ok(start.elapsed());
-        }
-        let head = self.rpc()?.height().await?;
-        let http = reqwest::Client::builder().no_proxy().build()?;
-        let node = self.ops_urls().into_iter().next().wrap_err("no node")?;
-        wait_until("all blocks are posted", SETTLE_LIMIT, async || {
-            // Not the block `safe`: answering with its thousands of hashes would count as posting.
-            let status = match Observation::fetch(&http, &node).await {
-                // A busy machine may answer late.
-                Err(error) if error.downcast_ref().is_some_and(reqwest::Error::is_timeout) => {
-                    return Ok(None);
-                }
-                status => status?,
-            };
-            Ok(status.count("/chain/safe").filter(|safe| *safe >= head))
-        })
-        .await?;
-        Ok(start.elapsed())
-    }
-
     /// Stops everything.
     ///
     /// # Errors
@@ -298,32 +322,5 @@ impl Target {
             Self::Cluster(mut cluster) => cluster.stop().await,
             Self::Anvil { .. } => Ok(()),
         }
-    }
-}
-
-/// Bytes on disk.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Disk {
-    /// Journals of the databases: what is in no table yet. They go in pieces of 64 MiB.
-    pub(crate) journals: u64,
-    /// Everything else.
-    pub(crate) data: u64,
-}
-
-impl Disk {
-    fn add(&mut self, dir: &Path) -> Result<()> {
-        for entry in fs::read_dir(dir)? {
-            // A file may be removed meanwhile.
-            let path = entry?.path();
-            let Ok(found) = fs::symlink_metadata(&path) else { continue };
-            if found.is_dir() {
-                self.add(&path)?;
-                continue;
-            }
-            let is_journal = path.extension().is_some_and(|extension| extension == "jnl");
-            let part = if is_journal { &mut self.journals } else { &mut self.data };
-            *part += found.blocks() * 512;
-        }
-        Ok(())
     }
 }
