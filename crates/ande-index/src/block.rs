@@ -56,7 +56,7 @@ impl IndexedBlock {
     }
 }
 
-/// What the logs of a block show beyond the stored receipts. It spares a log query from reading the
+/// The fields of a block's logs that the stored receipts lack. It spares a log query from reading the
 /// whole block for a few transaction hashes.
 #[derive(Clone, Debug)]
 pub struct BlockSummary(pub(crate) Slice);

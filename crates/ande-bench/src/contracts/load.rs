@@ -32,7 +32,7 @@ pub(crate) enum Load {
     Mix,
 }
 
-/// What one sender does in each of its transactions.
+/// The action that one sender takes in each of its transactions.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Role {
     Transfer,

@@ -5,7 +5,7 @@ use std::fmt;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 
-/// What executes a load.
+/// A target that executes a load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Subject {
@@ -55,7 +55,7 @@ pub(crate) struct ContractOptions {
     /// Run only the reads, or add them to --loads: eth_call, eth_estimateGas and eth_getLogs.
     #[arg(long, conflicts_with = "large_state")]
     pub(super) reads: bool,
-    /// What to measure.
+    /// The targets to measure.
     #[arg(long, value_delimiter = ',', default_value = "anvil,node,validators,ethrex,bound")]
     pub(super) targets: Vec<Subject>,
     /// Size of each burst, in million gas. The loads `erc20` and `nft` get a multiple of it.

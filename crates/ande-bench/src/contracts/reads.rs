@@ -39,7 +39,7 @@ const STEADY_SECONDS: u32 = 4;
 /// Timeout for the log index to reach the head.
 const INDEX_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// What the read benchmark reports.
+/// A figure that the read benchmark reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Figure {

@@ -39,7 +39,7 @@ impl Target {
         }
     }
 
-    /// What the nodes have on disk.
+    /// The disk usage of the nodes.
     ///
     /// # Errors
     /// When their directories cannot be read.
@@ -53,7 +53,7 @@ impl Target {
         Ok(disk)
     }
 
-    /// Waits until the settlement chain accepted every block there is now; how long that took. anvil
+    /// Waits until L1 has accepted every current block, and returns how long that took. anvil
     /// as a yardstick has none.
     ///
     /// # Errors
