@@ -39,6 +39,8 @@ binding!(token_factory, AndeTokenFactory, "abi/AndeTokenFactory.json");
 binding!(gate, AndeGate, "abi/AndeGate.json");
 binding!(last_state, AndeLastState, "abi/AndeLastState.json");
 binding!(rewards, AndeRewards, "abi/AndeRewards.json");
+binding!(pool, AndePool, "abi/AndePool.json");
+binding!(pool_factory, AndePoolFactory, "abi/AndePoolFactory.json");
 binding!(surplus, AndeSurplus, "abi/AndeSurplus.json");
 binding!(token_bridge, AndeTokenBridge, "abi/AndeTokenBridge.json");
 binding!(token_gate, AndeTokenGate, "abi/AndeTokenGate.json");

@@ -87,6 +87,9 @@ mod sol_errors {
             error NotAttested(uint64 batchIndex);
             error AlreadyExited();
 
+            error WrongStage(uint8 stage);
+            error StakeTokenChanged(address current);
+
             error OwnableInvalidOwner(address owner);
             error OwnableUnauthorizedAccount(address account);
             error ReentrancyGuardReentrantCall();
@@ -208,6 +211,8 @@ impl core::fmt::Display for ContractError {
             Self::BridgeNotEnded(_) => f.write_str("the bridge has not ended; use `ande bridge withdraw`"),
             Self::NotAttested(e) => write!(f, "too few attesters have signed the root of batch {}", e.batchIndex),
             Self::AlreadyExited(_) => f.write_str("this exit has already been paid"),
+            Self::WrongStage(_) => f.write_str("the pool is in another stage; run `ande pool show`"),
+            Self::StakeTokenChanged(e) => write!(f, "the stake token is now {}; cancel the pool with `ande pool exit`", e.current),
             other => write!(f, "{other:?}"),
         }
     }
@@ -277,6 +282,8 @@ mod tests {
             include_str!("../abi/AndeSequencerCoordinator.json"),
             include_str!("../abi/RunningChainCoordinator.json"),
             include_str!("../abi/EcdsaQuorumVerifier.json"),
+            include_str!("../abi/AndePool.json"),
+            include_str!("../abi/AndePoolFactory.json"),
         ] {
             for error in abi(text).errors() {
                 let known = ContractError::selectors().any(|selector| selector == error.selector());

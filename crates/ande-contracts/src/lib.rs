@@ -24,6 +24,8 @@ pub use bindings::{
     gate::AndeGate,
     last_state::AndeLastState,
     payloads::{self, PayloadLog},
+    pool::AndePool,
+    pool_factory::AndePoolFactory,
     rewards::AndeRewards,
     running_chain::{self, RunningChainCoordinator},
     surplus::AndeSurplus,

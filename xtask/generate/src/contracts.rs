@@ -35,7 +35,7 @@ const GAS_PAGE: &str = "contracts/GAS.md";
 const PROFILE_DIR: &str = "contracts/snapshots/abi";
 
 /// The contracts that the node deploys or calls, with their sources below `src`.
-const CONTRACTS: [(&str, &str); 18] = [
+const CONTRACTS: [(&str, &str); 20] = [
     ("AndeToken", "token/AndeToken.sol"),
     ("AndeConsensus", "consensus/AndeConsensus.sol"),
     ("AndeSequencerCoordinator", "consensus/AndeSequencerCoordinator.sol"),
@@ -51,6 +51,8 @@ const CONTRACTS: [(&str, &str); 18] = [
     ("AndeTokenGate", "bridge/AndeTokenGate.sol"),
     ("AndeLastState", "bridge/AndeLastState.sol"),
     ("AndeRewards", "rewards/AndeRewards.sol"),
+    ("AndePool", "pools/AndePool.sol"),
+    ("AndePoolFactory", "pools/AndePoolFactory.sol"),
     ("AndeFees", "fees/AndeFees.sol"),
     ("AndeSurplus", "fees/AndeSurplus.sol"),
     ("PayloadLog", "payloads/PayloadLog.sol"),
