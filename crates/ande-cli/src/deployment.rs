@@ -11,9 +11,11 @@ use ande_config::{NodeConfig, Overrides};
 use ande_contracts::AndeConsensus::{self, AndeConsensusInstance};
 use ande_l1::{DeploymentError, Timing, check_timing};
 use ande_node::NodeError;
-use ande_primitives::{ValidatorKey, with_causes};
+use ande_primitives::{Domain, ValidatorKey, with_causes};
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
+
+use crate::send::refused;
 
 /// Selects a chain by a node's configuration, or by an L1 endpoint and a contract address.
 #[derive(Clone, Debug, clap::Args)]
@@ -46,6 +48,19 @@ pub(crate) struct ChainArgs {
 pub(crate) struct Deployment {
     pub(crate) url: Url,
     pub(crate) consensus: AndeConsensusInstance<DynProvider>,
+}
+
+impl Deployment {
+    /// Returns the signing domain of the contract.
+    pub(crate) async fn domain(&self) -> Result<Domain> {
+        let consensus = &self.consensus;
+        let l2_chain_id = consensus.config().call().await.map_err(refused)?.l2ChainId;
+        let l1_chain_id = consensus.provider().get_chain_id().await?;
+        let domain = Domain::new(l1_chain_id, *consensus.address(), l2_chain_id);
+        let theirs = consensus.domainSeparator().call().await.map_err(refused)?;
+        ensure!(theirs == domain.separator(), "the contract uses a different signing domain");
+        Ok(domain)
+    }
 }
 
 impl ChainArgs {

@@ -28,7 +28,8 @@
 //! | `commands` | one file or folder per subcommand |
 //! | `deployment`, `config_file` | selection of the chain and node from flags and configuration |
 //! | `validators`, `events` | reads of the L1 contracts |
-//! | `send`, `pending_transaction` | sending transactions and waiting for their inclusion |
+//! | `send`, `pending_transaction` | sending calls, or writing them as `cast` commands or a Safe batch |
+//! | `consent` | the voting key's proof of consent for a registration or a rotation |
 //! | `nodes`, `diagnosis` | status queries, and the stall diagnosis derived from them |
 //! | `output`, `address`, `amount`, `password` | terminal input and output |
 //! | `reference`, `exit_codes` | the generated references |
@@ -41,6 +42,7 @@ mod amount;
 mod cli;
 mod commands;
 mod config_file;
+mod consent;
 mod deployment;
 mod diagnosis;
 mod events;

@@ -9,5 +9,6 @@ mod init;
 mod keys;
 mod migration;
 mod offline;
+mod safe;
 mod status;
 mod validator;

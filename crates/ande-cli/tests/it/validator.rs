@@ -15,10 +15,10 @@ use alloy::{
 use ande_l1::test_support::{Liar, Lie, Plan, TestL1, TestValidator, eventually};
 use serde_json::Value;
 
-const PLAN: Plan = Plan { rotation: 5, windows: 4, min_validators: 2 };
+pub const PLAN: Plan = Plan { rotation: 5, windows: 4, min_validators: 2 };
 
 /// Runs `ande`; what it printed on both outputs, and whether it was content.
-fn ande(l1: &TestL1, words: &[&str]) -> (bool, String, String) {
+pub fn ande(l1: &TestL1, words: &[&str]) -> (bool, String, String) {
     let (group, rest) = words.split_first().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_ande"))
         .arg(group)
@@ -33,13 +33,13 @@ fn ande(l1: &TestL1, words: &[&str]) -> (bool, String, String) {
     (output.status.success(), text(&output.stdout), text(&output.stderr))
 }
 
-fn json(l1: &TestL1, words: &[&str]) -> Value {
+pub fn json(l1: &TestL1, words: &[&str]) -> Value {
     let (ok, out, err) = ande(l1, words);
     assert!(ok, "{words:?}: {err}");
     serde_json::from_str(&out).unwrap()
 }
 
-fn key_file(dir: &Path, validator: &TestValidator) -> String {
+pub fn key_file(dir: &Path, validator: &TestValidator) -> String {
     use std::os::unix::fs::PermissionsExt as _;
     let file = dir.join(validator.key.address().to_string());
     std::fs::write(&file, hex::encode(validator.key.signing_key().to_bytes())).unwrap();

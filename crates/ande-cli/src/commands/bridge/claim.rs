@@ -2,13 +2,7 @@
 
 use std::time::Instant;
 
-use alloy::{
-    contract::RawCallBuilder,
-    primitives::{Address, Bytes},
-    rpc::types::TransactionReceipt,
-    signers::local::PrivateKeySigner,
-    sol_types::SolCall as _,
-};
+use alloy::{primitives::Address, rpc::types::TransactionReceipt, sol_types::SolCall as _};
 use ande_contracts::AndeBridge;
 use clap::Args;
 use eyre::{Context as _, Result, bail, ensure};
@@ -16,37 +10,41 @@ use eyre::{Context as _, Result, bail, ensure};
 use super::{
     client::BridgeClient,
     debt::Debt,
-    sender::{Done, Sender, cast_raw, poll_again},
+    sending::{Done, SendArgs, poll_again},
     withdrawal_status::{State, Withdrawal, claimed},
 };
-use crate::output::{Output, note};
+use crate::{
+    output::{Output, note},
+    send::{Call, Sender},
+};
 
 #[derive(Debug, Args)]
 pub(super) struct ClaimArgs {
     /// Number of the withdrawal or message
     number: u64,
     #[command(flatten)]
-    sender: Sender,
+    send: SendArgs,
 }
 
 impl ClaimArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
-        let ((client, key), mut done) = (self.sender.open().await?, Done::default());
+        let ((client, sender), mut done) = (self.send.open().await?, Done::default());
         let found = client.withdrawal(self.number).await?;
-        self.sender.claim((&client, key.as_ref()), (self.number, found), &mut done).await?;
-        done.show("withdrawal", output)
+        self.send.claim((&client, &sender), (self.number, found), &mut done).await?;
+        done.show(sender, "withdrawal", output).await
     }
 }
 
-impl Sender {
+impl SendArgs {
     /// Performs the next step of a withdrawal, or all remaining steps with `--wait`.
     pub(super) async fn claim(
         &self,
-        (client, key): (&BridgeClient, Option<&PrivateKeySigner>),
+        (client, sender): (&BridgeClient, &Sender),
         (number, mut found): (u64, Withdrawal),
         done: &mut Done,
     ) -> Result<()> {
-        done.number = Some(number).filter(|_| !self.dry_run);
+        let (bridge, l1) = (*client.bridge.address(), &self.endpoints.l1_rpc);
+        done.number = Some(number).filter(|_| sender.sends());
         if self.wait && found.state < State::Ready {
             found = wait_until_ready(client, number, found).await?;
             if found.state == State::Claimed && !found.debt().is_some_and(Debt::can_collect) {
@@ -68,19 +66,11 @@ impl Sender {
                     "{}: its batch is not settled yet",
                     waits()
                 );
-                done.steps.extend(self.record(client, key, newest).await.wrap_err_with(waits)?);
-                return Ok(());
+                return self.record(client, sender, newest).await.wrap_err_with(waits);
             };
-            let cast = cast_raw(*client.bridge.address(), &input, &self.endpoints.l1_rpc);
-            let call = RawCallBuilder::new_raw(client.bridge.provider(), input);
-            self.step(call.to(*client.bridge.address()), key, cast, &mut done.steps).await?;
-            return Ok(());
+            return sender.send(l1, Call::raw(bridge, input)).await.map(drop);
         }
-        let bridge = *client.bridge.address();
-        let (contract, input) = next_call(bridge, number, &found)?;
-        let cast = cast_raw(contract, &input, &self.endpoints.l1_rpc);
-        let call = RawCallBuilder::new_raw(client.bridge.provider(), input).to(contract);
-        let Some(receipt) = self.step(call, key, cast, &mut done.steps).await? else {
+        let Some(receipt) = sender.send(l1, next_call(bridge, number, &found)?).await? else {
             return Ok(());
         };
         let debt = match found.message.payment(bridge).filter(|it| leaves_debt(&receipt, *it)) {
@@ -126,12 +116,12 @@ async fn wait_until_ready(
     Ok(found)
 }
 
-/// Returns the contract and calldata that claim a withdrawal or collect its debt.
-fn next_call(bridge: Address, number: u64, found: &Withdrawal) -> Result<(Address, Bytes)> {
+/// Returns the call that claims a withdrawal or collects its debt.
+fn next_call(bridge: Address, number: u64, found: &Withdrawal) -> Result<Call> {
     match (found.state, &found.claim, found.debt()) {
-        (State::Ready, Some(claim), _) => Ok((bridge, claim.clone())),
+        (State::Ready, Some(claim), _) => Ok(Call::raw(bridge, claim.clone())),
         (State::Claimed, _, Some(debt)) if debt.can_collect() => {
-            Ok((debt.by, AndeBridge::collectCall { to: debt.to }.abi_encode().into()))
+            Ok(Call::new(debt.by, &AndeBridge::collectCall { to: debt.to }))
         }
         (State::Claimed, ..) => bail!("withdrawal {number} is {}", found.words()),
         _ => bail!("withdrawal {number} {}; try again later, or add --wait", found.words()),

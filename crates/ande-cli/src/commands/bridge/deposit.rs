@@ -3,47 +3,43 @@
 use std::time::Instant;
 
 use alloy::{
-    contract::RawCallBuilder,
     primitives::{Address, B256, U256},
     rpc::types::TransactionReceipt,
-    signers::local::PrivateKeySigner,
-    sol_types::SolCall as _,
 };
-use ande_contracts::AndeTokenBridge;
+use ande_contracts::{AndeBridge, AndeToken, AndeTokenBridge};
 use eyre::{Context as _, ContextCompat as _, Result};
 
 use super::{
     client::BridgeClient,
     deposit_status::Deposit,
     outlook::Outlook,
-    sender::{Done, poll_again},
+    sending::{Done, poll_again},
     token::{Pair, erc20},
     transfer::{TransferArgs, check_accepts_ether, check_balance},
 };
 use crate::{
     amount::parse_tokens,
     output::{Output, note},
-    send::{Step, cast_line},
+    send::{Call, Sender},
 };
 
 impl TransferArgs {
     pub(super) async fn deposit(self, output: Output) -> Result<()> {
-        let ((client, key), mut done) = (self.sender.open().await?, Done::default());
-        let (l1, rollup, key) = (client.bridge.provider(), client.gate.provider(), key.as_ref());
+        let ((client, sender), mut done) = (self.send.open().await?, Done::default());
+        let (l1, rollup) = (client.bridge.provider(), client.gate.provider());
         let outlook = Outlook::read(&client).await?;
         outlook.check_deposit(self.force)?;
         self.check_rollup(rollup).await?;
-        let to = self.recipient(key, l1, rollup).await?;
-        if !self.sender.dry_run {
+        let to = self.recipient(sender.address(), l1, rollup).await?;
+        if sender.sends() {
             // The deposit's simulation would find the pause only after a token's approval.
             outlook.check_not_paused()?;
         }
-        let steps = &mut done.steps;
         let receipt = match self.token {
-            Some(token) => self.deposit_tokens((&client, key), token, to, steps).await?,
-            None => self.deposit_ether((&client, key), to, steps).await?,
+            Some(token) => self.deposit_tokens((&client, &sender), token, to).await?,
+            None => self.deposit_ether((&client, &sender), to).await?,
         };
-        let Some(receipt) = receipt else { return done.show("deposit", output) };
+        let Some(receipt) = receipt else { return done.show(sender, "deposit", output).await };
         let hash = receipt.transaction_hash;
         let sent = client.sent_in(&receipt).pop();
         let number = sent.wrap_err_with(|| format!("{hash} sent no deposit"))?.number;
@@ -52,62 +48,53 @@ impl TransferArgs {
             "{}; track it with: ande bridge status --deposit {hash}",
             Deposit::default().words()
         );
-        if self.sender.wait {
+        if self.send.wait {
             note(&format!("deposit {number} {}", done.state));
             wait_for_arrival(&client, hash, &mut done).await.wrap_err_with(|| {
                 format!("deposit {number} was sent as {hash}: do not send it again")
             })?;
         }
-        done.show("deposit", output)
+        done.show(sender, "deposit", output).await
     }
 
     async fn deposit_ether(
         &self,
-        (BridgeClient { bridge, gate }, key): (&BridgeClient, Option<&PrivateKeySigner>),
+        (BridgeClient { bridge, gate }, sender): (&BridgeClient, &Sender),
         to: Address,
-        steps: &mut Vec<Step>,
     ) -> Result<Option<TransactionReceipt>> {
         let amount = parse_tokens(&self.amount)?;
         check_accepts_ether((gate.provider(), *gate.address()), to, amount, self.force).await?;
         let value = amount.saturating_add(bridge.fee().call().await?);
-        let words = [to.to_string(), "--value".to_owned(), value.to_string()];
-        let l1 = &self.sender.endpoints.l1_rpc;
-        let cast = cast_line(*bridge.address(), "deposit(address)", &words, l1);
-        self.sender.step(bridge.deposit(to).value(value).clear_decoder(), key, cast, steps).await
+        let call = Call::new(*bridge.address(), &AndeBridge::depositCall { to });
+        sender.send(&self.send.endpoints.l1_rpc, call.value(value)).await
     }
 
     async fn deposit_tokens(
         &self,
-        (client, key): (&BridgeClient, Option<&PrivateKeySigner>),
+        (client, sender): (&BridgeClient, &Sender),
         token: Address,
         to: Address,
-        steps: &mut Vec<Step>,
     ) -> Result<Option<TransactionReceipt>> {
         let (pair, amount) = self.tokens(client, token, to).await?;
-        self.approve((client, key), &pair, amount, steps).await?;
+        self.approve((client, sender), &pair, amount).await?;
         // The queue keeps the whole value. If the fee rises first, the deposit reverts.
         let fee = client.bridge.fee().call().await?;
-        let words = [to.to_string(), amount.to_string(), "--value".to_owned(), fee.to_string()];
-        let l1 = &self.sender.endpoints.l1_rpc;
-        let cast = cast_line(pair.token_bridge, "deposit(address,uint256)", &words, l1);
-        let input = AndeTokenBridge::depositCall { to, amount }.abi_encode();
-        let call = RawCallBuilder::new_raw(client.bridge.provider(), input.into());
-        self.sender.step(call.to(pair.token_bridge).value(fee), key, cast, steps).await
+        let call = Call::new(pair.token_bridge, &AndeTokenBridge::depositCall { to, amount });
+        sender.send(&self.send.endpoints.l1_rpc, call.value(fee)).await
     }
 
     /// Approves exactly the amount, unless the allowance covers it already. The return value is not
     /// decoded, because tokens such as USDT have none.
     async fn approve(
         &self,
-        (client, key): (&BridgeClient, Option<&PrivateKeySigner>),
+        (client, sender): (&BridgeClient, &Sender),
         pair: &Pair,
         amount: U256,
-        steps: &mut Vec<Step>,
     ) -> Result<()> {
         let (l1, spender) = (client.bridge.provider(), pair.token_bridge);
         let token = erc20(pair.token, l1);
         let mut allowance = U256::ZERO;
-        if let Some(owner) = key.map(PrivateKeySigner::address) {
+        if let Some(owner) = sender.address() {
             check_balance((pair.token, l1), owner, (pair, amount)).await?;
             allowance = token.allowance(owner, spender).call().await?;
         }
@@ -117,15 +104,11 @@ impl TransferArgs {
         // USDT rejects a change from one nonzero allowance to another.
         let reset = (!allowance.is_zero()).then_some(U256::ZERO);
         for value in reset.into_iter().chain([amount]) {
-            if !self.sender.dry_run {
+            if sender.sends() {
                 note(&format!("approving {} for {spender}", pair.unit.format(value)));
             }
-            let words = [spender.to_string(), value.to_string()];
-            let url = &self.sender.endpoints.l1_rpc;
-            let cast = cast_line(pair.token, "approve(address,uint256)", &words, url);
-            let input = token.approve(spender, value).calldata().clone();
-            let call = RawCallBuilder::new_raw(l1, input).to(pair.token);
-            self.sender.step(call, key, cast, steps).await?;
+            let call = Call::new(pair.token, &AndeToken::approveCall { spender, value });
+            sender.send(&self.send.endpoints.l1_rpc, call).await?;
         }
         Ok(())
     }

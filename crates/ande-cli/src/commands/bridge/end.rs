@@ -8,12 +8,12 @@ use eyre::{Result, ensure};
 use serde::Serialize;
 
 use super::{
-    l1_bridge::{Call, Ending, L1Bridge, Target},
+    l1_bridge::{Ending, L1Bridge, Target},
     payer::Payer,
 };
 use crate::{
     output::{Output, note},
-    send::{Step, describe},
+    send::{Call, SendMode, Step, describe},
 };
 
 #[derive(Debug, Args)]
@@ -29,9 +29,8 @@ pub(super) struct EndArgs {
     yes: bool,
     #[command(flatten)]
     payer: Payer,
-    /// Print the transaction as a `cast` command instead of sending it
-    #[arg(long)]
-    dry_run: bool,
+    #[command(flatten)]
+    mode: SendMode,
     #[command(flatten)]
     target: Target,
 }
@@ -65,10 +64,13 @@ impl EndArgs {
                 "the bridge cannot be ended yet: {}",
                 ending.time_words()
             );
-            ensure!(self.yes || self.dry_run, "the end cannot be undone: pass --yes to confirm");
-            let key = self.payer.key(self.dry_run)?.filter(|_| !self.dry_run);
-            let call = Call::new(bridge.address, &AndeBridge::endCall {});
-            steps.push(bridge.step(&call, key.as_ref()).await?);
+            ensure!(
+                self.yes || !self.mode.sends(),
+                "the end cannot be undone: pass --yes to confirm"
+            );
+            let sender = self.mode.sender(|| self.payer.key())?;
+            sender.send(&bridge.url, Call::new(bridge.address, &AndeBridge::endCall {})).await?;
+            steps = sender.finish().await?;
             ending = bridge.ending().await?;
         }
         let Ending { has_ended: ended, ends_at, height: exit_block, state_root } = ending;

@@ -3,12 +3,9 @@
 use std::{path::PathBuf, time::Duration};
 
 use alloy::{
-    contract::RawCallBuilder,
     eips::BlockId,
-    primitives::{Address, B256, Bytes},
+    primitives::{Address, B256},
     providers::{DynProvider, Provider as _},
-    rpc::types::TransactionReceipt,
-    signers::local::PrivateKeySigner,
     sol_types::SolCall,
 };
 use ande_config::{Genesis, NodeConfig, Overrides};
@@ -19,12 +16,8 @@ use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
-use super::{client::Endpoints, sender::cast_raw};
-use crate::{
-    address::parse_address,
-    deployment::provider,
-    send::{Step, send_for_receipt},
-};
+use super::client::Endpoints;
+use crate::{address::parse_address, deployment::provider};
 
 /// Timeout for one L1 request.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -95,7 +88,7 @@ pub(super) struct L1Bridge {
     pub(super) address: Address,
     pub(super) client: L1Client,
     pub(super) provider: DynProvider,
-    url: Url,
+    pub(super) url: Url,
 }
 
 /// The bridge's progress towards its end.
@@ -107,18 +100,6 @@ pub(super) struct Ending {
     pub(super) height: u64,
     /// The state root of the exit block; zero if no record is ready.
     pub(super) state_root: B256,
-}
-
-/// A transaction to be sent on L1.
-pub(super) struct Call {
-    pub(super) to: Address,
-    pub(super) input: Bytes,
-}
-
-impl Call {
-    pub(super) fn new(to: Address, call: &impl SolCall) -> Self {
-        Self { to, input: call.abi_encode().into() }
-    }
 }
 
 impl L1Bridge {
@@ -168,32 +149,6 @@ impl L1Bridge {
         let state = self.ask(&AndeBridge::exitStateCall {}).await?;
         let ends_at = self.ask(&AndeBridge::endsAtCall {}).await?.saturating_to();
         Ok(Ending { has_ended, ends_at, height: state.height, state_root: state.stateRoot })
-    }
-
-    /// Formats the `cast` command that sends a transaction.
-    pub(super) fn cast(&self, call: &Call) -> String {
-        cast_raw(call.to, &call.input, &self.url)
-    }
-
-    /// Simulates a transaction, sends it and waits for its receipt.
-    pub(super) async fn send(
-        &self,
-        call: &Call,
-        key: &PrivateKeySigner,
-    ) -> Result<TransactionReceipt> {
-        send_for_receipt(
-            RawCallBuilder::new_raw(&self.provider, call.input.clone()).to(call.to),
-            key,
-        )
-        .await
-    }
-
-    /// Sends a transaction, or only describes it if there is no key.
-    pub(super) async fn step(&self, call: &Call, key: Option<&PrivateKeySigner>) -> Result<Step> {
-        Ok(match key {
-            Some(key) => Step::done(&self.cast(call), &self.send(call, key).await?),
-            None => Step::planned(self.cast(call)),
-        })
     }
 }
 

@@ -13,7 +13,7 @@ mod outlook;
 mod pairs;
 mod payer;
 mod record;
-mod sender;
+mod sending;
 mod status;
 #[cfg(test)]
 mod test_support;
@@ -37,7 +37,6 @@ use self::{
 };
 pub(super) use self::{
     payer::Payer,
-    sender::cast_raw,
     withdraw::{WITHDRAWAL_GAS, check_ether_withdrawal},
 };
 use crate::output::Output;

@@ -1,11 +1,10 @@
 //! `ande bridge add-token` and `tokens`.
 
 use alloy::{
-    contract::RawCallBuilder,
     primitives::{Address, U256},
     providers::{DynProvider, Provider as _},
-    signers::local::PrivateKeySigner,
 };
+use ande_contracts::AndeTokenFactory;
 use ande_devnet::CREATE2_FACTORY;
 use clap::Args;
 use eyre::{Context as _, Result, ensure};
@@ -13,13 +12,13 @@ use serde::Serialize;
 
 use super::{
     client::{BridgeClient, Endpoints, unless_failed},
-    sender::{Sender, cast_raw},
+    sending::SendArgs,
     token::{Factory, MAX_DECIMALS, Pair, Unit, erc20},
 };
 use crate::{
     address::parse_address,
     output::{Output, note, table},
-    send::{Step, cast_line, describe},
+    send::{Call, Sender, Step, describe},
 };
 
 /// Maximum number of pairs in one listing. Anyone can create pairs, and each costs several requests.
@@ -31,7 +30,7 @@ pub(super) struct AddTokenArgs {
     #[arg(value_name = "L1_ADDRESS", value_parser = parse_address)]
     token: Address,
     #[command(flatten)]
-    sender: Sender,
+    send: SendArgs,
 }
 
 #[derive(Debug, Serialize)]
@@ -43,8 +42,8 @@ struct Added {
 
 impl AddTokenArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
-        let (client, key) = self.sender.open().await?;
-        let (factory, mut steps) = (client.factory().await?, Vec::new());
+        let (client, sender) = self.send.open().await?;
+        let factory = client.factory().await?;
         ensure!(
             !client.gate.provider().get_code_at(CREATE2_FACTORY).await?.is_empty(),
             "the rollup lacks the deterministic deployer {CREATE2_FACTORY}, which deploys the \
@@ -52,27 +51,27 @@ impl AddTokenArgs {
         );
         let mut pair = factory.pair(self.token).await?;
         if pair.is_none() {
-            let sent = self.create_pair(&factory, key.as_ref(), &mut steps).await;
+            let sent = self.create_pair(&factory, &sender).await;
             // Another account may have been faster, which serves equally well.
             pair = factory.pair(self.token).await?;
             if pair.is_none() {
                 sent?;
-                ensure!(self.sender.dry_run, "L1 does not show the new pair yet; run this again");
+                ensure!(!sender.sends(), "L1 does not show the new pair yet; run this again");
                 note("after that transaction, run this again to get the rollup's transaction");
             }
         }
         if pair.as_ref().is_some_and(|pair| !pair.is_deployed) {
-            let sent = self.deploy_gate(&client, &factory, key.as_ref(), &mut steps).await;
+            let sent = self.deploy_gate(&client, &factory, &sender).await;
             pair = factory.pair(self.token).await?;
             if pair.as_ref().is_none_or(|pair| !pair.is_deployed) {
                 sent.wrap_err(
                     "the pair exists on L1, but its rollup contract is not deployed; run this \
                      again to finish it",
                 )?;
-                ensure!(self.sender.dry_run, "the rollup lacks the contract still; run this again");
+                ensure!(!sender.sends(), "the rollup lacks the contract still; run this again");
             }
         }
-        output.show(&Added { steps, pair }, |added| {
+        output.show(&Added { steps: sender.finish().await?, pair }, |added| {
             let ready = added.pair.as_ref().filter(|pair| pair.is_deployed);
             let ready = ready.map(|Pair { token, token_gate, unit, .. }| {
                 format!("{:?} ({token}) is {token_gate} on the rollup\n", unit.symbol)
@@ -84,48 +83,42 @@ impl AddTokenArgs {
     async fn create_pair(
         &self,
         Factory { contract, .. }: &Factory<'_>,
-        key: Option<&PrivateKeySigner>,
-        steps: &mut Vec<Step>,
+        sender: &Sender,
     ) -> Result<()> {
-        let (token, l1) = (self.token, &self.sender.endpoints.l1_rpc);
+        let (token, l1) = (self.token, &self.send.endpoints.l1_rpc);
         let unit = Unit::read(token, contract.provider()).await?;
         ensure!(
             unit.decimals.is_some_and(|decimals| decimals <= MAX_DECIMALS),
             "{token} is not an ERC-20 token on L1 with at most {MAX_DECIMALS} decimals; check the \
              address"
         );
-        self.progress(&format!("creating the pair of {:?} on L1", unit.symbol));
-        let cast = cast_line(*contract.address(), "createPair(address)", &[token.to_string()], l1);
-        let input = contract.createPair(token).calldata().clone();
-        let call = RawCallBuilder::new_raw(*contract.provider(), input).to(*contract.address());
-        self.sender.step(call, key, cast, steps).await.map(drop)
+        progress(sender, &format!("creating the pair of {:?} on L1", unit.symbol));
+        let call = Call::new(*contract.address(), &AndeTokenFactory::createPairCall { token });
+        sender.send(l1, call).await.map(drop)
     }
 
     async fn deploy_gate(
         &self,
         client: &BridgeClient,
         factory: &Factory<'_>,
-        key: Option<&PrivateKeySigner>,
-        steps: &mut Vec<Step>,
+        sender: &Sender,
     ) -> Result<()> {
         let rollup = client.gate.provider();
-        if let Some(payer) = key.filter(|_| !self.sender.dry_run).map(PrivateKeySigner::address) {
+        if let Some(payer) = sender.address().filter(|_| sender.sends()) {
             ensure!(
                 !rollup.get_balance(payer).await?.is_zero(),
                 "{payer} has no ether on the rollup for gas; get some with `ande bridge deposit`"
             );
         }
         let input = factory.contract.gateDeployment(self.token).call().await?.input;
-        self.progress("deploying the token's contract on the rollup");
-        let cast = cast_raw(CREATE2_FACTORY, &input, &self.sender.endpoints.node);
-        let call = RawCallBuilder::new_raw(rollup, input).to(CREATE2_FACTORY);
-        self.sender.step(call, key, cast, steps).await.map(drop)
+        progress(sender, "deploying the token's contract on the rollup");
+        sender.send(&self.send.endpoints.node, Call::raw(CREATE2_FACTORY, input)).await.map(drop)
     }
+}
 
-    fn progress(&self, text: &str) {
-        if !self.sender.dry_run {
-            note(text);
-        }
+fn progress(sender: &Sender, text: &str) {
+    if sender.sends() {
+        note(text);
     }
 }
 

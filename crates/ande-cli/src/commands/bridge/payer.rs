@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use alloy::signers::local::PrivateKeySigner;
 use clap::Args;
-use eyre::{Result, bail};
+use eyre::Result;
 
 use crate::{deployment::signer, password::Password};
 
@@ -22,13 +22,12 @@ pub(crate) struct Payer {
 }
 
 impl Payer {
-    /// Reads the key. Only a dry run may have none.
-    pub(crate) fn key(&self, dry_run: bool) -> Result<Option<PrivateKeySigner>> {
+    /// Reads the key. Returns `None` if no flag names one.
+    pub(crate) fn key(&self) -> Result<Option<PrivateKeySigner>> {
         let key = match (&self.key, &self.keystore) {
             (Some(file), _) => Some(ande_keys::read_validator_key(file)?),
             (None, Some(keystore)) => Some(self.password.open(keystore)?),
-            (None, None) if dry_run => None,
-            (None, None) => bail!("no paying account: pass --key or --keystore"),
+            (None, None) => None,
         };
         Ok(key.as_ref().map(signer))
     }

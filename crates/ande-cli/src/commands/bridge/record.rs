@@ -1,6 +1,6 @@
 //! `ande bridge record`.
 
-use alloy::{providers::Provider as _, signers::local::PrivateKeySigner, sol_types::SolCall as _};
+use alloy::{providers::Provider as _, sol_types::SolCall as _};
 use ande_contracts::AndeBridge;
 use ande_forks::date;
 use ande_l1::{RootRecord, collect_attestations};
@@ -8,14 +8,10 @@ use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
-use super::{
-    client::BridgeClient,
-    l1_bridge::{Call, L1Bridge},
-    sender::Sender,
-};
+use super::{client::BridgeClient, l1_bridge::L1Bridge, sending::SendArgs};
 use crate::{
     output::Output,
-    send::{Step, describe},
+    send::{Call, Sender, Step, describe},
 };
 
 #[derive(Debug, Args)]
@@ -30,7 +26,7 @@ pub(super) struct RecordArgs {
     /// Index of the batch [default: the newest settled batch]
     batch: Option<u64>,
     #[command(flatten)]
-    sender: Sender,
+    send: SendArgs,
 }
 
 #[derive(Debug, Serialize)]
@@ -44,10 +40,11 @@ struct Recorded {
 
 impl RecordArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
-        let (client, key) = self.sender.open().await?;
+        let (client, sender) = self.send.open().await?;
         let found = client.root_record(self.batch).await?;
         let (batch, block) = (found.batch_index, found.height);
-        let steps = self.sender.record(&client, key.as_ref(), found).await?;
+        self.send.record(&client, &sender, found).await?;
+        let steps = sender.finish().await?;
         let ready_at = client.bridge.records(batch).call().await?.first().map(|it| it.readyAt);
         output.show(&Recorded { batch, block, ready_at, steps }, |it| {
             let result = match it.ready_at {
@@ -77,26 +74,26 @@ impl BridgeClient {
     }
 }
 
-impl Sender {
+impl SendArgs {
     /// Collects the attestations of a batch, and sends `attest` and `record` as far as needed.
     pub(super) async fn record(
         &self,
         client: &BridgeClient,
-        key: Option<&PrivateKeySigner>,
+        sender: &Sender,
         found: RootRecord,
-    ) -> Result<Vec<Step>> {
+    ) -> Result<()> {
         let bridge =
             L1Bridge::connect(self.endpoints.l1_rpc.clone(), *client.bridge.address()).await?;
-        let (batch, mut steps) = (found.batch_index, Vec::new());
+        let batch = found.batch_index;
         if bridge.ask(&AndeBridge::stateCall {}).await?.lastRecorded >= batch {
-            return Ok(steps);
+            return Ok(());
         }
         let attest = collect_attestations(&bridge.client, bridge.address, &found).await;
         let attest = attest.wrap_err_with(|| format!("batch {batch} is not attested"))?;
-        let attest = attest.map(|it| Call { to: it.verifier, input: it.input });
-        for call in attest.into_iter().chain([Call { to: bridge.address, input: found.record }]) {
-            steps.push(bridge.step(&call, key.filter(|_| !self.dry_run)).await?);
+        let attest = attest.map(|it| Call::raw(it.verifier, it.input));
+        for call in attest.into_iter().chain([Call::raw(bridge.address, found.record)]) {
+            sender.send(&bridge.url, call).await?;
         }
-        Ok(steps)
+        Ok(())
     }
 }

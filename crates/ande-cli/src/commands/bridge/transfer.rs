@@ -4,14 +4,13 @@ use alloy::{
     primitives::{Address, Bytes, U256},
     providers::{DynProvider, Provider as _},
     rpc::types::TransactionRequest,
-    signers::local::PrivateKeySigner,
 };
 use clap::Args;
 use eyre::{ContextCompat as _, Result, ensure};
 
 use super::{
     client::BridgeClient,
-    sender::Sender,
+    sending::SendArgs,
     token::{MAX_DECIMALS, Pair, erc20},
 };
 use crate::{address::parse_address, amount::parse_units, nodes::NodeStatus};
@@ -33,7 +32,7 @@ pub(super) struct TransferArgs {
     #[arg(long)]
     pub(super) force: bool,
     #[command(flatten)]
-    pub(super) sender: Sender,
+    pub(super) send: SendArgs,
 }
 
 /// Checks the syntax of an amount. Its value depends on the token's decimals.
@@ -46,11 +45,11 @@ impl TransferArgs {
     /// usually does not exist on the other.
     pub(super) async fn recipient(
         &self,
-        key: Option<&PrivateKeySigner>,
+        account: Option<Address>,
         here: &DynProvider,
         there: &DynProvider,
     ) -> Result<Address> {
-        let to = self.to.or(key.map(PrivateKeySigner::address));
+        let to = self.to.or(account);
         let to = to.wrap_err("no recipient: pass --to")?;
         ensure!(
             self.force || !to.is_zero(),

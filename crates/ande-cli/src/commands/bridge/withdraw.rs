@@ -3,10 +3,8 @@
 use std::time::Instant;
 
 use alloy::{
-    contract::RawCallBuilder,
-    primitives::{Address, B256, Bytes, U256},
+    primitives::{Address, B256, U256},
     providers::Provider as _,
-    signers::local::PrivateKeySigner,
 };
 use ande_contracts::{AndeGate, AndeTokenGate};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
@@ -15,7 +13,7 @@ use url::Url;
 use super::{
     client::{BridgeClient, Endpoints, unless_failed},
     outlook::Outlook,
-    sender::{Done, poll_again},
+    sending::{Done, poll_again},
     token::erc20,
     transfer::{TransferArgs, check_accepts_ether, check_balance},
     withdrawal_status::{State, Withdrawal},
@@ -23,42 +21,32 @@ use super::{
 use crate::{
     amount::parse_tokens,
     output::{Output, note},
-    send::cast_line,
+    send::Call,
 };
 
 /// Gas limit that suffices for any withdrawal number. An estimate would hold only for the next
 /// number, which another transaction may take first.
 pub(crate) const WITHDRAWAL_GAS: u64 = 1_000_000;
 
-/// The rollup transaction that starts a withdrawal.
-struct Call {
-    contract: Address,
-    input: Bytes,
-    value: U256,
-    cast: String,
-}
-
 impl TransferArgs {
     pub(super) async fn withdraw(self, output: Output) -> Result<()> {
-        let ((client, key), mut done) = (self.sender.open().await?, Done::default());
-        let (l1, rollup, key) = (client.bridge.provider(), client.gate.provider(), key.as_ref());
+        let ((client, sender), mut done) = (self.send.open().await?, Done::default());
+        let (l1, rollup) = (client.bridge.provider(), client.gate.provider());
         Outlook::read(&client).await?.check_withdrawal(self.force)?;
         self.check_rollup(rollup).await?;
-        let to = self.recipient(key, rollup, l1).await?;
-        let Call { contract, input, value, cast } = match self.token {
-            Some(token) => self.token_withdrawal(&client, key, token, to).await?,
+        let to = self.recipient(sender.address(), rollup, l1).await?;
+        let call = match self.token {
+            Some(token) => self.token_withdrawal(&client, sender.address(), token, to).await?,
             None => self.ether_withdrawal(&client, to).await?,
         };
-        let call = RawCallBuilder::new_raw(rollup, input).to(contract).value(value);
-        let receipt =
-            self.sender.step(call.gas(WITHDRAWAL_GAS), key, cast, &mut done.steps).await?;
-        let Some(receipt) = receipt else { return done.show("withdrawal", output) };
+        let receipt = sender.send(&self.send.endpoints.node, call.gas(WITHDRAWAL_GAS)).await?;
+        let Some(receipt) = receipt else { return done.show(sender, "withdrawal", output).await };
         let hash = receipt.transaction_hash;
         let sent = receipt.decoded_log::<AndeGate::Sent>();
         let number = sent.wrap_err_with(|| format!("{hash} sent no withdrawal"))?.number;
         done.number = Some(number);
         done.state = format!("sent; after the delay, run: ande bridge claim {number}");
-        if self.sender.wait {
+        if self.send.wait {
             note(&format!("withdrawal {number} was sent and waits for a batch"));
             let sent = |number| {
                 format!(
@@ -67,10 +55,10 @@ impl TransferArgs {
                 )
             };
             let (number, found) = posted(&client, hash).await.wrap_err_with(|| sent(number))?;
-            let claimed = self.sender.claim((&client, key), (number, found), &mut done);
+            let claimed = self.send.claim((&client, &sender), (number, found), &mut done);
             claimed.await.wrap_err_with(|| sent(number))?;
         }
-        done.show("withdrawal", output)
+        done.show(sender, "withdrawal", output).await
     }
 
     async fn ether_withdrawal(&self, client: &BridgeClient, to: Address) -> Result<Call> {
@@ -81,22 +69,20 @@ impl TransferArgs {
             value <= held,
             "the bridge holds only {held} wei, and cannot pay out more than was deposited"
         );
-        let (contract, input) = (*gate.address(), gate.withdraw(to).calldata().clone());
-        let words = [to.to_string(), "--value".to_owned(), value.to_string()];
-        Ok(Call { contract, input, value, cast: self.cast(contract, "withdraw(address)", &words) })
+        Ok(Call::new(*gate.address(), &AndeGate::withdrawCall { to }).value(value))
     }
 
     async fn token_withdrawal(
         &self,
         client: &BridgeClient,
-        key: Option<&PrivateKeySigner>,
+        account: Option<Address>,
         token: Address,
         to: Address,
     ) -> Result<Call> {
         let (pair, amount) = self.tokens(client, token, to).await?;
         let (contract, rollup) = (pair.token_gate, client.gate.provider());
-        if let Some(key) = key {
-            check_balance((contract, rollup), key.address(), (&pair, amount)).await?;
+        if let Some(account) = account {
+            check_balance((contract, rollup), account, (&pair, amount)).await?;
         }
         // The rollup burns the tokens at once, so simulate the payment on L1 first.
         let on_l1 = erc20(token, client.bridge.provider());
@@ -109,15 +95,7 @@ impl TransferArgs {
             "the token rejects a transfer of this amount from the bridge to {to} on L1, so the \
              tokens would stay locked; --force sends it anyway"
         );
-        let input = AndeTokenGate::new(contract, rollup).withdraw(to, amount).calldata().clone();
-        let words = [to.to_string(), amount.to_string()];
-        let cast = self.cast(contract, "withdraw(address,uint256)", &words);
-        Ok(Call { contract, input, value: U256::ZERO, cast })
-    }
-
-    fn cast(&self, contract: Address, signature: &str, words: &[String]) -> String {
-        let limit = ["--gas-limit".to_owned(), WITHDRAWAL_GAS.to_string()];
-        cast_line(contract, signature, &[words, &limit].concat(), &self.sender.endpoints.node)
+        Ok(Call::new(contract, &AndeTokenGate::withdrawCall { to, amount }))
     }
 }
 

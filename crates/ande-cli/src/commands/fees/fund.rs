@@ -2,10 +2,9 @@
 
 use alloy::{
     contract::RawCallBuilder,
-    primitives::{Address, B256, Bytes, U256},
+    primitives::{Address, B256, U256},
     providers::{DynProvider, Provider as _},
     rpc::types::TransactionReceipt,
-    signers::local::PrivateKeySigner,
     sol_types::SolCall as _,
 };
 use ande_devnet::CREATE2_FACTORY;
@@ -18,11 +17,11 @@ use url::Url;
 use crate::{
     address::parse_address,
     amount::{format_tokens, parse_tokens},
-    commands::bridge::{Payer, WITHDRAWAL_GAS, cast_raw, check_ether_withdrawal},
+    commands::bridge::{Payer, WITHDRAWAL_GAS, check_ether_withdrawal},
     config_file::local_url,
     deployment::{ChainArgs, provider},
     output::Output,
-    send::{Step, cast_line, describe, send_for_receipt},
+    send::{Call, SendMode, Sender, Step, describe},
 };
 
 #[derive(Debug, Subcommand)]
@@ -61,16 +60,15 @@ pub(super) struct SendArgs {
     node: Option<Url>,
     #[command(flatten)]
     payer: Payer,
-    /// Print the transaction as a `cast` command instead of sending it
-    #[arg(long)]
-    dry_run: bool,
+    #[command(flatten)]
+    mode: SendMode,
 }
 
 #[derive(Debug, Args)]
 pub(super) struct CollectArgs {
     #[command(flatten)]
     send: SendArgs,
-    /// Recipient [default: the key's own address]
+    /// Recipient [default: the paying account]
     #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     to: Option<Address>,
     /// Pay on the rollup at once, instead of withdrawing to L1
@@ -91,12 +89,11 @@ struct Done {
     state: String,
 }
 
-/// A connection to the rollup, with the paying key.
+/// A connection to the rollup, with the paying account.
 struct Rollup {
     url: Url,
     provider: DynProvider,
-    key: Option<PrivateKeySigner>,
-    dry_run: bool,
+    sender: Sender,
     has_fund: bool,
 }
 
@@ -116,7 +113,7 @@ impl FundCommand {
 
 impl SendArgs {
     async fn open(&self, chain: &ChainArgs) -> Result<Rollup> {
-        let key = self.payer.key(self.dry_run)?;
+        let sender = self.mode.sender(|| self.payer.key())?;
         let url = match &self.node {
             Some(url) => url.clone(),
             None => {
@@ -127,7 +124,7 @@ impl SendArgs {
         let provider = provider(&url)?;
         let code = provider.get_code_at(FUND).await;
         let code = code.wrap_err_with(|| format!("the rollup node at {url} does not respond"))?;
-        Ok(Rollup { url, provider, key, dry_run: self.dry_run, has_fund: !code.is_empty() })
+        Ok(Rollup { url, provider, sender, has_fund: !code.is_empty() })
     }
 }
 
@@ -135,24 +132,21 @@ impl CollectArgs {
     async fn collect(self, chain: &ChainArgs) -> Result<Done> {
         let rollup = self.send.open(chain).await?;
         rollup.check_fund()?;
-        let account = rollup.key.as_ref().map(PrivateKeySigner::address);
+        let account = rollup.sender.address();
         let to = self.to.or(account).wrap_err("no recipient: pass --to, --key or --keystore")?;
         ensure!(!to.is_zero(), "the recipient is the zero address; pass another one with --to");
         let earned = match account {
             Some(account) => rollup.earned(account).await?,
             None => U256::ZERO,
         };
-        let (signature, input) = if self.on_rollup {
-            (AndeFees::withdrawCall::SIGNATURE, AndeFees::withdrawCall { to }.abi_encode())
+        let call = if self.on_rollup {
+            Call::new(FUND, &AndeFees::withdrawCall { to })
         } else {
             let urls = (rollup.url.clone(), chain.l1_url(chain.node()?.as_ref())?);
             check_ether_withdrawal(urls, to, earned, self.force).await?;
-            (AndeFees::collectCall::SIGNATURE, AndeFees::collectCall { to }.abi_encode())
+            Call::new(FUND, &AndeFees::collectCall { to })
         };
-        let words = [to.to_string(), "--gas-limit".to_owned(), WITHDRAWAL_GAS.to_string()];
-        let cast = cast_line(FUND, signature, &words, &rollup.url);
-        let (mut done, receipt) =
-            rollup.send(rollup.call(FUND, input).gas(WITHDRAWAL_GAS), cast).await?;
+        let (mut done, receipt) = rollup.send(call.gas(WITHDRAWAL_GAS)).await?;
         if let Some(paid) = receipt.as_ref().and_then(|it| it.decoded_log::<AndeFees::PaidOut>()) {
             let (ether, number) = (format_tokens(paid.amount), paid.number);
             done.number = Some(number);
@@ -167,7 +161,7 @@ impl CollectArgs {
 }
 
 impl Rollup {
-    async fn deploy(&self) -> Result<Done> {
+    async fn deploy(self) -> Result<Done> {
         if self.has_fund {
             let state = format!("the fee fund is already deployed at {FUND}");
             return Ok(Done { state, ..Done::default() });
@@ -180,18 +174,15 @@ impl Rollup {
              command again"
         );
         let input = [B256::ZERO.as_slice(), &AndeFees::BYTECODE].concat();
-        let cast = cast_raw(CREATE2_FACTORY, &Bytes::from(input.clone()), &self.url);
-        let (mut done, receipt) = self.send(self.call(CREATE2_FACTORY, input), cast).await?;
+        let (mut done, receipt) = self.send(Call::raw(CREATE2_FACTORY, input.into())).await?;
         done.state.extend(receipt.map(|_| format!("deployed the fee fund at {FUND}")));
         Ok(done)
     }
 
-    async fn sponsor(&self, amount: U256) -> Result<Done> {
+    async fn sponsor(self, amount: U256) -> Result<Done> {
         self.check_fund()?;
-        let words = ["--value".to_owned(), amount.to_string()];
-        let cast = cast_line(FUND, AndeFees::fundCall::SIGNATURE, &words, &self.url);
-        let call = self.call(FUND, AndeFees::fundCall {}.abi_encode()).value(amount);
-        let (mut done, receipt) = self.send(call, cast).await?;
+        let (mut done, receipt) =
+            self.send(Call::new(FUND, &AndeFees::fundCall {}).value(amount)).await?;
         done.state
             .extend(receipt.map(|_| format!("gave the fee fund {} ether", format_tokens(amount))));
         Ok(done)
@@ -208,7 +199,8 @@ impl Rollup {
 
     /// Returns an account's earnings, and fails if it has none.
     async fn earned(&self, account: Address) -> Result<U256> {
-        let call = self.call(FUND, AndeFees::accountsCall { account }.abi_encode());
+        let input = AndeFees::accountsCall { account }.abi_encode();
+        let call = RawCallBuilder::new_raw(&self.provider, input.into()).to(FUND);
         let found = AndeFees::accountsCall::abi_decode_returns(&call.call().await?)?;
         ensure!(
             found.earned != 0,
@@ -219,23 +211,9 @@ impl Rollup {
         Ok(U256::from(found.earned))
     }
 
-    fn call(&self, to: Address, input: Vec<u8>) -> RawCallBuilder<&DynProvider> {
-        RawCallBuilder::new_raw(&self.provider, input.into()).to(to)
-    }
-
-    /// Sends a call. A dry run only describes it, and has no receipt.
-    async fn send(
-        &self,
-        call: RawCallBuilder<&DynProvider>,
-        cast: String,
-    ) -> Result<(Done, Option<TransactionReceipt>)> {
-        let (step, receipt) = match self.key.as_ref().filter(|_| !self.dry_run) {
-            Some(key) => {
-                let receipt = send_for_receipt(call, key).await?;
-                (Step::done(&cast, &receipt), Some(receipt))
-            }
-            None => (Step::planned(cast), None),
-        };
-        Ok((Done { steps: vec![step], ..Done::default() }, receipt))
+    /// Passes the command's only call to the sender. A call that is not sent has no receipt.
+    async fn send(self, call: Call) -> Result<(Done, Option<TransactionReceipt>)> {
+        let receipt = self.sender.send(&self.url, call).await?;
+        Ok((Done { steps: self.sender.finish().await?, ..Done::default() }, receipt))
     }
 }

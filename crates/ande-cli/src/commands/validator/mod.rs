@@ -32,8 +32,10 @@ pub(crate) enum ValidatorCommand {
     /// Show one validator; with --config or --node, also its income, spending and runway
     Show(ShowArgs),
     /// Approve the stake and register a validator
-    #[command(after_help = "Example:\n  \
-        ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000")]
+    #[command(after_help = "Examples:\n  \
+        ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000\n  \
+        ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000 \
+        --from 0x70997970C51812dc3A010C7d01b50e0d17dc79C8 --safe-batch register.json")]
     Register {
         #[command(flatten)]
         key: OwnerKey,
@@ -176,7 +178,7 @@ struct Done {
 impl ValidatorCommand {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let mut new_key_from_epoch = None;
-        let (owner, steps) = match self {
+        let owner = match self {
             Self::List => return output.show(&list(&chain.open().await?).await?, |all| rows(all)),
             Self::Show(args) => return args.run(chain, output).await,
             Self::Register { key, checks, node, stake, signer_key } => {
@@ -194,15 +196,14 @@ impl ValidatorCommand {
                 );
                 checks.publishing(chain, &owner, (node_id, &node.endpoint)).await?;
                 checks.staking(chain, &owner).await?;
-                let steps =
-                    owner.register(node_id, node.endpoint, stake.tokens, voting.as_ref()).await?;
-                (owner, steps)
+                owner.register(node_id, node.endpoint, stake.tokens, voting.as_ref()).await?;
+                owner
             }
             Self::TopUp { key, checks, stake } => {
                 let owner = Owner::open(chain, &key).await?;
                 checks.staking(chain, &owner).await?;
-                let steps = owner.top_up(stake.tokens).await?;
-                (owner, steps)
+                owner.top_up(stake.tokens).await?;
+                owner
             }
             Self::Exit { key, checks } => {
                 let owner = Owner::open(chain, &key).await?;
@@ -220,26 +221,25 @@ impl ValidatorCommand {
             }
             Self::RotateSigner { key, new_key } => {
                 let owner = Owner::open(chain, &key).await?;
-                let (step, epoch) = owner.rotate(&new_key).await?;
-                new_key_from_epoch = epoch;
-                (owner, vec![step])
+                new_key_from_epoch = owner.rotate(&new_key).await?;
+                owner
             }
             Self::Offer { key, to } => {
                 let owner = Owner::open(chain, &key).await?;
-                let step = owner.offer(to).await?;
-                (owner, vec![step])
+                owner.offer(to).await?;
+                owner
             }
             Self::Accept { key, who } => {
                 let owner = Owner::open(chain, &key).await?;
-                let step = owner.accept(&who).await?;
-                (owner, vec![step])
+                owner.accept(&who).await?;
+                owner
             }
             Self::Update { key, checks, node } => {
                 let node_id = node.id(chain)?;
                 let owner = Owner::open(chain, &key).await?;
                 checks.publishing(chain, &owner, (node_id, &node.endpoint)).await?;
-                let steps = owner.update(node_id, node.endpoint).await?;
-                (owner, steps)
+                owner.update(node_id, node.endpoint).await?;
+                owner
             }
         };
         // Show the sent transactions even if this read fails, or the user would send them again.
@@ -250,12 +250,12 @@ impl ValidatorCommand {
         let leaves = registered.as_ref().and_then(RegisteredValidator::leaving);
         let validator = registered.map(|validator| validator.id);
         let done = Done {
-            dry_run: owner.dry_run,
+            dry_run: !owner.sender.sends(),
             owner: owner.address,
             validator,
             leaves,
             new_key_from_epoch,
-            steps,
+            steps: owner.sender.finish().await?,
         };
         output.show(&done, Done::lines)
     }

@@ -3,14 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use alloy::{
-    contract::{CallBuilder, CallDecoder},
-    eips::BlockId,
     primitives::{Address, B256, Bytes, U256},
-    providers::Provider,
-    signers::local::PrivateKeySigner,
+    rpc::types::TransactionReceipt,
+    sol_types::SolCall,
 };
 use ande_config::NodeConfig;
-use ande_contracts::{AndeConsensus::SignerRotationScheduled, AndeToken};
+use ande_contracts::{AndeConsensus, AndeToken};
+use ande_forks::date;
 use ande_primitives::{Domain, SignerKey, ValidatorKey};
 use ande_store::GuardedSigner;
 use clap::Args;
@@ -18,15 +17,13 @@ use eyre::{ContextCompat as _, Result, ensure};
 
 use crate::{
     amount::format_tokens,
+    consent::sign_consent,
     deployment::{ChainArgs, Deployment, signer},
     output::note,
     password::Password,
-    send::{Step, cast_line, refused, send, send_for_receipt},
+    send::{Call, SendMode, Sender, refused},
     validators::{RegisteredValidator, find},
 };
-
-/// Validity period of a signer key's proof of consent.
-const PROOF_SECONDS: u64 = 3_600;
 
 /// Source of the owner key. The key itself is never an argument, because all local users can see
 /// arguments.
@@ -46,9 +43,8 @@ pub(crate) struct OwnerKey {
     keystore: Option<PathBuf>,
     #[command(flatten)]
     password: Password,
-    /// Print the transactions as `cast` commands instead of sending them
-    #[arg(long)]
-    dry_run: bool,
+    #[command(flatten)]
+    mode: SendMode,
 }
 
 /// The validator key of a node.
@@ -66,8 +62,9 @@ impl OwnerKey {
             (Some(file), _) => Ok(ande_keys::read_validator_key(file)?),
             (None, Some(keystore)) => self.password.open(keystore),
             (None, None) => {
-                let node =
-                    chain.node()?.wrap_err("no owner key: pass --key, --keystore or --config")?;
+                let node = chain
+                    .node()?
+                    .wrap_err("no owner key: pass --key, --keystore, --config or --from")?;
                 node_key(&node)
             }
         }
@@ -86,19 +83,18 @@ pub(super) enum Duty {
 /// An account that owns a validator or is about to register one.
 pub(super) struct Owner {
     pub(super) deployment: Deployment,
-    signer: PrivateKeySigner,
+    pub(super) sender: Sender,
     pub(super) address: Address,
-    pub(super) dry_run: bool,
 }
 
 impl Owner {
     pub(super) async fn open(chain: &ChainArgs, key: &OwnerKey) -> Result<Self> {
-        let signer = signer(&key.read(chain)?);
-        let address = signer.address();
-        Ok(Self { deployment: chain.open().await?, signer, address, dry_run: key.dry_run })
+        let sender = key.mode.sender(|| Ok(Some(signer(&key.read(chain)?))))?;
+        let address = sender.address().wrap_err("no owner: pass --key, --keystore or --from")?;
+        Ok(Self { deployment: chain.open().await?, sender, address })
     }
 
-    pub(super) async fn duty(self, duty: Duty) -> Result<(Self, Vec<Step>)> {
+    pub(super) async fn duty(self, duty: Duty) -> Result<Self> {
         let id = match duty {
             Duty::Exit | Duty::Claim => self.own().await?,
             // The contract also accepts these calls from the signer.
@@ -107,17 +103,13 @@ impl Owner {
                 find(&self.deployment, &self.address.to_string()).await?
             }
         };
-        let cast = |signature: &str| self.cast(signature, &[id.to_string()]);
-        let consensus = &self.deployment.consensus;
-        let step = match duty {
-            Duty::Exit => self.act(consensus.requestExit(id), cast("requestExit(uint32)")).await?,
-            Duty::Claim => self.act(consensus.claimExit(id), cast("claimExit(uint32)")).await?,
-            Duty::Unjail => self.act(consensus.unjail(id), cast("unjail(uint32)")).await?,
-            Duty::ConfirmPresence => {
-                self.act(consensus.confirmPresence(id), cast("confirmPresence(uint32)")).await?
-            }
+        match duty {
+            Duty::Exit => self.send(&AndeConsensus::requestExitCall { id }).await?,
+            Duty::Claim => self.send(&AndeConsensus::claimExitCall { id }).await?,
+            Duty::Unjail => self.send(&AndeConsensus::unjailCall { id }).await?,
+            Duty::ConfirmPresence => self.send(&AndeConsensus::confirmPresenceCall { id }).await?,
         };
-        Ok((self, vec![step]))
+        Ok(self)
     }
 
     /// Approves the stake and registers a validator that votes with `voting`, or with the owner's
@@ -128,161 +120,108 @@ impl Owner {
         endpoint: String,
         stake: U256,
         voting: Option<&ValidatorKey>,
-    ) -> Result<Vec<Step>> {
-        let consensus = &self.deployment.consensus;
-        let mut steps = self.approve(stake).await?;
+    ) -> Result<()> {
+        ensure!(
+            voting.is_some() || !self.sender.is_external(),
+            "a Safe or a hardware wallet cannot vote: name the voting key with --config or \
+             --signer-key"
+        );
+        self.approve(stake).await?;
         let Some(voting) = voting.filter(|key| key.address() != self.address) else {
-            let words = [node.to_string(), endpoint.clone(), stake.to_string()];
-            let cast = self.cast("registerValidator(bytes32,string,uint256)", &words);
-            let call = consensus.registerValidator(node, endpoint, stake);
-            steps.push(self.act(call, cast).await?);
-            return Ok(steps);
+            let call = AndeConsensus::registerValidatorCall {
+                p2pPeerId: node,
+                rpcEndpoint: endpoint,
+                stake,
+            };
+            return self.send(&call).await.map(drop);
         };
-        let (proof, signature) = self.agreement(&self.domain().await?, voting, node).await?;
-        let words = [
-            proof.signer.to_string(),
-            node.to_string(),
-            endpoint.clone(),
-            stake.to_string(),
-            proof.deadline.to_string(),
-            signature.to_string(),
-        ];
-        let cast = self.cast(
-            "registerValidatorWithSigner(address,bytes32,string,uint256,uint256,bytes)",
-            &words,
-        );
-        let call = consensus.registerValidatorWithSigner(
-            proof.signer,
-            node,
-            endpoint,
+        let (proof, signature) = self.consent(voting, node).await?;
+        let call = AndeConsensus::registerValidatorWithSignerCall {
+            signer: proof.signer,
+            p2pPeerId: node,
+            rpcEndpoint: endpoint,
             stake,
-            proof.deadline,
-            signature,
-        );
-        steps.push(self.act(call, cast).await?);
-        Ok(steps)
+            deadline: proof.deadline,
+            signerSig: signature,
+        };
+        self.send(&call).await.map(drop)
     }
 
     /// Approves the stake and adds it.
-    pub(super) async fn top_up(&self, stake: U256) -> Result<Vec<Step>> {
+    pub(super) async fn top_up(&self, amount: U256) -> Result<()> {
         let id = self.own().await?;
-        let cast = self.cast("topUp(uint32,uint256)", &[id.to_string(), stake.to_string()]);
-        let call = self.deployment.consensus.topUp(id, stake);
-        let mut steps = self.approve(stake).await?;
-        steps.push(self.act(call, cast).await?);
-        Ok(steps)
+        self.approve(amount).await?;
+        self.send(&AndeConsensus::topUpCall { id, amount }).await.map(drop)
     }
 
-    /// Rotates the signer key. Also returns the first epoch of the new key.
-    pub(super) async fn rotate(&self, file: &Path) -> Result<(Step, Option<u64>)> {
-        let (new, domain) = (&ande_keys::read_validator_key(file)?, self.domain().await?);
+    /// Rotates the signer key. Returns the first epoch of the new key if the call was sent.
+    pub(super) async fn rotate(&self, file: &Path) -> Result<Option<u64>> {
+        let (new, domain) =
+            (&ande_keys::read_validator_key(file)?, self.deployment.domain().await?);
         let consensus = &self.deployment.consensus;
         let id = self.own().await?;
         let node = consensus.getValidator(id).call().await.map_err(refused)?.p2pPeerId;
-        let (proof, signature) = self.agreement(&domain, new, node).await?;
-        let words = [
-            id.to_string(),
-            proof.signer.to_string(),
-            proof.deadline.to_string(),
-            signature.to_string(),
-        ];
-        let cast = self.cast("rotateSigner(uint32,address,uint256,bytes)", &words);
-        if self.dry_run {
-            return Ok((Step::planned(cast), None));
-        }
-        let call = consensus.rotateSigner(id, proof.signer, proof.deadline, signature);
-        let receipt = send_for_receipt(call, &self.signer).await?;
-        // The contract accepts only a key that has never voted, so the slashing protection file can
-        // be created here. A node cannot know that: if it creates the file itself, it does not sign
-        // at the current height, where the chain may be waiting for this key.
-        let guard = ande_keys::guard_beside(file);
-        match GuardedSigner::open(new.clone(), domain, &guard) {
-            Ok(_) => note(&format!(
-                "the slashing protection file of the new key is {}: move it together with the \
-                 key, and keep no copy",
-                guard.display()
-            )),
-            Err(error) => note(&format!(
-                "{error}; start the node once with the new key before its epoch, to create its \
-                 slashing protection file"
-            )),
-        }
+        let (proof, signature) = self.consent(new, node).await?;
+        let call = AndeConsensus::rotateSignerCall {
+            id,
+            newSigner: proof.signer,
+            deadline: proof.deadline,
+            signerSig: signature,
+        };
+        let Some(receipt) = self.send(&call).await? else {
+            let is_unused = consensus.idOfSigner(proof.signer).call().await.map_err(refused)? == 0;
+            if is_unused && self.sender.is_external() {
+                create_slashing_protection(new, domain, file);
+            }
+            return Ok(None);
+        };
+        // The contract accepts only an unused key.
+        create_slashing_protection(new, domain, file);
         note(&format!(
             "{} still owns the stake: keep its key, and pass it with --key or --keystore",
             self.address
         ));
-        let scheduled = receipt.decoded_log::<SignerRotationScheduled>();
-        Ok((Step::done(&cast, &receipt), scheduled.map(|event| event.fromEpoch)))
+        let scheduled = receipt.decoded_log::<AndeConsensus::SignerRotationScheduled>();
+        Ok(scheduled.map(|event| event.fromEpoch))
     }
 
-    /// Returns the signing domain of this contract.
-    async fn domain(&self) -> Result<Domain> {
-        let consensus = &self.deployment.consensus;
-        let l2_chain_id = consensus.config().call().await.map_err(refused)?.l2ChainId;
-        let l1_chain_id = consensus.provider().get_chain_id().await?;
-        let domain = Domain::new(l1_chain_id, *consensus.address(), l2_chain_id);
-        let theirs = consensus.domainSeparator().call().await.map_err(refused)?;
-        ensure!(theirs == domain.separator(), "the contract uses a different signing domain");
-        Ok(domain)
-    }
-
-    /// Builds and signs a key's proof of consent to vote for this owner on `node`.
-    async fn agreement(
-        &self,
-        domain: &Domain,
-        new: &ValidatorKey,
-        node: B256,
-    ) -> Result<(SignerKey, Bytes)> {
-        let consensus = &self.deployment.consensus;
-        let latest = consensus.provider().get_block(BlockId::latest()).await?;
-        let now = latest.wrap_err("the L1 endpoint returned no latest block")?.header.timestamp;
-        let proof = SignerKey {
-            owner: self.address,
-            signer: new.address(),
-            p2p_peer_id: node,
-            nonce: consensus.nonces(self.address).call().await.map_err(refused)?,
-            deadline: U256::from(now.saturating_add(PROOF_SECONDS)),
-        };
-        let signature = new.sign_digest(domain.signer_key_digest(&proof))?;
-        let signature = Bytes::copy_from_slice(signature.as_bytes());
+    /// Signs a key's proof of consent, and notes its deadline if the call is sent later.
+    async fn consent(&self, key: &ValidatorKey, node: B256) -> Result<(SignerKey, Bytes)> {
+        let (proof, signature) = sign_consent(&self.deployment, key, self.address, node).await?;
+        if !self.sender.sends() {
+            let deadline = date(proof.deadline.saturating_to());
+            note(&format!("the voting key's proof of consent expires at {deadline}"));
+        }
         Ok((proof, signature))
     }
 
     /// Lets another account become the owner.
-    pub(super) async fn offer(&self, to: Address) -> Result<Step> {
+    pub(super) async fn offer(&self, to: Address) -> Result<()> {
         let id = self.own().await?;
-        let cast =
-            self.cast("transferValidator(uint32,address)", &[id.to_string(), to.to_string()]);
-        self.act(self.deployment.consensus.transferValidator(id, to), cast).await
+        self.send(&AndeConsensus::transferValidatorCall { id, newOwner: to }).await.map(drop)
     }
 
     /// Becomes the owner of a validator that was offered.
-    pub(super) async fn accept(&self, who: &str) -> Result<Step> {
+    pub(super) async fn accept(&self, who: &str) -> Result<()> {
         let id = find(&self.deployment, who).await?;
-        let cast = self.cast("acceptValidator(uint32)", &[id.to_string()]);
-        self.act(self.deployment.consensus.acceptValidator(id), cast).await
+        self.send(&AndeConsensus::acceptValidatorCall { id }).await.map(drop)
     }
 
     /// Replaces node id and endpoint.
-    pub(super) async fn update(&self, node: B256, endpoint: String) -> Result<Vec<Step>> {
+    pub(super) async fn update(&self, node: B256, endpoint: String) -> Result<()> {
         let id = self.own().await?;
-        let words = [id.to_string(), node.to_string(), endpoint.clone()];
-        let cast = self.cast("updateEndpoint(uint32,bytes32,string)", &words);
-        let call = self.deployment.consensus.updateEndpoint(id, node, endpoint);
-        Ok(vec![self.act(call, cast).await?])
+        let call = AndeConsensus::updateEndpointCall { id, p2pPeerId: node, rpcEndpoint: endpoint };
+        self.send(&call).await.map(drop)
     }
 
-    /// Sends a call, or only describes it in a dry run.
-    async fn act<P: Provider, D: CallDecoder>(
-        &self,
-        call: CallBuilder<P, D>,
-        cast: String,
-    ) -> Result<Step> {
-        if self.dry_run { Ok(Step::planned(cast)) } else { send(call, &self.signer, cast).await }
+    /// Passes a call of the consensus contract to the sender.
+    async fn send(&self, call: &impl SolCall) -> Result<Option<TransactionReceipt>> {
+        let Deployment { url, consensus } = &self.deployment;
+        self.sender.send(url, Call::new(*consensus.address(), call)).await
     }
 
     /// Approves the stake for the contract, unless the allowance is already sufficient.
-    async fn approve(&self, stake: U256) -> Result<Vec<Step>> {
+    async fn approve(&self, stake: U256) -> Result<()> {
         let consensus = &self.deployment.consensus;
         let token = consensus.stakeToken().call().await.map_err(refused)?;
         let token = AndeToken::new(token, consensus.provider());
@@ -297,12 +236,10 @@ impl Owner {
         );
         let allowed = token.allowance(self.address, *consensus.address()).call().await;
         if allowed.map_err(refused)? >= stake {
-            return Ok(Vec::new());
+            return Ok(());
         }
-        let words = [consensus.address().to_string(), stake.to_string()];
-        let signature = "approve(address,uint256)";
-        let cast = cast_line(*token.address(), signature, &words, &self.deployment.url);
-        Ok(vec![self.act(token.approve(*consensus.address(), stake), cast).await?])
+        let call = AndeToken::approveCall { spender: *consensus.address(), value: stake };
+        self.sender.send(&self.deployment.url, Call::new(*token.address(), &call)).await.map(drop)
     }
 
     /// Returns the ID of the account's validator, if it owns one.
@@ -324,9 +261,22 @@ impl Owner {
             format!("{} owns no validator; run `ande validator register` first", self.address)
         })
     }
+}
 
-    fn cast(&self, signature: &str, words: &[String]) -> String {
-        let to = *self.deployment.consensus.address();
-        cast_line(to, signature, words, &self.deployment.url)
+/// Creates the slashing protection file of a key that has never voted. A node cannot know that: if
+/// it creates the file itself, it does not sign at the current height, where the chain may be
+/// waiting for this key.
+fn create_slashing_protection(key: &ValidatorKey, domain: Domain, key_file: &Path) {
+    let guard = ande_keys::guard_beside(key_file);
+    match GuardedSigner::open(key.clone(), domain, &guard) {
+        Ok(_) => note(&format!(
+            "the slashing protection file of the new key is {}: move it together with the key, and \
+             keep no copy",
+            guard.display()
+        )),
+        Err(error) => note(&format!(
+            "{error}; start the node once with the new key before its epoch, to create its \
+             slashing protection file"
+        )),
     }
 }

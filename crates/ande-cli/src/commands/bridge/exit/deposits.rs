@@ -17,13 +17,14 @@ use eyre::{Result, ensure};
 use tokio::sync::OnceCell;
 
 use super::{
-    super::{l1_bridge::Call, withdrawal_status::Message},
+    super::withdrawal_status::Message,
     assets::Transfer,
     item::{Item, Kind, Status},
     report::{Progress, Report},
     rollup::SlotProof,
     search::{Search, mapping_slot},
 };
+use crate::send::Call;
 
 /// Storage slot of `AndeGate` with `arrived` in its lowest 64 bits and `undelivered` in the next.
 const COUNTERS_SLOT: B256 = B256::with_last_byte(3);

@@ -8,11 +8,11 @@ use alloy::{
 use ande_contracts::AndeBridge;
 use serde::{Serialize, Serializer};
 
-use super::{
-    super::l1_bridge::{Call, L1Bridge},
-    assets::Asset,
+use super::{super::l1_bridge::L1Bridge, assets::Asset};
+use crate::{
+    output::note,
+    send::{Call, send},
 };
-use crate::output::note;
 
 #[derive(Clone, Copy, Serialize)]
 #[serde(rename_all = "snake_case", tag = "kind", content = "number")]
@@ -44,7 +44,7 @@ pub(super) enum Status {
 
 impl Status {
     pub(super) fn due(l1: &L1Bridge, call: Call) -> Self {
-        Self::Due { cast: l1.cast(&call), call }
+        Self::Due { cast: call.cast(&l1.url), call }
     }
 
     pub(super) fn failed(error: &eyre::Report) -> Self {
@@ -86,7 +86,7 @@ impl Item {
     pub(super) async fn pay(&mut self, l1: &L1Bridge, key: &PrivateKeySigner) {
         let Status::Due { call, .. } = &self.status else { return };
         note(&format!("paying {}: {}", self.name(), self.asset.format(self.amount)));
-        match l1.send(call, key).await {
+        match send(&l1.provider, call, key).await {
             Ok(receipt) => self.settle(&receipt),
             Err(error) => self.status = Status::failed(&error),
         }

@@ -64,7 +64,8 @@ pub(super) struct ExitArgs {
 
 impl ExitArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
-        let key = self.payer.key(self.dry_run)?;
+        let key = self.payer.key()?;
+        ensure!(key.is_some() || self.dry_run, "no paying account: pass --key or --keystore");
         let payer = key.as_ref().map(|key| key.address());
         let account = self.account.or(payer).wrap_err("no holder: pass --account or --key")?;
         let bridge = self.target.open().await?;

@@ -10,11 +10,12 @@ use ande_execution::COURIER;
 use eyre::Result;
 
 use super::{
-    super::l1_bridge::{Call, L1Bridge},
+    super::l1_bridge::L1Bridge,
     assets::Asset,
     item::{Item, Kind, Status},
     rollup::Rollup,
 };
+use crate::send::Call;
 
 /// Storage slot of the balances in `AndeTokenGate`.
 const BALANCES_SLOT: u64 = 0;

@@ -8,13 +8,14 @@ use futures::{StreamExt as _, stream};
 use tokio::sync::OnceCell;
 
 use super::{
-    super::{l1_bridge::Call, withdrawal_status::Message},
+    super::withdrawal_status::Message,
     assets::Transfer,
     item::{Item, Kind, Status},
     report::{Progress, Report},
     rollup::{FROM_L1, Rollup, SlotProof},
     search::Search,
 };
+use crate::send::Call;
 
 /// Storage slot of the message root in `AndeGate`.
 const ROOT_SLOT: B256 = B256::with_last_byte(1);

@@ -11,7 +11,10 @@ use ande_keys::read_configured_key;
 use eyre::{Context as _, Result, ensure};
 
 use super::Settle;
-use crate::{deployment::signer, send::send_for_receipt};
+use crate::{
+    deployment::signer,
+    send::{Call, send},
+};
 
 impl Settle {
     /// Deploys contracts in which only the members can register. Resumes an interrupted deployment.
@@ -137,7 +140,12 @@ impl Settle {
         let call = token.approve(contracts.consensus, stake);
         account.send("approve the stake", call.into_transaction_request()).await?;
         let endpoint = member.endpoint.as_str().trim_end_matches('/').to_owned();
-        let call = consensus.registerValidator(member.node_id.0, endpoint, stake);
-        send_for_receipt(call, &signer(&key)).await.map(drop)
+        let call = AndeConsensus::registerValidatorCall {
+            p2pPeerId: member.node_id.0,
+            rpcEndpoint: endpoint,
+            stake,
+        };
+        let l1 = crate::deployment::provider(&self.l1_rpc)?;
+        send(&l1, &Call::new(contracts.consensus, &call), &signer(&key)).await.map(drop)
     }
 }

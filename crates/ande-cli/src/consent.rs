@@ -1,0 +1,36 @@
+//! The proof by which a voting key consents to vote for an owner's validator.
+
+use alloy::{
+    eips::BlockId,
+    primitives::{Address, B256, Bytes, U256},
+    providers::Provider as _,
+};
+use ande_primitives::{SignerKey, ValidatorKey};
+use eyre::{ContextCompat as _, Result};
+
+use crate::{deployment::Deployment, send::refused};
+
+/// Validity period of a proof: 30 days, because a Safe's owners or a timelock need days. Only the
+/// owner that the proof names can use it, and only once.
+const VALID_SECONDS: u64 = 30 * 86_400;
+
+/// Builds and signs the proof that `key` consents to vote for `owner` on the node with ID `node`.
+pub(crate) async fn sign_consent(
+    deployment: &Deployment,
+    key: &ValidatorKey,
+    owner: Address,
+    node: B256,
+) -> Result<(SignerKey, Bytes)> {
+    let consensus = &deployment.consensus;
+    let latest = consensus.provider().get_block(BlockId::latest()).await?;
+    let now = latest.wrap_err("the L1 endpoint returned no latest block")?.header.timestamp;
+    let proof = SignerKey {
+        owner,
+        signer: key.address(),
+        p2p_peer_id: node,
+        nonce: consensus.nonces(owner).call().await.map_err(refused)?,
+        deadline: U256::from(now.saturating_add(VALID_SECONDS)),
+    };
+    let signature = key.sign_digest(deployment.domain().await?.signer_key_digest(&proof))?;
+    Ok((proof, Bytes::copy_from_slice(signature.as_bytes())))
+}
