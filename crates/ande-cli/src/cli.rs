@@ -10,8 +10,8 @@ use crate::{
     commands::{
         BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
         EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
-        PauseArgs, PayloadsArgs, RestoreArgs, ScheduleArgs, SnapshotCommand, StatusArgs,
-        TransferArgs, TxArgs, ValidatorCommand, VerifyL1Args, WhyStalledArgs,
+        PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs, SnapshotCommand,
+        StatusArgs, TransferArgs, TxArgs, ValidatorCommand, VerifyL1Args, WhyStalledArgs,
     },
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},
@@ -55,6 +55,13 @@ enum Command {
         chain: ChainArgs,
         #[command(subcommand)]
         command: ValidatorCommand,
+    },
+    /// Delegate stake to a validator, or run a delegation pool
+    Pool {
+        #[command(flatten)]
+        chain: ChainArgs,
+        #[command(subcommand)]
+        command: PoolCommand,
     },
     /// Show the proposer schedule
     Schedule {
@@ -204,6 +211,7 @@ fn run(cli: Cli) -> Result<()> {
         match cli.command {
             Command::Keys(command) => command.run(output),
             Command::Validator { chain, command } => command.run(&chain, output).await,
+            Command::Pool { chain, command } => command.run(&chain, output).await,
             Command::Schedule { chain, args } => args.run(&chain, output).await,
             Command::Batches { chain, args } => args.run(&chain, output).await,
             Command::VerifyL1 { chain, args } => args.run(&chain, output).await,

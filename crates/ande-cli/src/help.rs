@@ -11,7 +11,7 @@ use clap::Command;
 const GROUPS: &[(&str, &[&str])] = &[
     ("Create a network", &["devnet", "init"]),
     ("Set up a node", &["keys", "config", "doctor", "haproxy"]),
-    ("Validators", &["validator", "schedule", "evidence", "cluster"]),
+    ("Validators", &["validator", "pool", "schedule", "evidence", "cluster"]),
     ("Inspect a chain", &["status", "why-stalled", "healthcheck", "tx", "batches", "fees"]),
     ("Operate running nodes", &["drain", "transfer", "pause", "resume"]),
     ("State sync and recovery", &["snapshot", "restore", "verify-l1"]),

@@ -18,6 +18,7 @@ mod leadership_transfer;
 mod man;
 mod pause;
 mod payloads;
+mod pool;
 mod restore;
 mod schedule;
 mod snapshot;
@@ -32,7 +33,7 @@ pub(crate) use self::{
     devnet::DevnetArgs, doctor::DoctorArgs, drain::DrainArgs, evidence::EvidenceArgs,
     fees::FeesArgs, haproxy::HaproxyCommand, healthcheck::HealthcheckArgs, init::InitCommand,
     keys::KeysCommand, leadership_transfer::TransferArgs, man::ManArgs, pause::PauseArgs,
-    payloads::PayloadsArgs, restore::RestoreArgs, schedule::ScheduleArgs,
+    payloads::PayloadsArgs, pool::PoolCommand, restore::RestoreArgs, schedule::ScheduleArgs,
     snapshot::SnapshotCommand, status::StatusArgs, tx::TxArgs, validator::ValidatorCommand,
     verify_l1::VerifyL1Args, why_stalled::WhyStalledArgs,
 };

@@ -9,6 +9,7 @@ mod init;
 mod keys;
 mod migration;
 mod offline;
+mod pool;
 mod safe;
 mod status;
 mod validator;

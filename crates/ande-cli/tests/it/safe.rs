@@ -43,15 +43,15 @@ sol! {
 }
 
 /// A Safe that two of its three owners control.
-struct Safe {
-    contract: ISafe::ISafeInstance<DynProvider>,
+pub struct Safe {
+    pub contract: ISafe::ISafeInstance<DynProvider>,
     multi_send: Address,
     /// Sorted by address, which is the order in which a Safe expects signatures.
     owners: [PrivateKeySigner; 3],
 }
 
 impl Safe {
-    async fn deploy(l1: &TestL1) -> Self {
+    pub async fn deploy(l1: &TestL1) -> Self {
         let relayer = TestValidator::new(9, "").key;
         l1.fund(relayer.address()).await;
         let relayer = l1.provider(&relayer);
@@ -78,7 +78,7 @@ impl Safe {
     }
 
     /// Executes a batch file in one transaction, as the Transaction Builder does.
-    async fn execute(&self, file: &str) {
+    pub async fn execute(&self, file: &str) {
         let batch: Value = serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();
         assert_eq!(batch["chainId"], L1_CHAIN_ID.to_string());
         assert_eq!(batch["meta"]["createdFromSafeAddress"], self.contract.address().to_string());

@@ -26,6 +26,7 @@ mod outage;
 mod overload;
 mod page;
 mod payloads;
+mod pools;
 mod posting;
 mod propagation;
 mod proposer;

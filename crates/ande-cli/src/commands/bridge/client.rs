@@ -80,7 +80,7 @@ impl BridgeClient {
 
 /// Returns `None` if the call reverted, which is how a contract of v0.2.0 responds to a newer
 /// function. Any other failure stays an error, so that an outage never skips a check.
-pub(super) fn unless_reverted<T>(result: Result<T, CallError>) -> Result<Option<T>> {
+pub(crate) fn unless_reverted<T>(result: Result<T, CallError>) -> Result<Option<T>> {
     // Clients differ in how they report a revert without data.
     let is_revert = |text: &str| text.to_lowercase().contains("revert");
     match result {

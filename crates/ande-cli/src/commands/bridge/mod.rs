@@ -1,7 +1,7 @@
 //! `ande bridge`: moves ether and tokens between L1 and the rollup.
 
 mod claim;
-mod client;
+pub(crate) mod client;
 mod debt;
 mod deposit;
 mod deposit_status;

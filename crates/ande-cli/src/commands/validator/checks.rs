@@ -34,7 +34,7 @@ pub(crate) struct Checks {
 
 impl Checks {
     /// Before stake is locked: the configured node must be able to start with these contracts.
-    pub(super) async fn staking(&self, chain: &ChainArgs, owner: &Owner) -> Result<()> {
+    pub(crate) async fn staking(&self, chain: &ChainArgs, owner: &Owner) -> Result<()> {
         let Some(config) = chain.node()?.filter(|_| !self.force) else { return Ok(()) };
         let mut config = config.since_contract();
         config.l1.rpc_urls = vec![owner.deployment.url.clone()];
@@ -43,7 +43,7 @@ impl Checks {
     }
 
     /// Before a node ID and endpoint are published, which the contract allows once per epoch.
-    pub(super) async fn publishing(
+    pub(crate) async fn publishing(
         &self,
         chain: &ChainArgs,
         owner: &Owner,
@@ -74,7 +74,7 @@ impl Checks {
     }
 
     /// Before an exit: the contract cannot freeze an empty validator set, so the chain would stall.
-    pub(super) async fn exiting(&self, owner: &Owner) -> Result<()> {
+    pub(crate) async fn exiting(&self, owner: &Owner) -> Result<()> {
         let consensus = &owner.deployment.consensus;
         let Some(own) = owner.validator().await?.filter(|_| !self.force) else { return Ok(()) };
         let all = list(&owner.deployment).await?;
@@ -96,7 +96,7 @@ impl Checks {
     }
 
     /// Before a validator gets its duties back: its node must be able to do them.
-    pub(super) async fn returning(&self, chain: &ChainArgs) -> Result<()> {
+    pub(crate) async fn returning(&self, chain: &ChainArgs) -> Result<()> {
         let Some(config) = chain.node()?.filter(|_| !self.force) else { return Ok(()) };
         let signer = node_key(&config).map(|key| key.address());
         let answer = ask_one(&direct_client(STATUS_TIMEOUT)?, &local_url(config.ops_listen)).await;

@@ -1,7 +1,7 @@
 //! `ande validator`: registers and manages a validator.
 
-mod checks;
-mod owner;
+pub(crate) mod checks;
+pub(crate) mod owner;
 mod show;
 
 use std::path::PathBuf;
@@ -142,7 +142,7 @@ pub(crate) enum ValidatorCommand {
 pub(crate) struct Node {
     /// JSON-RPC URL at which other nodes reach this node
     #[arg(long, value_name = "URL", value_parser = endpoint)]
-    endpoint: String,
+    pub(crate) endpoint: String,
     /// Node ID [default: that of the configuration's node key]
     #[arg(long, value_name = "HEX")]
     node_id: Option<B256>,
@@ -263,7 +263,7 @@ impl ValidatorCommand {
 
 impl Node {
     /// Returns `--node-id`, or else the ID of the configuration's node key.
-    fn id(&self, chain: &ChainArgs) -> Result<B256> {
+    pub(crate) fn id(&self, chain: &ChainArgs) -> Result<B256> {
         if let Some(id) = self.node_id {
             return Ok(id);
         }

@@ -48,7 +48,7 @@ pub(crate) struct OwnerKey {
 }
 
 /// The validator key of a node.
-pub(super) fn node_key(node: &NodeConfig) -> Result<ValidatorKey> {
+pub(crate) fn node_key(node: &NodeConfig) -> Result<ValidatorKey> {
     let key = node.keys.validator.as_ref();
     let key = key.wrap_err(
         "this node is a follower and has no keys.validator: generate one with `ande keys new`",
@@ -81,14 +81,14 @@ pub(super) enum Duty {
 }
 
 /// An account that owns a validator or is about to register one.
-pub(super) struct Owner {
-    pub(super) deployment: Deployment,
-    pub(super) sender: Sender,
-    pub(super) address: Address,
+pub(crate) struct Owner {
+    pub(crate) deployment: Deployment,
+    pub(crate) sender: Sender,
+    pub(crate) address: Address,
 }
 
 impl Owner {
-    pub(super) async fn open(chain: &ChainArgs, key: &OwnerKey) -> Result<Self> {
+    pub(crate) async fn open(chain: &ChainArgs, key: &OwnerKey) -> Result<Self> {
         let sender = key.mode.sender(|| Ok(Some(signer(&key.read(chain)?))))?;
         let address = sender.address().wrap_err("no owner: pass --key, --keystore or --from")?;
         Ok(Self { deployment: chain.open().await?, sender, address })
@@ -186,7 +186,11 @@ impl Owner {
     }
 
     /// Signs a key's proof of consent, and notes its deadline if the call is sent later.
-    async fn consent(&self, key: &ValidatorKey, node: B256) -> Result<(SignerKey, Bytes)> {
+    pub(crate) async fn consent(
+        &self,
+        key: &ValidatorKey,
+        node: B256,
+    ) -> Result<(SignerKey, Bytes)> {
         let (proof, signature) = sign_consent(&self.deployment, key, self.address, node).await?;
         if !self.sender.sends() {
             let deadline = date(proof.deadline.saturating_to());
@@ -266,7 +270,7 @@ impl Owner {
 /// Creates the slashing protection file of a key that has never voted. A node cannot know that: if
 /// it creates the file itself, it does not sign at the current height, where the chain may be
 /// waiting for this key.
-fn create_slashing_protection(key: &ValidatorKey, domain: Domain, key_file: &Path) {
+pub(crate) fn create_slashing_protection(key: &ValidatorKey, domain: Domain, key_file: &Path) {
     let guard = ande_keys::guard_beside(key_file);
     match GuardedSigner::open(key.clone(), domain, &guard) {
         Ok(_) => note(&format!(

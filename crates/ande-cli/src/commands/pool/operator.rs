@@ -1,0 +1,148 @@
+//! The commands by which the operator manages the pool's validator.
+
+use std::path::{Path, PathBuf};
+
+use alloy::{primitives::U256, sol_types::SolCall};
+use ande_contracts::{AndeConsensus::SignerRotationScheduled, AndePool};
+use eyre::{ContextCompat as _, Result, ensure};
+
+use super::{contract::Stage, session::Session};
+use crate::{
+    amount::format_tokens,
+    commands::validator::{
+        Node,
+        checks::Checks,
+        owner::{create_slashing_protection, node_key},
+    },
+    deployment::ChainArgs,
+    output::note,
+    validators::RegisteredValidator,
+};
+
+impl Session {
+    /// Registers a validator that votes with `signer_key`, or with the configured key.
+    pub(super) async fn launch(
+        self,
+        chain: &ChainArgs,
+        checks: &Checks,
+        node: Node,
+        signer_key: Option<PathBuf>,
+    ) -> Result<Self> {
+        self.require_operator()?;
+        self.pool.require(Stage::Open)?;
+        self.require_admission().await?;
+        let voting = match signer_key {
+            Some(file) => ande_keys::read_validator_key(&file)?,
+            None => {
+                node_key(&chain.node()?.wrap_err("no voting key: pass --config or --signer-key")?)?
+            }
+        };
+        let node_id = node.id(chain)?;
+        checks.publishing(chain, &self.owner, (node_id, &node.endpoint)).await?;
+        checks.staking(chain, &self.owner).await?;
+        let (proof, signature) = self.owner.consent(&voting, node_id).await?;
+        let call = AndePool::launchCall {
+            signer: proof.signer,
+            p2pPeerId: node_id,
+            rpcEndpoint: node.endpoint,
+            deadline: proof.deadline,
+            signerSig: signature,
+        };
+        self.send(&call).await?;
+        Ok(self)
+    }
+
+    /// Rotates the signer to the key in `file`.
+    pub(super) async fn rotate(self, file: &Path) -> Result<Self> {
+        let node_id = self.operated_validator()?.node.0;
+        let (new, deployment) = (ande_keys::read_validator_key(file)?, &self.owner.deployment);
+        ensure!(
+            deployment.consensus.idOfSigner(new.address()).call().await? == 0,
+            "{} is or was the key of a validator; generate a key with `ande keys new`",
+            new.address()
+        );
+        let domain = deployment.domain().await?;
+        let (proof, signature) = self.owner.consent(&new, node_id).await?;
+        let call = AndePool::rotateSignerCall {
+            newSigner: proof.signer,
+            deadline: proof.deadline,
+            signerSig: signature,
+        };
+        let receipt = self.send(&call).await?;
+        if receipt.is_some() || self.owner.sender.is_external() {
+            create_slashing_protection(&new, domain, file);
+        }
+        if let Some(event) = receipt.and_then(|it| it.decoded_log::<SignerRotationScheduled>()) {
+            note(&format!(
+                "the new key votes from epoch {}; restart the node with it once the last block \
+                 before that epoch is safe",
+                event.fromEpoch
+            ));
+        }
+        Ok(self)
+    }
+
+    /// Replaces node ID and endpoint.
+    pub(super) async fn update(
+        self,
+        chain: &ChainArgs,
+        checks: &Checks,
+        node: Node,
+    ) -> Result<Self> {
+        self.operated_validator()?;
+        let node_id = node.id(chain)?;
+        checks.publishing(chain, &self.owner, (node_id, &node.endpoint)).await?;
+        let call = AndePool::updateEndpointCall { p2pPeerId: node_id, rpcEndpoint: node.endpoint };
+        self.send(&call).await?;
+        Ok(self)
+    }
+
+    /// Sends a call that gives the validator its duties back.
+    pub(super) async fn resume(
+        self,
+        chain: &ChainArgs,
+        checks: &Checks,
+        call: &impl SolCall,
+    ) -> Result<Self> {
+        self.operated_validator()?;
+        checks.returning(chain).await?;
+        self.send(call).await?;
+        Ok(self)
+    }
+
+    fn require_operator(&self) -> Result<()> {
+        ensure!(
+            self.account == self.pool.operator,
+            "only the operator {} can do this, not {}; name it with --key, --keystore or --from",
+            self.pool.operator,
+            self.account
+        );
+        Ok(())
+    }
+
+    /// Returns the pool's validator, or fails unless the account is its operator.
+    fn operated_validator(&self) -> Result<&RegisteredValidator> {
+        self.require_operator()?;
+        let validator = self.pool.validator.as_ref();
+        validator.wrap_err_with(|| format!("there is no validator: {}", self.pool.outlook()))
+    }
+
+    /// Fails if the consensus contract would reject the pool or its stake.
+    async fn require_admission(&self) -> Result<()> {
+        let (consensus, pool) = (&self.owner.deployment.consensus, self.pool.address());
+        ensure!(
+            consensus.isAllowed(pool).call().await?,
+            "registration is permissioned; ask the chain's owner to call setAllowed({pool}, true)"
+        );
+        let stake = self.pool.contract.stake().call().await?;
+        let min_stake = U256::from(consensus.config().call().await?.minStake);
+        ensure!(
+            stake >= min_stake,
+            "the pool has {} of the minimum stake of {} tokens; wait for deposits, or cancel it \
+             with `ande pool exit`",
+            format_tokens(stake),
+            format_tokens(min_stake)
+        );
+        Ok(())
+    }
+}

@@ -1,0 +1,140 @@
+//! `ande pool` against the real contracts on anvil. The cluster tests cover rewards and slashes.
+
+use alloy::primitives::{Address, U256};
+use ande_contracts::{AndeConsensus, AndePool};
+use ande_devnet::wei;
+use ande_l1::test_support::{TestL1, TestValidator};
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::{
+    safe::Safe,
+    validator::{PLAN, ande, json, key_file},
+};
+
+const ENDPOINT: &str = "http://127.0.0.1:1";
+
+struct Chain {
+    l1: TestL1,
+    dir: TempDir,
+}
+
+impl Chain {
+    async fn start() -> Self {
+        Self { l1: TestL1::start(PLAN).await, dir: tempfile::tempdir().unwrap() }
+    }
+
+    /// Returns the key file of a test account with ether and `tokens`.
+    async fn account(&self, number: u8, tokens: u64) -> String {
+        let account = TestValidator::new(number, ENDPOINT);
+        self.l1.fund(account.key.address()).await;
+        self.l1.give_tokens(account.key.address(), tokens).await;
+        key_file(self.dir.path(), &account)
+    }
+
+    /// Runs `ande pool` with the words of `line`.
+    fn pool(&self, line: &str) -> Value {
+        json(&self.l1, &format!("pool {line} --json").split(' ').collect::<Vec<_>>())
+    }
+
+    fn rejects(&self, line: &str, reason: &str) {
+        let (ok, _, err) = ande(&self.l1, &format!("pool {line}").split(' ').collect::<Vec<_>>());
+        assert!(!ok && err.contains(reason), "{line}: {err}");
+    }
+
+    fn create(&self, line: &str) -> String {
+        self.pool(&format!("create {line}"))["pool"].as_str().unwrap().to_owned()
+    }
+
+    /// Returns the arguments of `launch` for the node and the voting key of a test validator.
+    fn node(&self, number: u8) -> String {
+        let node = TestValidator::new(number, ENDPOINT);
+        let key = key_file(self.dir.path(), &node);
+        format!("--endpoint {ENDPOINT} --node-id {} --signer-key {key}", node.node.id())
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn errors_name_the_remedy_and_a_cancelled_pool_refunds() {
+    let chain = Chain::start().await;
+    let (operator, alice) = (chain.account(1, 200).await, chain.account(2, 1_000).await);
+    chain.rejects(&format!("create --key {operator} --bond 99"), "--bond of at least 100");
+    chain.rejects(&format!("create --key {operator} --bond 201"), "has 200 tokens");
+    let create = format!("--key {operator} --bond 100 --commission 7.5");
+    let planned = chain.create(&format!("{create} --dry-run"));
+    chain.rejects(&format!("show {planned}"), "not a genuine pool");
+    let pool = chain.create(&create);
+    assert_eq!(pool, planned);
+    assert_ne!(chain.create(&format!("{create} --dry-run")), pool);
+
+    let (as_alice, as_operator) =
+        (format!("{pool} --key {alice}"), format!("{pool} --key {operator}"));
+    chain.rejects(&format!("deposit {as_alice} --amount 901"), "backs only 900 more tokens");
+    chain.pool(&format!("deposit {as_alice} --amount 400"));
+    let node = chain.node(3);
+    chain.rejects(&format!("launch {as_alice} {node}"), "only the operator");
+    chain.rejects(&format!("launch {as_operator} {node}"), "500 of the minimum stake");
+    chain.rejects(&format!("unjail {as_operator}"), "`ande pool launch`");
+    chain.rejects(&format!("redeem {as_alice}"), "the pool is open for 500 more tokens");
+    chain.rejects(&format!("exit {as_alice}"), "the pool is open");
+
+    chain.pool(&format!("exit {as_operator}"));
+    let account = TestValidator::new(2, ENDPOINT).key.address();
+    let shown = chain.pool(&format!("show {pool} --account {account}"));
+    assert_eq!(
+        (&shown["stage"], &shown["commission_percent"]),
+        (&"redeemable".into(), &"7.5".into())
+    );
+    assert_eq!(shown["account"]["redeemable"], "400");
+    assert_eq!(chain.pool(&format!("redeem {as_alice}"))["paid"][0]["tokens"], "400");
+    chain.rejects(&format!("redeem {as_alice}"), "nothing; for rewards in another token");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_imitation_and_a_pool_of_another_chain_get_no_deposit() {
+    let chain = Chain::start().await;
+    let (l1, key) = (&chain.l1, chain.account(1, 1_000).await);
+    let genuine = chain.create(&format!("--key {key} --bond 100"));
+    let operator = TestValidator::new(1, ENDPOINT).key.address();
+    let copy = AndePool::deploy(l1.bank(), l1.consensus, operator, wei(100), U256::ONE, U256::ZERO);
+    let copy = *copy.await.unwrap().address();
+    chain.rejects(&format!("deposit {copy} --key {key} --amount 1"), "not a genuine pool");
+
+    let other = *AndeConsensus::deploy(l1.bank()).await.unwrap().address();
+    let line = format!("deposit {genuine} --key {key} --amount 1 --consensus {other}");
+    chain.rejects(&line, "stakes in the consensus contract");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_safe_operates_a_pool_from_its_creation_to_its_redemption() {
+    let chain = Chain::start().await;
+    let safe = Safe::deploy(&chain.l1).await;
+    let from: Address = *safe.contract.address();
+    chain.l1.give_tokens(from, 1_000).await;
+    let execute = async |line: String| {
+        let file = chain.dir.path().join(line.split(' ').next().unwrap()).display().to_string();
+        let done = chain.pool(&format!("{line} --from {from} --safe-batch {file}"));
+        safe.execute(&file).await;
+        done
+    };
+    let created = execute("create --bond 100".to_owned()).await;
+    let pool = created["pool"].as_str().unwrap();
+    execute(format!("deposit {pool} --amount 900")).await;
+    execute(format!("launch {pool} {}", chain.node(1))).await;
+    let next = TestValidator::new(2, ENDPOINT);
+    execute(format!("rotate-signer {pool} --new-key {}", key_file(chain.dir.path(), &next))).await;
+    execute(format!("update {pool} --endpoint http://127.0.0.1:2 --node-id {}", next.node.id()))
+        .await;
+    let validator = &chain.pool(&format!("show {pool}"))["validator"];
+    assert_eq!(validator["signer"], format!("{:#x}", next.key.address()));
+    assert_eq!(validator["endpoint"], "http://127.0.0.1:2");
+
+    // The chain is not launched, so the stake is free at once.
+    execute(format!("exit {pool}")).await;
+    execute(format!("redeem {pool}")).await;
+    let shown = chain.pool(&format!("show {pool} --account {from}"));
+    assert_eq!(
+        (&shown["balance"], &shown["account"]["redeemed_shares"]),
+        (&"0".into(), &"900".into())
+    );
+}
