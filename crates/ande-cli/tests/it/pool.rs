@@ -129,6 +129,13 @@ async fn a_safe_operates_a_pool_from_its_creation_to_its_redemption() {
     assert_eq!(validator["signer"], format!("{:#x}", next.key.address()));
     assert_eq!(validator["endpoint"], "http://127.0.0.1:2");
 
+    // The consensus contract receives these calls, for which the validator has no need.
+    for (command, reason) in [("unjail", "WrongStatus"), ("confirm-presence", "AlreadyLaunched")] {
+        let words = ["pool", command, pool, "--from", &from.to_string(), "--dry-run"];
+        let (_, _, err) = ande(&chain.l1, &words);
+        assert!(err.contains(reason), "{command}: {err}");
+    }
+
     // The chain is not launched, so the stake is free at once.
     execute(format!("exit {pool}")).await;
     execute(format!("redeem {pool}")).await;

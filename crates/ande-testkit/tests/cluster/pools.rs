@@ -62,7 +62,7 @@ impl User {
         }
         let () = l1.raw_request("anvil_setBalance".into(), (key.address(), wei(10))).await?;
         let contracts = cluster.cluster().contracts();
-        // The caller waits for a later transaction of the same account.
+        // The caller waits once for all accounts.
         let _ = AndeToken::new(contracts.token, l1).mint(key.address(), wei(tokens)).send().await?;
         let variables = [
             ("PATH", path()?),
@@ -74,13 +74,15 @@ impl User {
         Ok(Self { address: key.address(), dir, variables })
     }
 
+    /// Runs a block with `more` variables. The variable `FLAGS` is appended to its last command.
     async fn run(&self, block: Block, more: &[(&str, String)]) -> Result<String> {
         let page = read(PAGE)?;
         let blocks = fenced(&page);
         ensure!(blocks.len() == Block::Redeem as usize + 1, "{PAGE} has {} blocks", blocks.len());
         let mut variables = self.variables.clone();
         variables.extend(more.iter().map(|(name, value)| ((*name).to_owned(), value.clone())));
-        run(blocks[block as usize], &variables, &self.dir).await
+        let script = format!("{} ${{FLAGS:-}}", blocks[block as usize].trim_end());
+        run(&script, &variables, &self.dir).await
     }
 }
 
@@ -157,10 +159,27 @@ impl Pool {
         .await?;
         let contract = ("REWARDS", rewards.address().to_string());
         self.run(&self.people.delegators[1], Block::Collect, &[contract]).await?;
-        let paid = rewards.Paid_filter().topic2(U256::from(id)).from_block(0).query().await?;
-        let paid: U256 = paid.iter().map(|(event, _)| event.amount).sum();
-        ensure!(!paid.is_zero(), "nothing was collected");
-        Ok(paid)
+        paid(rewards, 1, id).await
+    }
+
+    /// Has a delegator that has already redeemed collect and redeem rewards in a second token.
+    async fn redeem_late(
+        &self,
+        cluster: &TestCluster,
+        rewards: &Rewards,
+        token: Address,
+    ) -> Result<()> {
+        let user = &self.people.delegators[0];
+        let more =
+            [("REWARDS", rewards.address().to_string()), ("FLAGS", format!("--token {token}"))];
+        self.run(user, Block::Collect, &more).await?;
+        self.run(user, Block::Redeem, &more).await?;
+        let due =
+            part(for_delegators(paid(rewards, 2, self.id(cluster).await?).await?), DEPOSITS[0]);
+        let balance = AndeToken::new(token, cluster.l1()?).balanceOf(user.address).call().await?;
+        ensure!(balance == due, "{balance} wei of the second token, not {due}");
+        cluster.say(&format!("late rewards in a second token: redeemed {due}"));
+        Ok(())
     }
 
     /// Has the delegators and then the operator redeem, and compares each balance with the rules.
@@ -173,10 +192,9 @@ impl Pool {
     ) -> Result<()> {
         let token = AndeToken::new(cluster.cluster().contracts().token, cluster.l1()?);
         let Founders { operator, delegators, .. } = &self.people;
-        // The delegators hold nine tenths of the stake, and pay a commission of one tenth.
-        let theirs = wei(900) + rewards * U256::from(81) / U256::from(100);
-        let mut due = DEPOSITS.map(|tokens| theirs * U256::from(tokens) / U256::from(900)).to_vec();
-        due.push(wei(1_000 - loss) + rewards - theirs);
+        let theirs = wei(DEPOSITS.iter().sum()) + for_delegators(rewards);
+        let mut due = DEPOSITS.map(|tokens| part(theirs, tokens)).to_vec();
+        due.push(wei(BOND - loss) + rewards - for_delegators(rewards));
         for (user, due) in delegators.iter().chain([operator]).zip(&due) {
             self.run(user, Block::Redeem, &[]).await?;
             let balance = token.balanceOf(user.address).call().await?;
@@ -191,22 +209,42 @@ impl Pool {
 
 type Rewards = AndeRewardsInstance<DynProvider>;
 
-/// Funds a program in the stake token, with an amount per epoch that does not divide evenly.
-async fn fund_rewards(cluster: &TestCluster) -> Result<Rewards> {
-    let (bank, token) =
-        (Account::bank(&cluster.cluster().l1_url())?, cluster.cluster().contracts().token);
-    let consensus = cluster.consensus()?;
-    let deploy = AndeRewards::deploy_builder(bank.provider(), *consensus.address());
-    let receipt = bank.send("deploy AndeRewards", deploy.into_transaction_request()).await?;
-    let rewards = AndeRewards::new(receipt.contract_address.wrap_err("no address")?, cluster.l1()?);
-    let erc20 = AndeToken::new(token, bank.provider());
-    let approve = erc20.approve(*rewards.address(), U256::MAX);
-    bank.send("approve", approve.into_transaction_request()).await?;
-    // The pools' validators join three epochs after their launch.
-    let first = consensus.currentEpoch().call().await? + 3;
-    let fund = rewards.fundTimed(token, first, 100, wei(100).to(), U256::ONE);
-    bank.send("fund rewards", fund.into_transaction_request()).await?;
-    Ok(rewards)
+/// Deploys `AndeRewards` and a second token. Program 1 pays in the stake token, and program 2 in the
+/// second token.
+async fn fund_rewards(cluster: &TestCluster) -> Result<(Rewards, Address)> {
+    let (bank, consensus) = (Account::bank(&cluster.cluster().l1_url())?, cluster.consensus()?);
+    let l1 = bank.provider();
+    let rewards = AndeRewards::deploy(l1.clone(), *consensus.address()).await?;
+    let second = *AndeToken::deploy(l1, bank.address(), wei(1_000_000)).await?.address();
+    for token in [cluster.cluster().contracts().token, second] {
+        let approve = AndeToken::new(token, l1)
+            .approve(*rewards.address(), U256::MAX)
+            .into_transaction_request();
+        bank.send("approve", approve).await?;
+        // The current epoch can close before the transaction is included.
+        let first = consensus.currentEpoch().call().await? + 2;
+        let fund = rewards.fundTimed(token, first, 100, wei(100).to(), U256::ONE);
+        bank.send("fund rewards", fund.into_transaction_request()).await?;
+    }
+    Ok((rewards, second))
+}
+
+/// Returns the sum that a program has paid for a validator, which must be positive.
+async fn paid(rewards: &Rewards, program: u8, validator: u32) -> Result<U256> {
+    let filter = rewards.Paid_filter().topic1(U256::from(program)).topic2(U256::from(validator));
+    let paid: U256 = filter.from_block(0).query().await?.iter().map(|(it, _)| it.amount).sum();
+    ensure!(!paid.is_zero(), "program {program} has paid nothing");
+    Ok(paid)
+}
+
+/// The delegators hold nine tenths of the stake, and pay a commission of one tenth.
+fn for_delegators(rewards: U256) -> U256 {
+    rewards * U256::from(81) / U256::from(100)
+}
+
+/// Returns the part of the delegators' `total` that belongs to a deposit of `tokens`.
+fn part(total: U256, tokens: u64) -> U256 {
+    total * U256::from(tokens) / U256::from(DEPOSITS.iter().sum::<u64>())
 }
 
 /// Makes the pool's node equivocate until the other nodes have had it slashed.
@@ -225,10 +263,10 @@ async fn equivocate(cluster: &mut TestCluster, pool: &Pool) -> Result<()> {
 async fn pools_redeem_to_the_wei_after_the_term_a_slash_and_a_vanished_operator() -> Result<()> {
     // Seven validators have two windows each, which is as many as one must miss to be jailed.
     let plan = Plan {
-        rotation: 2,
+        rotation: 1,
         windows_per_epoch: 14,
         propose_timeout: Duration::from_secs(1),
-        batch_interval: Duration::from_millis(1_500),
+        batch_interval: Duration::from_secs(1),
         ..Plan::brisk()
     };
     TestCluster::start(plan).await?.observed(live_through_the_terms).await
@@ -240,7 +278,11 @@ async fn live_through_the_terms(cluster: &mut TestCluster) -> Result<()> {
     }
     let first = Founders::new(cluster).await?;
     let (second, third) = (Founders::new(cluster).await?, Founders::new(cluster).await?);
-    let rewards = fund_rewards(cluster).await?;
+    let token = AndeToken::new(cluster.cluster().contracts().token, cluster.l1()?);
+    wait_until("the last account has its tokens", LIMIT, async || {
+        Ok((!token.balanceOf(third.operator.address).call().await?.is_zero()).then_some(()))
+    })
+    .await?;
     // The first pool deploys the factory.
     let abandoned = first.create().await?;
     let launch = async |founders: Founders| {
@@ -254,6 +296,7 @@ async fn live_through_the_terms(cluster: &mut TestCluster) -> Result<()> {
     }
     cluster.say("three pools launched; the operator of one never starts its node");
 
+    let (rewards, second_token) = fund_rewards(cluster).await?;
     let (honest_rewards, slashed_rewards) =
         tokio::try_join!(honest.collect(cluster, &rewards), slashed.collect(cluster, &rewards))?;
     cluster.say("two pools collected rewards");
@@ -287,6 +330,6 @@ async fn live_through_the_terms(cluster: &mut TestCluster) -> Result<()> {
         honest.redeem(cluster, "honest", honest_rewards, 0),
         slashed.redeem(cluster, "slashed", slashed_rewards, SLASH),
         abandoned.redeem(cluster, "abandoned", U256::ZERO, 0),
-    )
-    .map(drop)
+    )?;
+    honest.redeem_late(cluster, &rewards, second_token).await
 }

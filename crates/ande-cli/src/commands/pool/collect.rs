@@ -102,7 +102,8 @@ async fn seats(session: &Session, validator: u32) -> Result<Seats> {
     let current = consensus.currentEpoch().call().await?;
     for epoch in (0..=current).rev() {
         match consensus.epochClosedAt(epoch).call().await? {
-            0 if epoch == current => continue,
+            // The endpoint may answer from the block before the one that opened the current epoch.
+            0 if epoch + 1 >= current => continue,
             closed_at if closed_at < launched_at => break,
             _ => {}
         }
