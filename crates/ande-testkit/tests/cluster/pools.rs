@@ -148,7 +148,9 @@ impl Pool {
     async fn collect(&self, cluster: &TestCluster, rewards: &Rewards) -> Result<U256> {
         let (id, consensus) = (self.id(cluster).await?, cluster.consensus()?);
         wait_until("the pool's validator has earned a reward", LIMIT, async || {
-            let closed = consensus.currentEpoch().call().await?.saturating_sub(1);
+            // While anvil makes a block, its latest state is not consistent between calls.
+            let block = cluster.l1()?.get_block_number().await?.saturating_sub(1).into();
+            let closed = consensus.currentEpoch().block(block).call().await?.saturating_sub(1);
             let members = consensus.getValidatorSet(closed).call().await?;
             let Some((place, _)) = (0..).zip(members).find(|(_, it)| it.id == id) else {
                 return Ok(None);
