@@ -26,6 +26,7 @@ pub(super) struct Draft {
     pub(super) nonce: u64,
     pub(super) to: Address,
     pub(super) input: Bytes,
+    pub(super) value: U256,
     pub(super) gas: u64,
     pub(super) fees: Fees,
     /// With what the pools get.
@@ -36,7 +37,15 @@ impl Draft {
     /// The transaction that makes a call.
     pub(super) fn new(request: &TxRequest, nonce: u64, gas: u64, fees: Fees) -> Self {
         let blobs = request.blobs.as_ref().map(|blobs| blobs.sidecar());
-        Self { nonce, to: request.to, input: request.input.clone(), gas, fees, blobs }
+        Self {
+            nonce,
+            to: request.to,
+            input: request.input.clone(),
+            value: request.value,
+            gas,
+            fees,
+            blobs,
+        }
     }
 
     /// What a journaled transaction contains.
@@ -49,6 +58,7 @@ impl Draft {
             nonce: envelope.nonce(),
             to,
             input: envelope.input().clone(),
+            value: envelope.value(),
             gas: envelope.gas_limit(),
             fees: Fees {
                 tip: envelope.max_priority_fee_per_gas().unwrap_or_default(),
@@ -70,6 +80,7 @@ impl Draft {
     /// one blob where there are blobs, because their pool takes nothing else.
     pub(super) fn emptied(mut self, own: Address) -> Self {
         (self.to, self.input, self.gas) = (own, Bytes::new(), calldata_floor(&[]));
+        self.value = U256::ZERO;
         match &mut self.blobs {
             None => {}
             Some(Sidecar::Eip4844(sidecar)) => {
@@ -90,7 +101,8 @@ impl Draft {
     pub(super) fn max_cost(&self) -> U256 {
         let blobs = self.blobs.as_ref().map_or(0, |blobs| blobs.versioned_hashes().count());
         let blob_gas = U256::from(blobs as u64 * DATA_GAS_PER_BLOB);
-        U256::from(self.gas) * U256::from(self.fees.cap)
+        self.value
+            + U256::from(self.gas) * U256::from(self.fees.cap)
             + blob_gas * U256::from(self.fees.blob_cap.unwrap_or_default())
     }
 
@@ -110,7 +122,7 @@ impl Draft {
                     max_fee_per_gas: self.fees.cap,
                     max_priority_fee_per_gas: self.fees.tip,
                     to: TxKind::Call(self.to),
-                    value: U256::ZERO,
+                    value: self.value,
                     input: self.input.clone(),
                     ..Default::default()
                 };
@@ -126,7 +138,7 @@ impl Draft {
                     max_priority_fee_per_gas: self.fees.tip,
                     max_fee_per_blob_gas: self.fees.blob_cap.unwrap_or_default(),
                     to: self.to,
-                    value: U256::ZERO,
+                    value: self.value,
                     input: self.input.clone(),
                     blob_versioned_hashes: sidecar.versioned_hashes().collect(),
                     ..Default::default()
@@ -157,7 +169,9 @@ pub(super) fn same_call(row: &L1TxRow, request: &TxRequest) -> Result<bool, TxEr
     let draft = Draft::of(row)?;
     let journaled = draft.blobs.map(|blobs| blobs.versioned_hashes().collect::<Vec<_>>());
     let wanted = request.blobs.as_ref().map(|blobs| blobs.versioned_hashes());
-    Ok(draft.to == request.to && draft.input == request.input && journaled == wanted)
+    Ok((draft.to, draft.value) == (request.to, request.value)
+        && draft.input == request.input
+        && journaled == wanted)
 }
 
 /// Whether an open nonce is held by a transaction with blobs and the request has none, or the

@@ -3,6 +3,7 @@
 mod draft;
 mod error;
 mod fees;
+mod funding;
 mod manager;
 mod offer;
 mod request;

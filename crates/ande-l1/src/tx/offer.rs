@@ -95,7 +95,7 @@ impl TxManager {
         Ok(slot)
     }
 
-    async fn suggested(&self, with_blobs: bool) -> Result<Fees, L1Error> {
+    pub(super) async fn suggested(&self, with_blobs: bool) -> Result<Fees, L1Error> {
         Fees::suggested(&self.inner.client, &self.inner.config.fees, with_blobs).await
     }
 
@@ -112,7 +112,7 @@ impl TxManager {
         Ok(highest)
     }
 
-    async fn gas(&self, request: &TxRequest) -> Result<u64, TxError> {
+    pub(super) async fn gas(&self, request: &TxRequest) -> Result<u64, TxError> {
         let floor = calldata_floor(&request.input);
         let gas = match request.gas_limit {
             Some(gas) => gas,
@@ -149,6 +149,7 @@ impl TxManager {
             from: Some(self.address()),
             to: Some(request.to.into()),
             input: TransactionInput::new(request.input.clone()),
+            value: Some(request.value).filter(|value| !value.is_zero()),
             // The contract checks the versioned hashes and never sees the blobs.
             blob_versioned_hashes: request.blobs.as_ref().map(|blobs| blobs.versioned_hashes()),
             ..Default::default()

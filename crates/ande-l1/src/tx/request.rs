@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use alloy::primitives::{Address, B256, Bytes};
+use alloy::primitives::{Address, B256, Bytes, U256};
 use ande_contracts::Reverted;
 
 use crate::BlobBundle;
@@ -23,6 +23,8 @@ pub struct TxRequest {
     pub to: Address,
     /// Encoded call.
     pub input: Bytes,
+    /// Wei that the call transfers.
+    pub value: U256,
     /// Gas limit; estimated when none.
     pub gas_limit: Option<u64>,
     /// Blobs that the transaction carries.
@@ -30,10 +32,10 @@ pub struct TxRequest {
 }
 
 impl TxRequest {
-    /// A call without blobs whose gas is estimated.
+    /// A call without ether or blobs, whose gas is estimated.
     #[must_use]
     pub const fn call(to: Address, input: Bytes) -> Self {
-        Self { to, input, gas_limit: None, blobs: None }
+        Self { to, input, value: U256::ZERO, gas_limit: None, blobs: None }
     }
 }
 

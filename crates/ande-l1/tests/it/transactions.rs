@@ -355,10 +355,8 @@ async fn refusals_are_typed_and_cost_nothing() {
     let poor = TestValidator::new(200, "http://h");
     let manager = TxManager::new(setup.l1.client(), setup.store.clone(), &poor.key, quick());
     let request = TxRequest {
-        to: setup.l1.token,
-        input: Bytes::from_static(&[0; 4]),
         gas_limit: Some(100_000),
-        blobs: None,
+        ..TxRequest::call(setup.l1.token, Bytes::from_static(&[0; 4]))
     };
     match manager.send("poor", &request).await {
         Err(TxError::InsufficientFunds { address, .. }) => assert_eq!(address, poor.key.address()),
@@ -529,7 +527,11 @@ async fn cancelled_for(old: TxRequest, new: TxRequest) {
 /// A call to the account's own address: it does nothing.
 pub fn nothing(blobs: Option<Arc<BlobBundle>>) -> TxRequest {
     let to = crate::common::validators(1).remove(0).key.address();
-    TxRequest { to, input: Bytes::from_static(&[7; 40]), gas_limit: Some(200_000), blobs }
+    TxRequest {
+        gas_limit: Some(200_000),
+        blobs,
+        ..TxRequest::call(to, Bytes::from_static(&[7; 40]))
+    }
 }
 
 #[tokio::test]
