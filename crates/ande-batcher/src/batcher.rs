@@ -25,13 +25,14 @@ use crate::{
     keeper::{Keeper, Turns},
     poster::Poster,
     prepare::Preparer,
+    refund_tag::RefundTag,
     submit::Submitter,
     turn::{Pause, Waiting, step},
 };
 
 /// Maximum interval between two iterations of a loop when nothing changes.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Interval between checks of the posting key's pending transactions.
+/// Interval between checks of pending L1 transactions.
 const HOUSEKEEPING_INTERVAL: Duration = Duration::from_secs(30);
 /// Retention of checkpoint signatures. It exceeds the time for which the production profile accepts
 /// evidence after an epoch has ended.
@@ -50,6 +51,8 @@ pub struct BatcherParts {
     pub peers: PeerClient,
     /// Sends L1 transactions with the posting key.
     pub transactions: TxManager,
+    /// Sends L1 transactions with the voting key, if that is not the posting key.
+    pub voting_key: Option<TxManager>,
     /// Reads the blobs of accepted batches.
     pub blobs: BlobSource,
     /// Makes the L1 reader poll faster while a batch is waiting to be accepted.
@@ -118,7 +121,17 @@ impl Batcher {
 /// Cuts batches and keeps rows and settled heads up to date.
 async fn track(config: BatcherConfig, parts: BatcherParts) -> Result<(), BatcherError> {
     let equivocations = equivocations(&parts);
-    let BatcherParts { ledger, transactions, blobs, pace, layer, mut view, metrics, .. } = parts;
+    let BatcherParts {
+        ledger,
+        transactions,
+        voting_key,
+        blobs,
+        pace,
+        layer,
+        mut view,
+        metrics,
+        ..
+    } = parts;
     // A majority of the endpoints must agree on which batches are accepted.
     let client = transactions.client().by_majority();
     let accepted = Accepted { client, coordinators: Coordinators::default(), blobs, layer };
@@ -160,7 +173,7 @@ async fn track(config: BatcherConfig, parts: BatcherParts) -> Result<(), Batcher
         };
         if housekeeping.is_none_or(|at| at.elapsed() >= HOUSEKEEPING_INTERVAL) && seen.is_up() {
             housekeeping = Some(Instant::now());
-            keep_house(&transactions, &seen, &metrics).await?;
+            keep_house(&transactions, voting_key.as_ref(), &seen, &metrics).await?;
             let kept = u64::try_from(SIGNATURE_RETENTION.as_millis()).unwrap_or(u64::MAX);
             ledger.store().forget_checkpoints(now_ms().saturating_sub(kept)).await?;
             ledger.store().forget_ended_l1_txs().await?;
@@ -211,6 +224,7 @@ async fn post(
         },
         submitter: Submitter {
             ledger: parts.ledger.clone(),
+            tag: RefundTag::new(parts.signer.address(), parts.transactions.address()),
             transactions: parts.transactions,
             view: parts.view.clone(),
             metrics: parts.metrics.clone(),
@@ -251,6 +265,7 @@ async fn keep(
         store: parts.ledger.store().clone(),
         own: parts.signer.address(),
         transactions: parts.transactions,
+        voting_key: parts.voting_key,
         consensus: parts.consensus,
         view: parts.view,
         metrics: parts.metrics,
@@ -291,10 +306,15 @@ fn tick(config: &BatcherConfig) -> Duration {
 
 async fn keep_house(
     transactions: &TxManager,
+    voting_key: Option<&TxManager>,
     view: &L1View,
     metrics: &Metrics,
 ) -> Result<(), BatcherError> {
-    match transactions.reconcile(view.final_block).await {
+    let mut reconciled = transactions.reconcile(view.final_block).await;
+    if let (Ok(()), Some(voting_key)) = (&reconciled, voting_key) {
+        reconciled = voting_key.reconcile(view.final_block).await;
+    }
+    match reconciled {
         Ok(()) => metrics.last_reconcile.set(now_ms()),
         Err(ande_l1::TxError::Journal(error)) => return Err(error.into()),
         Err(error) => warn!(%error, "cannot check the pending L1 transactions"),

@@ -14,7 +14,7 @@ use alloy::{
     sol_types::SolCall as _,
 };
 use ande_contracts::{AndeConsensus, Reverted};
-use ande_l1::{ContractRelease, L1View, TxError, TxManager, TxRequest, TxStatus};
+use ande_l1::{ContractRelease, L1View, TxError, TxManager, TxOutcome, TxRequest, TxStatus};
 use ande_primitives::{Epoch, EpochSet, Era};
 use ande_store::Store;
 use ande_telemetry::Metrics;
@@ -24,6 +24,7 @@ use tracing::{debug, info};
 pub(crate) use self::bridge::RECORDS_PER_DELAY;
 use crate::{
     BatcherError,
+    refund_tag::RefundTag,
     turn::{Pause, Waiting, keeper_rank, step},
 };
 
@@ -40,6 +41,8 @@ pub(crate) struct Keeper {
     /// This node's validator address.
     pub(crate) own: Address,
     pub(crate) transactions: TxManager,
+    /// Sends with the voting key, if that is not the posting key.
+    pub(crate) voting_key: Option<TxManager>,
     pub(crate) consensus: Address,
     pub(crate) view: watch::Receiver<L1View>,
     pub(crate) metrics: Metrics,
@@ -233,18 +236,15 @@ impl Keeper {
         purpose: &str,
         input: Bytes,
     ) -> Result<Sent, BatcherError> {
-        let request = TxRequest::call(to, input);
-        match self.transactions.send(purpose, &request).await {
-            Ok(outcome) => match outcome.status {
-                TxStatus::Succeeded => Ok(Sent::Done),
-                TxStatus::Reverted(reverted) => {
-                    let unknown = || Reverted::decode(Bytes::default());
-                    Ok(Sent::Refused(reverted.unwrap_or_else(unknown)))
-                }
-            },
-            Err(TxError::WouldRevert(reverted)) => Ok(Sent::Refused(reverted)),
-            Err(error) => Err(error.into()),
-        }
+        let input = RefundTag::new(self.own, self.transactions.address()).append_to(&input);
+        Sent::of(self.transactions.send(purpose, &TxRequest::call(to, input)).await)
+    }
+
+    /// Sends a call that the contract accepts from the voting key, but not from a posting key.
+    async fn send_as_validator(&self, purpose: &str, input: Bytes) -> Result<Sent, BatcherError> {
+        let Some(voting_key) = &self.voting_key else { return self.send(purpose, input).await };
+        let request = TxRequest::call(self.consensus, input);
+        Sent::of(voting_key.send_funded_by(&self.transactions, purpose, &request).await)
     }
 }
 
@@ -252,4 +252,20 @@ impl Keeper {
 enum Sent {
     Done,
     Refused(Reverted),
+}
+
+impl Sent {
+    fn of(result: Result<TxOutcome, TxError>) -> Result<Self, BatcherError> {
+        match result {
+            Ok(outcome) => match outcome.status {
+                TxStatus::Succeeded => Ok(Self::Done),
+                TxStatus::Reverted(reverted) => {
+                    let unknown = || Reverted::decode(Bytes::default());
+                    Ok(Self::Refused(reverted.unwrap_or_else(unknown)))
+                }
+            },
+            Err(TxError::WouldRevert(reverted)) => Ok(Self::Refused(reverted)),
+            Err(error) => Err(error.into()),
+        }
+    }
 }

@@ -37,7 +37,8 @@
 //!
 //! Posting validators also take turns to send the contracts' permissionless maintenance calls. They
 //! report equivocation, freeze validator sets, settle downtime, and have withdrawal roots attested
-//! and recorded.
+//! and recorded. Only the calls that keep a validator's own seat come from its voting key. A separate
+//! posting key pays for those too.
 //!
 //! # Fee reports
 //!
@@ -74,6 +75,7 @@ mod paid;
 mod poster;
 mod prepare;
 mod recut;
+mod refund_tag;
 mod report;
 mod steps;
 mod submission;

@@ -150,8 +150,7 @@ impl Poster {
             }
         }
         let turn = submitter.transactions.turn().await;
-        let steps =
-            steps(submitter.transactions.client(), submitter.coordinator(), row, bundle).await?;
+        let steps = steps(submitter, row, bundle).await?;
         for (place, step) in steps.iter().enumerate() {
             let meanwhile = async {
                 let mut queue = Queue { preparer, submitter, turn: &turn, before: Vec::new() };
@@ -198,8 +197,7 @@ impl Queue<'_> {
         }
         let (submitter, mut last) = (self.submitter, first.header);
         while let Some((row, bundle)) = self.preparer.ahead(last.batch_index + 1).await? {
-            let client = submitter.transactions.client();
-            let steps = steps(client, submitter.coordinator(), &row, bundle.as_ref()).await?;
+            let steps = steps(submitter, &row, bundle.as_ref()).await?;
             if row.header.parent_batch_hash != last.content_hash()
                 || !self.push(&row, &steps).await?
             {

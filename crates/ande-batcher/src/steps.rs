@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use alloy::{primitives::Address, sol_types::SolCall as _};
+use alloy::sol_types::SolCall as _;
 use ande_batch_codec::TRANSACTION_BLOBS;
 use ande_contracts::AndeSequencerCoordinator::stageBlobsCall;
-use ande_l1::{BlobBundle, L1Client, L1Error, TxRequest, staged_until};
+use ande_l1::{BlobBundle, L1Error, TxRequest, staged_until};
 use ande_primitives::blob_commitment;
 use ande_store::BatchRow;
 
-use crate::submission::Submission;
+use crate::{submission::Submission, submit::Submitter};
 
 /// Seconds that a staged group must have left; otherwise it is staged again.
 const STAGED_FOR: u64 = 3_600;
@@ -32,15 +32,14 @@ pub(crate) struct Step {
 
 /// What is left to send of a batch with these blobs, in order; nothing without a certificate.
 pub(crate) async fn steps(
-    client: &L1Client,
-    coordinator: Address,
+    submitter: &Submitter,
     row: &BatchRow,
     bundle: Option<&Arc<BlobBundle>>,
 ) -> Result<Vec<Step>, L1Error> {
+    let (client, coordinator) = (submitter.transactions.client(), submitter.coordinator());
     let hashes = bundle.map(|bundle| bundle.versioned_hashes());
     let Some(submission) = Submission::of(row, hashes) else { return Ok(Vec::new()) };
-    let request =
-        |input: Vec<u8>, blobs| TxRequest { blobs, ..TxRequest::call(coordinator, input.into()) };
+    let request = |input, blobs| TxRequest { blobs, ..TxRequest::call(coordinator, input) };
     let mut groups = bundle.map(|bundle| bundle.split(TRANSACTION_BLOBS)).unwrap_or_default();
     let (last, index, mut steps) = (groups.pop(), row.header.batch_index, Vec::new());
     for group in groups {
@@ -52,7 +51,7 @@ pub(crate) async fn steps(
                 // With the time, so that the journal does not take it for the staging that has run out.
                 purpose: format!("blobs:{index}:{}:{until}", blob_commitment(&hashes)),
                 request: request(
-                    stageBlobsCall { versionedHashes: hashes }.abi_encode(),
+                    stageBlobsCall { versionedHashes: hashes }.abi_encode().into(),
                     Some(group),
                 ),
             });
@@ -61,7 +60,7 @@ pub(crate) async fn steps(
     steps.push(Step {
         role: Role::Submits,
         purpose: format!("batch:{index}:{}:{}", row.header.content_hash(), row.attempt),
-        request: request(submission.encode(), last),
+        request: request(submitter.tag.append_to(&submission.encode()), last),
     });
     Ok(steps)
 }

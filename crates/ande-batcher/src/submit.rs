@@ -17,6 +17,7 @@ use tracing::{debug, info};
 
 use crate::{
     BatcherError, Ledger,
+    refund_tag::RefundTag,
     steps::{Role, Step},
 };
 
@@ -37,6 +38,7 @@ const QUEUED_GAS_PER_BYTE: u64 = 64;
 pub(crate) struct Submitter {
     pub(crate) ledger: Ledger,
     pub(crate) transactions: TxManager,
+    pub(crate) tag: RefundTag,
     pub(crate) view: watch::Receiver<L1View>,
     pub(crate) metrics: Metrics,
 }

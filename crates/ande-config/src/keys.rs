@@ -26,7 +26,9 @@ pub struct RawKeys {
     /// Followers do not.
     pub node: Option<PathBuf>,
     /// File with the secp256k1 key that pays for this node's L1 transactions, such as batches. It
-    /// has the same formats as `validator`. By default the validator key pays.
+    /// has the same formats as `validator`. By default the validator key pays. A separate key
+    /// cannot be slashed, and receives the validator's refunds. It must not be another voting key,
+    /// or own a validator or the consensus contract.
     pub poster: Option<PathBuf>,
     /// File with the password of `poster`, if that is a keystore.
     pub poster_password: Option<PathBuf>,

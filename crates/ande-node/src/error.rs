@@ -6,7 +6,7 @@ use std::{
     net::SocketAddr,
 };
 
-use alloy_primitives::B256;
+use alloy_primitives::{Address, B256};
 use ande_batcher::BatcherError;
 use ande_config::{ConfigError, GenesisFileError, data_layer::OpenError};
 use ande_consensus_api::{DataLayerError, EngineError, SignError};
@@ -131,6 +131,14 @@ pub enum NodeError {
     /// The chain is new, and its settings would let an outsider harm it.
     #[error("a new chain must not start with these settings: {}", .0.join("; "))]
     UnsafeSettings(Vec<String>),
+    /// The posting key has another role, so a theft of that key would cost more than its ether.
+    #[error("keys.poster is {poster}, which {role}; generate a key with `ande keys new --poster`")]
+    UnsafePoster {
+        /// Address of the posting key.
+        poster: Address,
+        /// The key's other role, as the rest of a sentence.
+        role: String,
+    },
     /// The contract has a parameter that is risky on this chain. The node only warns about it.
     #[error("{0}")]
     UnsafeContract(String),
@@ -165,7 +173,7 @@ impl NodeError {
             Self::Guard(error) => guard_exit_code(error),
             Self::Store(error) if error.is_permanent() => EXIT_CONFIG,
             Self::Sign(SignError::Guard(source)) if is_disk_full(source) => EXIT_FAILURE,
-            Self::Key(_) | Self::Sign(_) => EXIT_KEY,
+            Self::Key(_) | Self::Sign(_) | Self::UnsafePoster { .. } => EXIT_KEY,
             Self::Config(_)
             | Self::Genesis(_)
             | Self::L1(_)

@@ -48,11 +48,13 @@ impl Keeper {
             return Ok(false);
         }
         let input = AndeConsensus::confirmPresenceCall { id: own.id }.abi_encode();
-        let mut sent = self.send(&format!("present:{}", view.era.0), input.into()).await?;
+        let mut sent =
+            self.send_as_validator(&format!("present:{}", view.era.0), input.into()).await?;
         // A jailed validator has lost its seat, or anybody may soon remove it.
         if own.status == ValidatorStatus::Jailed && !view.launched {
             let input = AndeConsensus::unjailCall { id: own.id }.abi_encode();
-            let left = self.send(&format!("returned:{}", view.era.0), input.into()).await?;
+            let left =
+                self.send_as_validator(&format!("returned:{}", view.era.0), input.into()).await?;
             if !matches!(sent, Sent::Done) {
                 sent = left;
             }
@@ -62,18 +64,12 @@ impl Keeper {
                 info!(validator = own.id, "confirmed this validator's presence after the halt")
             }
             // The chain runs, and this validator owes no confirmation.
-            Sent::Refused(reverted)
-                if view.launched
-                    && !matches!(
-                        reverted.error.as_deref(),
-                        Some(ContractError::Unauthorized(_))
-                    ) => {}
+            Sent::Refused(_) if view.launched => {}
             Sent::Refused(reverted) => warn!(
                 validator = own.id,
                 %reverted,
-                "the contract rejected the presence confirmation from this node's posting key; the \
-                 validator's owner must run `ande validator confirm-presence`, or `unjail` if the \
-                 validator has lost its seat"
+                "the contract rejected this validator's presence confirmation; its owner must run \
+                 `ande validator confirm-presence`, or `unjail` if the validator has lost its seat"
             ),
         }
         self.turns.present = Some(view.era);
@@ -101,9 +97,9 @@ impl Keeper {
             let id = *id;
             if *signer == self.own {
                 let input = AndeConsensus::unjailCall { id }.abi_encode();
-                // Its time may not be over, or only its owner's key can do it.
+                // The jail time may not be over yet.
                 if let Sent::Done =
-                    self.send(&format!("unjail:{}", view.latest), input.into()).await?
+                    self.send_as_validator(&format!("unjail:{}", view.latest), input.into()).await?
                 {
                     info!(validator = id, "this validator left jail and can propose again");
                     return Ok(true);

@@ -64,7 +64,7 @@ impl Reading<'_> {
         refunds: &mut Refunds,
     ) -> Result<(), BatcherError> {
         let is_member =
-            self.members.is_some_and(|set| set.committee.get(transaction.from).is_some());
+            self.members.is_some_and(|set| set.committee.get(transaction.beneficiary).is_some());
         // The bridge takes any number of records, so their refunds have a rate limit.
         let take_turn = |last: &mut u64| {
             let time = transaction.block.timestamp;
@@ -82,7 +82,7 @@ impl Reading<'_> {
             None => false,
         };
         if is_refunded {
-            refunds.add(transaction.from, transaction.cost(self.params.max_l1_tip, 0));
+            refunds.add(transaction.beneficiary, transaction.cost(self.params.max_l1_tip, 0));
         }
         Ok(())
     }
@@ -95,7 +95,7 @@ impl Reading<'_> {
     ) -> Result<(), BatcherError> {
         let cost = self.batch_cost(transaction, batch).await?;
         if self.is_late {
-            refunds.add(transaction.from, cost);
+            refunds.add(transaction.beneficiary, cost);
             return Ok(());
         }
         let BatchHeader { era, epoch, .. } = batch.header;

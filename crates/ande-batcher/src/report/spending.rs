@@ -7,13 +7,15 @@ use alloy::{
 };
 use ande_l1::{L1Block, L1Client, L1Error};
 
-use crate::da_cost::GAS_PER_BLOB;
+use crate::{da_cost::GAS_PER_BLOB, refund_tag};
 
 /// A successful transaction in a final L1 block.
 #[derive(Clone, Debug)]
 pub(super) struct Spending {
-    pub(super) from: Address,
+    /// The account that its tag names, or else its sender.
+    pub(super) beneficiary: Address,
     pub(super) to: Option<Address>,
+    /// The input without the tag.
     pub(super) input: Bytes,
     pub(super) block: L1Block,
     /// Whether it has an access list or authorizations, with which a sender could raise its gas.
@@ -34,10 +36,11 @@ impl Spending {
         let position = receipt.transaction_index.unwrap_or_default();
         let transaction = client.mined_transaction(hash, block.number, position).await?;
         let transaction = transaction.ok_or_else(missing)?;
+        let (input, tag) = refund_tag::split(transaction.input());
         Ok(Self {
-            from: transaction.from(),
+            beneficiary: tag.unwrap_or(transaction.from()),
             to: transaction.to(),
-            input: transaction.input().clone(),
+            input: Bytes::copy_from_slice(input),
             block,
             has_lists: transaction.access_list().is_some_and(|list| !list.is_empty())
                 || transaction.authorization_list().is_some(),

@@ -206,6 +206,19 @@ async fn a_poster_that_inflates_its_cost_loses_money() {
     assert_eq!((late.nextBlock, late.batchCost.is_zero()), (block + 32, true));
     let refunds: Vec<_> = late.refunds.iter().map(|it| (it.to, it.amount.to::<u128>())).collect();
     assert_eq!(refunds, [(stranger.address(), cost)]);
+
+    // A posting key's tag passes a late refund to its validator, and redirects no timely refund.
+    for (tag, is_late) in [(stranger.address(), false), (own.address(), true)] {
+        let request = cluster.next_posting(3, 40).await;
+        let input = [&request.input.input().unwrap()[..], tag.as_slice()].concat();
+        let (block, _) = cluster.send(&stranger, request.with_input(input)).await;
+        if is_late {
+            cluster.l1.rpc("evm_increaseTime", (4 * 3_600,)).await;
+        }
+        let report = cluster.report(block, 1).await;
+        assert_eq!(report.batchCost.is_zero(), is_late);
+        assert_eq!(report.refunds.iter().map(|it| it.to).collect::<Vec<_>>(), [own.address()]);
+    }
 }
 
 #[tokio::test]

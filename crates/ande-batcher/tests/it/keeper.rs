@@ -234,6 +234,7 @@ async fn a_proposer_that_misses_its_windows_is_jailed() {
     let mut cluster = Cluster::start_with(4, 4, windows, config()).await;
     let absent = 1;
     cluster.chain.absent = Some(absent);
+    cluster.use_posting_key(absent).await;
     let last = ROTATION * windows + 5;
     for _ in 0..last {
         cluster.blocks(1).await;
@@ -252,8 +253,12 @@ async fn a_proposer_that_misses_its_windows_is_jailed() {
     let skipped = cluster.l1.client().call(cluster.l1.consensus, &call, at).await.unwrap();
     assert_eq!(skipped, 2);
 
-    // After a halt it says that it is there, as the others do. So does one that has no set to judge
-    // downtime with.
+    // A call that the contract would reject costs the posting key nothing.
+    let voting = cluster.nodes[absent].validator.key.address();
+    assert!(cluster.l1.client().balance(voting).await.unwrap().is_zero());
+
+    // After a halt it confirms its presence and leaves jail, although its voting key has no ether. A
+    // node that lacks the set for settling downtime confirms too.
     cluster.nodes[2].lose_data().await;
     cluster.declare_halt().await;
     cluster.l1.mine(5).await;

@@ -15,5 +15,6 @@ mod keeper;
 mod new_node;
 mod new_settings;
 mod posting;
+mod posting_key;
 mod relayed;
 mod staging;

@@ -22,7 +22,7 @@ use super::{
     chain::ChainServices, forced_watch::ForcedWatch, fork_contract, fraud_alarm::FraudAlarm,
     l1::Settlement, payouts::Payouts, report_watch::ReportWatch, services::Services, spending,
 };
-use crate::error::NodeError;
+use crate::{error::NodeError, preflight::poster};
 
 /// The services that sign batches on request.
 #[derive(Default)]
@@ -64,16 +64,21 @@ pub(super) async fn start(
         layer.clone(),
         config.batcher.takeover,
     );
-    let transactions = TxManager::new(
-        client.clone(),
-        store.clone(),
-        &keys.poster,
-        TxConfig {
-            poll_interval: config.l1.poll_interval,
-            fees: config.l1.fees,
-            ..TxConfig::default()
-        },
-    );
+    let tx_config = TxConfig {
+        poll_interval: config.l1.poll_interval,
+        fees: config.l1.fees,
+        ..TxConfig::default()
+    };
+    let manager = |key| TxManager::new(client.clone(), store.clone(), key, tx_config);
+    let transactions = manager(&keys.poster);
+    // Two managers for one key would compete for its nonces.
+    let voting_key = keys.validator.as_ref().filter(|key| key.address() != keys.poster.address());
+    let voting_key = voting_key.map(manager);
+    if voting_key.is_some() {
+        let check = poster::check(client.by_majority(), config.l1.consensus, keys.poster.address());
+        let check = node.stop.clone().run_until_cancelled_owned(check);
+        services.spawn("posting key check", async { check.await.map_or(Ok(()), Err) });
+    }
     // A node that `rewind` has pinned never votes again, so it must not signal to the contracts.
     let is_held = is_held(&config.data_dir);
     if !is_held {
@@ -104,6 +109,7 @@ pub(super) async fn start(
             signer: node.signer(),
             peers: PeerClient::clone(&node.peer_client),
             transactions,
+            voting_key,
             blobs: BlobSource::new(client.clone(), config.beacon_urls.clone(), config.l1.timeout)?,
             pace,
             layer,

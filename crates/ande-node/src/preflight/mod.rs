@@ -4,6 +4,7 @@
 pub(crate) mod deployment;
 pub(crate) mod fees;
 pub(crate) mod libraries;
+pub(crate) mod poster;
 pub(crate) mod risks;
 
 use std::path::Path;

@@ -13,7 +13,7 @@ const CONFIG: &str = "node.toml";
 
 const REFUSAL: Duration = Duration::from_secs(20);
 const BAD_CONFIG: i32 = 78;
-const BAD_KEY: i32 = 77;
+pub(crate) const BAD_KEY: i32 = 77;
 
 /// A node directory of its own with configuration and keys copied from a running node.
 struct Attempt {

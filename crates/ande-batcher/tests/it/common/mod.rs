@@ -23,7 +23,7 @@ use ande_peer::{
 };
 use ande_primitives::{
     BatchHeader, Block, Certificate, Commit, CommitSignature, DaPointer, Domain, Epoch, EpochSet,
-    Era, Header, Height, NodeId, Round, Signature, Skip, Vote, VoteKind,
+    Era, Header, Height, NodeId, Round, Signature, Skip, ValidatorKey, Vote, VoteKind,
 };
 use ande_store::{BatchRow, BatchState, ChainIdentity, GuardedSigner, Store};
 use ande_telemetry::Metrics;
@@ -241,6 +241,8 @@ pub struct Running {
 pub struct Node {
     pub index: usize,
     pub validator: TestValidator,
+    /// The posting key, if the validator key does not post.
+    pub poster: Option<ValidatorKey>,
     pub config: BatcherConfig,
     pub fees: ande_fees::FeeSchedule,
     pub finality: Finality,
@@ -314,20 +316,18 @@ impl Node {
             let _allow = _allow;
             axum::serve(listener, app).await.unwrap();
         });
-        let transactions = TxManager::new(
-            client,
-            store.clone(),
-            &self.validator.key,
-            TxConfig {
-                confirmations: 1,
-                poll_interval: Duration::from_millis(50),
-                rebroadcast_after: Duration::from_millis(500),
-                resubmit_after: self.resubmit_after,
-                send_timeout: Duration::from_secs(120),
-                // What the test sets as base fee is the price.
-                fees: FeePolicy { min_tip: 0, ..FeePolicy::default() },
-            },
-        );
+        let tx_config = TxConfig {
+            confirmations: 1,
+            poll_interval: Duration::from_millis(50),
+            rebroadcast_after: Duration::from_millis(500),
+            resubmit_after: self.resubmit_after,
+            send_timeout: Duration::from_secs(120),
+            // What the test sets as base fee is the price.
+            fees: FeePolicy { min_tip: 0, ..FeePolicy::default() },
+        };
+        let manager = |key| TxManager::new(client.clone(), store.clone(), key, tx_config);
+        let transactions = manager(self.poster.as_ref().unwrap_or(&self.validator.key));
+        let voting_key = self.poster.as_ref().map(|_| manager(&self.validator.key));
         let metrics = Metrics::new();
         let batcher = Batcher::new(
             self.config,
@@ -348,6 +348,7 @@ impl Node {
                 )
                 .unwrap(),
                 transactions,
+                voting_key,
                 pace,
                 layer,
                 consensus: l1.consensus,
@@ -476,6 +477,7 @@ impl Cluster {
             let mut node = Node {
                 index,
                 validator: validator.clone(),
+                poster: None,
                 config,
                 fees: <_>::default(),
                 finality: Finality::Finalized,

@@ -26,9 +26,10 @@ pub(crate) enum KeysCommand {
     /// (ed25519, PKCS#8 PEM as OpenSSL reads it) identifies the node to its peers. Existing files
     /// are never replaced. With --keystore, the command instead generates one password-protected
     /// secp256k1 key, for wallets, `ande validator --keystore` and nodes
-    /// (`keys.validator_password`).
+    /// (`keys.validator_password`, `keys.poster_password`).
     #[command(after_help = "Examples:\n  \
         ande keys new --dir keys\n  \
+        ande keys new --poster keys/poster.key\n  \
         ande keys new --keystore owner.json --password-file password")]
     New {
         #[command(flatten)]

@@ -22,6 +22,16 @@ pub(crate) struct NewKeys {
     /// Generate one key in this keystore instead
     #[arg(long, value_name = "FILE")]
     keystore: Option<PathBuf>,
+    /// Generate a posting key (`keys.poster`) in this file instead
+    #[arg(long, value_name = "FILE")]
+    poster: Option<PathBuf>,
+}
+
+/// Public part of a new posting key.
+#[derive(Debug, Serialize)]
+struct PostingKey {
+    poster: Address,
+    file: PathBuf,
 }
 
 /// Public parts of a pair of keys.
@@ -35,6 +45,12 @@ pub(super) struct Made {
 
 impl NewKeys {
     pub(crate) fn run(self, password: &Password, output: Output) -> Result<()> {
+        if let Some(file) = self.poster {
+            let key =
+                PostingKey { poster: ande_keys::create_validator_key(&file)?.address(), file };
+            return output
+                .show(&key, |it| format!("poster     {}  {}\n", it.poster, it.file.display()));
+        }
         let Some(file) = self.keystore else {
             return output.show(&make(&self.dir.unwrap_or_default())?, Made::lines);
         };

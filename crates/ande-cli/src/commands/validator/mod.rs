@@ -84,7 +84,7 @@ pub(crate) enum ValidatorCommand {
     /// After a halt, confirm that the validator is online so that it keeps its seat
     ///
     /// Do this within 14 days of the halt, even if the chain was relaunched meanwhile. A running
-    /// node does it automatically if it pays for L1 transactions with the validator key.
+    /// node does it automatically.
     ConfirmPresence {
         #[command(flatten)]
         key: OwnerKey,

@@ -20,6 +20,7 @@ use serde_json::json;
 use super::{
     fund::{self, Reported},
     gwei,
+    posting_keys::payer,
 };
 use crate::devnet::BUSY;
 
@@ -70,6 +71,7 @@ impl Purpose {
 /// An L1 transaction of a validator.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Spent {
+    /// The validator whose paying key sent it.
     pub(super) from: Address,
     pub(super) block: u64,
     pub(super) purpose: Purpose,
@@ -119,19 +121,20 @@ pub(super) fn l1_client(cluster: &TestCluster) -> Result<Rpc> {
 /// Returns the validators' transactions in some L1 blocks.
 pub(super) async fn spent(cluster: &TestCluster, blocks: Range<u64>) -> Result<Vec<Spent>> {
     let (l1, signers, mut spent) = (cluster.l1()?, signers(cluster), Vec::new());
+    let payers: Vec<_> = cluster.cluster().nodes().iter().map(payer).collect::<Result<_>>()?;
     for block in blocks {
         let body = l1.get_block(block.into()).full().await?.wrap_err("no L1 block")?;
         let base_fee = body.header.base_fee_per_gas.unwrap_or_default();
         let max_price = u128::from(base_fee + FeeParams::default().max_l1_tip);
         for transaction in body.transactions.into_transactions() {
-            let (from, hash) = (transaction.inner.signer(), *transaction.inner.tx_hash());
-            if !signers.contains(&from) {
-                continue;
-            }
+            let (sender, hash) = (transaction.inner.signer(), *transaction.inner.tx_hash());
+            let Some(node) = payers.iter().position(|payer| *payer == sender) else { continue };
+            let from = signers[node];
             let receipt = l1.get_transaction_receipt(hash).await?.wrap_err("no receipt")?;
             let blob_gas = transaction.blob_gas_used().unwrap_or_default();
             let wei = u128::from(receipt.gas_used) * receipt.effective_gas_price
-                + u128::from(blob_gas) * receipt.blob_gas_price.unwrap_or_default();
+                + u128::from(blob_gas) * receipt.blob_gas_price.unwrap_or_default()
+                + transaction.value().to::<u128>();
             let purpose =
                 if receipt.status() { Purpose::of(transaction.input()) } else { Purpose::Other };
             let call = Coordinator::submitBatchWithCalldataCall::abi_decode(transaction.input());

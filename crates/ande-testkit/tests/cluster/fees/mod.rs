@@ -5,6 +5,7 @@ mod cheating;
 pub(crate) mod fund;
 mod income;
 mod l1_price;
+mod posting_keys;
 mod refunds;
 pub(crate) mod switch;
 pub(crate) mod users;

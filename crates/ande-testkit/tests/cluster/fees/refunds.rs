@@ -1,11 +1,9 @@
-//! The way of a refund from an L1 receipt back to L1, and the faults that may delay it.
+//! The way of a refund from an L1 receipt back to a separate posting key on L1, and the faults that
+//! may delay it.
 
-use alloy::{
-    primitives::{Address, U256},
-    providers::DynProvider,
-};
+use alloy::{primitives::U256, providers::DynProvider};
 use ande_contracts::AndeBridge::AndeBridgeInstance;
-use ande_devnet::{BridgeContracts, Rpc, wait_until, wei};
+use ande_devnet::{BridgeContracts, Node, Rpc, wait_until, wei};
 use ande_fees::{AndeFees, FUND};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
@@ -17,6 +15,7 @@ use super::{
     fund, gwei,
     l1_price::L1Price,
     plan,
+    posting_keys::{self, payer},
     users::{self, Action, Tip},
 };
 use crate::{devnet::BUSY, eras::HOUR};
@@ -35,6 +34,7 @@ async fn faults_stop_no_block_and_refunds_reach_l1_once_afterwards() -> Result<(
         .await?
         .observed(async |cluster| {
             let (price, rpc) = (L1Price::hold(cluster, GWEI).await?, users::client(cluster, 0)?);
+            posting_keys::switch_all(cluster).await?;
             ensure!(bridge(cluster)?.pause().send().await?.get_receipt().await?.status());
             let debt = wait_until("the fund is empty and in debt", BUSY, async || {
                 let available = fund::ask(&rpc, AndeFees::availableCall {}).await?;
@@ -110,7 +110,11 @@ async fn collect_across_restarts(cluster: &mut TestCluster, rpc: &Rpc, first: u6
     }
     let (_, node, poor) = earnings.into_iter().max().wrap_err("no validator")?;
     let l1 = l1_client(cluster)?;
-    l1.call::<Value>("anvil_setBalance", json!([poor, U256::from(LOW_BALANCE)])).await?;
+    l1.call::<Value>(
+        "anvil_setBalance",
+        json!([payer(cluster.node(node)?)?, U256::from(LOW_BALANCE)]),
+    )
+    .await?;
     let lowered = l1_head(cluster).await? + 2;
 
     let newest = AndeFees::payoutsCall { account: poor, limit: U256::ONE };
@@ -137,8 +141,11 @@ async fn collect_across_restarts(cluster: &mut TestCluster, rpc: &Rpc, first: u6
         }
     }
     let last = reports.last().wrap_err("no report")?.l1_blocks.end - 1;
-    for signer in signers {
-        let received = received(cluster, signer, lowered..last).await?;
+    for node in cluster.cluster().nodes() {
+        let (signer, poster) = (node.address(), payer(node)?);
+        let stranded = fund::ask(rpc, AndeFees::accountsCall { account: poster }).await?.refunds;
+        ensure!(stranded == 0, "the fund credited {poster}, for which no node collects");
+        let received = received(cluster, node, lowered..last).await?;
         // The next payout needs another record and its delay, but a busy machine may get that far.
         let limit = U256::from(16);
         let payouts = fund::ask(rpc, AndeFees::payoutsCall { account: signer, limit }).await?;
@@ -151,7 +158,10 @@ async fn collect_across_restarts(cluster: &mut TestCluster, rpc: &Rpc, first: u6
         let sent = spent.iter().filter(|it| it.from == signer && it.purpose == Purpose::Claim);
         ensure!(received == paid_out && sent.count() == claims, "{signer} received {received}");
         ensure!((received > 0) == (signer == poor), "{signer} received {received}");
-        cluster.say(&format!("{signer} received {} gwei on L1 in {claims} claims", gwei(received)));
+        let received = gwei(received);
+        cluster.say(&format!(
+            "posting key {poster} received {received} gwei on L1 in {claims} claims"
+        ));
     }
     Ok(())
 }
@@ -162,15 +172,15 @@ async fn restart(cluster: &mut TestCluster, node: usize) -> Result<()> {
     cluster.wait_in_sync(BUSY).await.map(drop)
 }
 
-/// Returns the change of an L1 balance that its transactions' costs do not explain.
+/// Returns the change of a node's L1 balance that its transactions' costs do not explain.
 async fn received(
     cluster: &TestCluster,
-    account: Address,
+    node: &Node,
     blocks: std::ops::Range<u64>,
 ) -> Result<i128> {
     let spent = accounts::spent(cluster, blocks.start + 1..blocks.end + 1).await?;
-    let spent: i128 = spent.iter().filter(|it| it.from == account).map(|it| it.wei).sum();
-    Ok(change(&l1_client(cluster)?, &[account], blocks).await? + spent)
+    let spent: i128 = spent.iter().filter(|it| it.from == node.address()).map(|it| it.wei).sum();
+    Ok(change(&l1_client(cluster)?, &[payer(node)?], blocks).await? + spent)
 }
 
 /// No batch of this test is paid for, so only an epoch's first and last batches may end early.
