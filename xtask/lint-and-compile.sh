@@ -1,7 +1,8 @@
-#!/bin/sh
+#!/usr/bin/env bash
 # Cargo runs this in place of rustc for the crates of this repository (RUSTC_WORKSPACE_WRAPPER): clippy looks
 # at a crate, then rustc compiles it. `cargo clippy` would have every library compiled a second time.
 # Tests and examples are compiled without optimisation.
+# The script needs bash, because dash drops variables such as CARGO_BIN_EXE_ande-signer from the environment.
 set -eu
 
 # lint RESULTS RUSTC ARGUMENT...: the same arguments, with nothing written where cargo looks for it.

@@ -20,7 +20,7 @@ const COMPILERS: [Tool; 3] = [("cc", "build-essential"), ("npm", "npm"), ("git",
 /// For a local network: the load balancer in front of its nodes.
 const NETWORK: [Tool; 1] = [("haproxy", "haproxy")];
 /// For the checks.
-const CHECKS: [Tool; 14] = [
+const CHECKS: [Tool; 15] = [
     ("curl", "curl"),
     ("jq", "jq"),
     ("openssl", "openssl"),
@@ -35,6 +35,7 @@ const CHECKS: [Tool; 14] = [
     ("setpriv", "util-linux"),
     ("systemd-nspawn", "systemd-container"),
     ("faketime", "faketime"),
+    ("softhsm2-util", "softhsm2"),
 ];
 
 /// Prepares the compiler and the libraries of the contracts.

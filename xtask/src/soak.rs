@@ -12,7 +12,7 @@ use crate::{
 
 /// The cluster tests that inject many faults in a row. The checks leave them out, and run the
 /// shorter test of the same feature that stands beside each.
-pub(crate) const CAMPAIGNS: [&str; 7] = [
+pub(crate) const CAMPAIGNS: [&str; 8] = [
     // bridge::documented
     "bridge::history::",
     // monitoring::machines, and promtool's test of every alert
@@ -24,6 +24,8 @@ pub(crate) const CAMPAIGNS: [&str; 7] = [
     "proposer::proposer_killed_ten_times",
     // restarts::a_rolling_restart
     "restarts::clients_of_the_load_balancer_notice_no_fault",
+    // signers::standby::a_standby
+    "signers::standby::two_hundred_random_faults",
     // membership::downtime::validator_that_is_down
     "membership::downtime::outages_of_the_whole_network",
 ];

@@ -242,7 +242,7 @@ async fn post(
     let tick = tick(&config);
     let work = async {
         loop {
-            if poster.step().await? {
+            if parts.signer.is_active() && poster.step().await? {
                 continue;
             }
             tokio::select! {
@@ -275,7 +275,7 @@ async fn keep(
     let tick = tick(&config);
     let work = async {
         loop {
-            if !keeper.step().await? {
+            if !(parts.signer.is_active() && keeper.step().await?) {
                 tokio::time::sleep(tick).await;
             }
         }

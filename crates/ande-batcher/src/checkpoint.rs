@@ -30,7 +30,7 @@ use crate::{
 /// Maximum number of batches beyond the last accepted one that this node signs for peers. Slashing
 /// protection remembers all attempts of this many batches. With more, a malicious poster could make
 /// it close the batch that is due.
-const MAX_AHEAD: u64 = ande_store::GUARDED_BATCHES as u64;
+const MAX_AHEAD: u64 = ande_slashing_protection::GUARDED_BATCHES as u64;
 /// How long a request waits for this node's chain to complete the batch.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(3);
 /// Timeout for the DA layer. The requesting poster waits for 15 s.
@@ -211,7 +211,9 @@ impl CheckpointService {
         self.check_data(request, &set).await?;
         self.signer.sign_checkpoint(&checkpoint).await.map_err(|error| match error {
             SignError::Refused { .. } => PeerRefusal::Conflict(error.to_string()),
-            SignError::Guard(_) | SignError::Key(_) => PeerRefusal::Unavailable(error.to_string()),
+            SignError::Guard(_) | SignError::Key(_) | SignError::Unavailable(_) => {
+                PeerRefusal::Unavailable(error.to_string())
+            }
         })
     }
 

@@ -3,9 +3,9 @@
 //! Validators get new settings one after the other. If each kept the batches that it had cut
 //! before, no batch might ever reach a quorum.
 
-use ande_consensus_api::ConsensusSigner;
+use ande_consensus_api::{ConsensusSigner, SignError};
 use ande_store::{BatchState, Store};
-use tracing::info;
+use tracing::{info, warn};
 
 use crate::{BatcherError, CutRules};
 
@@ -25,8 +25,15 @@ pub async fn follow_cut_rules(
     let CutRules { interval_ms, idle_interval_ms, max_data_bytes } = *rules;
     let present = [interval_ms, idle_interval_ms, max_data_bytes as u64].map(u64::to_be_bytes);
     if store.meta(RULES).await?.is_none_or(|last| last != present.as_flattened()) {
-        drop_unsigned(store, signer).await?;
-        store.put_meta(RULES, present.as_flattened()).await?;
+        match drop_unsigned(store, signer).await {
+            Ok(()) => store.put_meta(RULES, present.as_flattened()).await?,
+            // A node must start without its remote signer.
+            Err(BatcherError::Sign(error @ SignError::Unavailable(_))) => warn!(
+                %error,
+                "the pending batches keep their old settings; restart the node when its signer is up"
+            ),
+            Err(error) => return Err(error),
+        }
     }
     Ok(())
 }

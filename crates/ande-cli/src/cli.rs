@@ -10,8 +10,9 @@ use crate::{
     commands::{
         BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
         EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
-        PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs, SnapshotCommand,
-        StatusArgs, TransferArgs, TxArgs, ValidatorCommand, VerifyL1Args, WhyStalledArgs,
+        PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs, SignerCommand,
+        SnapshotCommand, StatusArgs, TransferArgs, TxArgs, ValidatorCommand, VerifyL1Args,
+        WhyStalledArgs,
     },
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},
@@ -49,6 +50,9 @@ enum Command {
     /// Generate, import and inspect keys
     #[command(subcommand)]
     Keys(KeysCommand),
+    /// Move the validator key into a remote signer, or back
+    #[command(subcommand)]
+    Signer(SignerCommand),
     /// Register and manage a validator
     Validator {
         #[command(flatten)]
@@ -219,6 +223,7 @@ fn run(cli: Cli) -> Result<()> {
             Command::Snapshot(command) => command.run(output).await,
             Command::Status { chain, args } => args.run(&chain, output).await,
             Command::WhyStalled { chain, args } => args.run(&chain, output).await,
+            Command::Signer(command) => command.run(output).await,
             Command::Doctor(args) => args.run(output).await,
             Command::Evidence { chain, args } => args.run(&chain, output).await,
             Command::Fees { chain, args } => args.run(&chain, output).await,

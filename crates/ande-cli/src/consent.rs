@@ -5,7 +5,8 @@ use alloy::{
     primitives::{Address, B256, Bytes, U256},
     providers::Provider as _,
 };
-use ande_primitives::{SignerKey, ValidatorKey};
+use ande_primitives::SignerKey;
+use ande_signing::{Statement, StatementSigner};
 use eyre::{ContextCompat as _, Result};
 
 use crate::{deployment::Deployment, send::refused};
@@ -17,7 +18,7 @@ const VALID_SECONDS: u64 = 30 * 86_400;
 /// Builds and signs the proof that `key` consents to vote for `owner` on the node with ID `node`.
 pub(crate) async fn sign_consent(
     deployment: &Deployment,
-    key: &ValidatorKey,
+    key: &dyn StatementSigner,
     owner: Address,
     node: B256,
 ) -> Result<(SignerKey, Bytes)> {
@@ -26,11 +27,11 @@ pub(crate) async fn sign_consent(
     let now = latest.wrap_err("the L1 endpoint returned no latest block")?.header.timestamp;
     let proof = SignerKey {
         owner,
-        signer: key.address(),
+        signer: key.validator(),
         p2p_peer_id: node,
         nonce: consensus.nonces(owner).call().await.map_err(refused)?,
         deadline: U256::from(now.saturating_add(VALID_SECONDS)),
     };
-    let signature = key.sign_digest(deployment.domain().await?.signer_key_digest(&proof))?;
+    let signature = key.sign(&deployment.domain().await?, Statement::Consent(proof)).await?;
     Ok((proof, Bytes::copy_from_slice(signature.as_bytes())))
 }

@@ -55,6 +55,7 @@ mod pending_transaction;
 mod reference;
 mod send;
 mod validators;
+mod voting_key;
 
 pub use cli::main;
 pub use reference::{errors, reference};

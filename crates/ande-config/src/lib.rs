@@ -65,6 +65,7 @@ mod pool;
 mod reference;
 mod rpc;
 mod shutdown;
+mod signer;
 #[cfg(any(test, feature = "test-support"))]
 mod test_support;
 
@@ -80,7 +81,7 @@ pub use data_layer::CelestiaConfig;
 pub use execution_client::ClientConfig;
 pub use explain::{Setting, explain};
 pub use genesis::{Genesis, GenesisFileError, genesis_hash};
-pub use keys::KeyFiles;
+pub use keys::{KeyFiles, ValidatorSource};
 pub use l1::LaterContract;
 use l2_variables::L2Variables;
 pub use l2_variables::remarks;

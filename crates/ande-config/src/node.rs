@@ -36,6 +36,7 @@ use super::{
     pool::RawPool,
     rpc::{RawRpc, RpcConfig},
     shutdown::RawShutdown,
+    signer::RawSigner,
 };
 use crate::data_layer::{self, CelestiaConfig};
 
@@ -64,6 +65,9 @@ pub struct RawConfig {
     pub execution_client: Option<RawExecutionClient>,
     /// Paths of the node's key files and of its slashing protection file.
     pub keys: RawKeys,
+    /// A remote signer that holds the validator key and its slashing protection. Omit the section to
+    /// sign with `keys.validator`. `ande signer move` writes the section.
+    pub signer: Option<RawSigner>,
     /// Upstream nodes from which a follower downloads blocks.
     pub follow: RawFollow,
     /// The key with which a follower signs roots for the bridge.
@@ -104,6 +108,7 @@ impl Default for RawConfig {
             evm: RawEvm::default(),
             execution_client: None,
             keys: RawKeys::default(),
+            signer: None,
             follow: RawFollow::default(),
             attester: RawAttester::default(),
             l1: RawL1::default(),
@@ -221,7 +226,7 @@ impl NodeConfig {
         };
         let later_contract = c.later_contract(first_height, &l1, &mut clusters);
         let domain = l1.domain(chain.l2_chain_id);
-        let keys = c.keys(raw.keys);
+        let keys = c.keys(raw.keys, raw.signer);
         let p2p = c.p2p(raw.p2p, keys.validator.is_none());
         let mut batcher = c.batcher(&raw.batcher, settles, raw.celestia.is_some());
         if settles && keys.validator.is_some() && !batcher.enabled {
@@ -233,6 +238,13 @@ impl NodeConfig {
             );
         }
         batcher.enabled &= keys.validator.is_some();
+        if settles && batcher.enabled && keys.signer().is_some() && keys.poster.is_none() {
+            c.problem(
+                "[signer] needs keys.poster, because a signer pays for no batches: see \
+                 docs/validators/posting-key.md"
+                    .into(),
+            );
+        }
         let config = Self {
             file: PathBuf::new(),
             mode,

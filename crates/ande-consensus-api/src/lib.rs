@@ -54,6 +54,7 @@ mod height_rules;
 mod leadership_transfer;
 mod ports;
 mod signer;
+mod slashing_protection;
 mod view;
 
 pub use application::{AppError, Application, Candidate, Parent, StartHeight, Turn, Verdict};
@@ -67,4 +68,5 @@ pub use ports::{
     TransactionIngress,
 };
 pub use signer::{ConsensusSigner, NoSigner, SignError};
+pub use slashing_protection::{HighWater, SlashingProtection, VoteHistory};
 pub use view::{EnginePhase, SET_PATIENCE, View};

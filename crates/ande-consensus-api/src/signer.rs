@@ -21,6 +21,9 @@ pub enum SignError {
     /// The key could not sign.
     #[error(transparent)]
     Key(#[from] ande_primitives::KeyError),
+    /// A remote signer or a hardware token cannot sign now. A later request may succeed.
+    #[error("the validator key is unavailable: {0}")]
+    Unavailable(String),
 }
 
 /// The signer of a node that has no validator key.
@@ -66,6 +69,18 @@ pub trait ConsensusSigner: Send + Sync + 'static {
 
     /// The domain all signatures are bound to.
     fn domain(&self) -> &Domain;
+
+    /// Whether this node may use the key now. A node that shares a remote signer with another node
+    /// must not act for the validator while this is false.
+    fn is_active(&self) -> bool {
+        true
+    }
+
+    /// Returns the votes of the highest height that the key has voted for, if another node may have
+    /// cast them. The engine must honour them, because its own WAL does not have them.
+    async fn earlier_votes(&self) -> Result<Vec<Vote>, SignError> {
+        Ok(Vec::new())
+    }
 
     /// Signs a vote or proposal.
     async fn sign_vote(&self, vote: &Vote) -> Result<Signature, SignError>;

@@ -23,7 +23,7 @@ use crate::{
     height_sets::HeightSets,
     network::advertised_name,
     service::Service,
-    signing::{EngineSigner, EngineVerifier},
+    signing::{EarlierVotes, EngineSigner, EngineVerifier},
 };
 
 /// Byzantine fault tolerant consensus on Malachite.
@@ -79,6 +79,12 @@ impl BftEngine {
         Self { links: Some(links), handed: Some(handed), ..self }
     }
 
+    /// Publishes the engine's view on `view`.
+    #[must_use]
+    pub fn with_view(self, view: watch::Sender<View>) -> Self {
+        Self { view, ..self }
+    }
+
     async fn start(&mut self, app: Arc<dyn Application>) -> Result<(Service, Actors), EngineError> {
         let start = |error: &dyn core::fmt::Display| EngineError::Start(error.to_string());
         // Bind first, because libp2p would silently share the port with another process.
@@ -88,8 +94,11 @@ impl BftEngine {
         let domain = self.signer.domain().clone();
         let height_sets = HeightSets::default();
         let (faults, fault_reports) = mpsc::unbounded_channel();
-        let signer = EngineSigner::new(self.signer.clone(), height_sets.clone(), faults);
-        let verifier = EngineVerifier::new(domain.clone(), height_sets.clone());
+        let earlier = self.signer.earlier_votes().await.map_err(|error| start(&error))?;
+        let earlier = EarlierVotes::new(earlier);
+        let signer = EngineSigner::new(self.signer.clone(), height_sets.clone(), faults)
+            .honouring(earlier.clone());
+        let verifier = EngineVerifier::new(domain.clone(), height_sets.clone()).informing(earlier);
 
         let node_key = &self.config.node_key;
         let peer = peer_id(node_key.id()).map_err(|error| start(&error))?;

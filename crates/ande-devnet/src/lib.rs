@@ -91,6 +91,7 @@ pub use testnet::{
 };
 pub use tools::{
     browser_binary, cli_binary, foundry_binary, in_path, node_binary, repository_root,
+    signer_binary,
 };
 pub use transaction::{SignedTransaction, Wallet, sign};
 pub use wait::wait_until;

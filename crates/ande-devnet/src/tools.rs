@@ -45,6 +45,14 @@ pub fn cli_binary() -> Result<PathBuf> {
     built_beside("ande", "ande-cli")
 }
 
+/// Finds the `ande-signer` binary beside the running binary.
+///
+/// # Errors
+/// The binary is not built.
+pub fn signer_binary() -> Result<PathBuf> {
+    built_beside("ande-signer", "ande-signer")
+}
+
 fn built_beside(name: &str, package: &str) -> Result<PathBuf> {
     let exe = env::current_exe()?;
     // A test runs from target/<profile>/deps, the devnet from target/<profile>.

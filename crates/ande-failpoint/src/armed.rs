@@ -2,7 +2,7 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use crate::{CHAIN, FAULTS, LAYER, REPLAY, SETTLEMENT};
+use crate::{CHAIN, FAULTS, GUARD, LAYER, REPLAY, SETTLEMENT};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Action {
@@ -31,6 +31,7 @@ fn known(name: &str) -> bool {
     SETTLEMENT.contains(&name)
         || LAYER.contains(&name)
         || CHAIN.contains(&name)
+        || GUARD.contains(&name)
         || REPLAY.contains(&name)
         || FAULTS.contains(&name)
 }

@@ -10,8 +10,8 @@
 //! * `panic` panics at the first hit, and `hang` blocks there permanently.
 //! * `corrupt` triggers one of the [`FAULTS`] at every hit.
 //!
-//! Every name must be listed in [`SETTLEMENT`], [`LAYER`], [`CHAIN`], [`REPLAY`] or [`FAULTS`], so
-//! that crash tests can iterate over all points.
+//! Every name must be listed in [`SETTLEMENT`], [`LAYER`], [`CHAIN`], [`GUARD`], [`REPLAY`] or
+//! [`FAULTS`], so that crash tests can iterate over all points.
 
 #[cfg(feature = "enabled")]
 mod armed;
@@ -64,6 +64,9 @@ pub const CHAIN: [&str; 25] = [
     "state-before-prune",
     "state-after-prune",
 ];
+
+/// Points inside the writes to a slashing protection file. The last two are in its compaction.
+pub const GUARD: [&str; 3] = ["guard-after-write", "guard-before-rename", "guard-after-rename"];
 
 /// Points that a node reaches only at startup, when its state is behind its chain.
 pub const REPLAY: [&str; 2] = ["replay-after-execute", "replay-after-commit"];

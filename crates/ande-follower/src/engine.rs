@@ -37,6 +37,12 @@ impl FollowEngine {
         Self { sources, view: watch::Sender::default() }
     }
 
+    /// Publishes the engine's view on `view`.
+    #[must_use]
+    pub fn with_view(self, view: watch::Sender<View>) -> Self {
+        Self { view, ..self }
+    }
+
     /// Imports the blocks that the sources have now. A validator calls this before it votes,
     /// because its BFT engine cannot sync blocks that the other validators have lost or hold
     /// without signed certificates.

@@ -49,8 +49,8 @@ pub const TARGETS: &[Target] = &[
     target("gossip", transactions::run_gossip, transactions::seeds_gossip),
     target("transaction", transactions::run, transactions::seeds),
     target("rpc-batch", transactions::run_rpc_batch, transactions::seeds_rpc_batch),
-    target("sign-guard", ande_store::fuzzing::read_guard, || {
-        vec![ande_store::fuzzing::guard_seed()]
+    target("sign-guard", ande_slashing_protection::fuzzing::read_guard, || {
+        vec![ande_slashing_protection::fuzzing::guard_seed()]
     }),
 ];
 

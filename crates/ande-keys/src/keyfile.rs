@@ -7,7 +7,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use ande_execution::JwtSecret;
 use ande_primitives::{KeyError, NodeKey, ValidatorKey};
 use ed25519_dalek::pkcs8::{
     DecodePrivateKey as _, EncodePrivateKey as _, KeypairBytes, spki::der::pem::LineEnding,
@@ -75,8 +74,9 @@ pub enum KeyFileError {
     },
     /// The file is a keystore, and no password is configured.
     #[error(
-        "{path} is a keystore; set keys.validator_password, keys.poster_password or \
-         attester.key_password to the file that contains its password"
+        "{path} is a keystore; set keys.validator_password, keys.poster_password, \
+         attester.key_password or a signer's password_file to the file that contains its \
+         password"
     )]
     NoPassword {
         /// The file.
@@ -162,8 +162,11 @@ pub fn parse_node_key(text: &str, origin: &Path) -> Result<NodeKey, KeyFileError
 ///
 /// # Errors
 /// A [`KeyFileError`] that tells the operator what to fix.
-pub fn read_jwt_secret(path: &Path) -> Result<JwtSecret, KeyFileError> {
-    JwtSecret::from_hex(digits(&read_secret(path)?)).map_err(|_| KeyFileError::Format {
+pub fn read_jwt_secret<T, E>(
+    path: &Path,
+    from_hex: impl FnOnce(&str) -> Result<T, E>,
+) -> Result<T, KeyFileError> {
+    from_hex(digits(&read_secret(path)?)).map_err(|_| KeyFileError::Format {
         path: path.into(),
         expected: "expected the execution client's JWT secret as 64 hexadecimal digits",
     })
@@ -267,9 +270,10 @@ pub fn guard_beside(key_file: &Path) -> PathBuf {
 pub fn write_secret(path: &Path, text: &str) -> Result<(), KeyFileError> {
     let write = || {
         let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        ande_store::sync_parent(path)
+        // Half a file, as on a full disk, would make every later attempt fail.
+        let written = file.write_all(text.as_bytes()).and_then(|()| file.sync_all());
+        written.inspect_err(|_| drop(std::fs::remove_file(path)))?;
+        ande_disk::sync_parent(path)
     };
     write().map_err(|source| KeyFileError::Write { path: path.into(), source })
 }
@@ -368,7 +372,10 @@ mod tests {
         let (_dir, path) = key_file(&"11".repeat(32), 0o644);
         let error = read_validator_key(&path).unwrap_err().to_string();
         assert!(error.contains("chmod 600"), "{error}");
-        assert!(matches!(read_jwt_secret(&path), Err(KeyFileError::Permissions { .. })));
+        assert!(matches!(
+            read_jwt_secret(&path, str::parse::<alloy_primitives::B256>),
+            Err(KeyFileError::Permissions { .. })
+        ));
     }
 
     #[test]
@@ -396,7 +403,9 @@ mod tests {
         }
         for content in ["", "zz", &"11".repeat(31)] {
             let (_dir, path) = key_file(content, 0o600);
-            let error = read_jwt_secret(&path).unwrap_err().to_string();
+            let error = read_jwt_secret(&path, str::parse::<alloy_primitives::B256>)
+                .unwrap_err()
+                .to_string();
             assert!(error.contains("64 hexadecimal digits"), "{error}");
         }
     }

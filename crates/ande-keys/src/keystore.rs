@@ -11,7 +11,10 @@ use eth_keystore::{EthKeystore, KdfparamsType};
 use k256::elliptic_curve::rand_core::OsRng;
 use zeroize::Zeroizing;
 
-use crate::keyfile::{KeyFileError, parse_validator_key, read_password, read_secret, write_secret};
+use crate::keyfile::{
+    KeyFileError, parse_validator_key, read_password, read_secret, write_secret,
+    write_validator_key,
+};
 
 /// Maximum size of a keystore file. Real keystores take about half a kilobyte.
 const MAX_BYTES: usize = 16 << 10;
@@ -85,6 +88,17 @@ pub fn read_configured_key(key: &KeyConfig) -> Result<ValidatorKey, KeyFileError
                             it";
             Err(KeyFileError::Format { path: path.into(), expected })
         }
+    }
+}
+
+/// Writes a key to a new file, as a keystore if `config` has a password.
+///
+/// # Errors
+/// The password cannot be read, or [`KeyFileError::Write`], also when the file exists.
+pub fn write_configured_key(config: &KeyConfig, key: &ValidatorKey) -> Result<(), KeyFileError> {
+    match &config.password {
+        Some(password) => write_keystore(&config.file, key, &read_password(password)?),
+        None => write_validator_key(&config.file, key),
     }
 }
 

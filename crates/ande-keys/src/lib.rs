@@ -3,7 +3,7 @@
 //! A node has up to three keys: the validator key and the poster key (secp256k1), and the node key
 //! (ed25519), which identifies the node to its peers. This crate creates and reads their files for
 //! the node and for the `ande` command. The key types and the signing code are in
-//! `ande-primitives`, and the slashing protection file is written by `ande-store`.
+//! `ande-primitives`, and the slashing protection file is written by `ande-slashing-protection`.
 //!
 //! # Formats
 //!
@@ -48,6 +48,9 @@ pub use keyfile::{
     read_node_key, read_password, read_secret, read_validator_key, write_node_key, write_secret,
     write_validator_key,
 };
-pub use keystore::{KeyConfig, is_keystore, read_configured_key, read_keystore, write_keystore};
+pub use keystore::{
+    KeyConfig, is_keystore, read_configured_key, read_keystore, write_configured_key,
+    write_keystore,
+};
 pub use secrets::{address_shown, is_secret, without_secrets};
 pub use text_file::{read_text, replace_text};

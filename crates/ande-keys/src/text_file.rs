@@ -45,7 +45,7 @@ pub fn replace_text<E: From<Error>>(
     draft.as_file().set_permissions(old.permissions())?;
     draft.as_file().sync_all()?;
     draft.persist(&path).map_err(Error::from)?;
-    Ok(ande_store::sync_parent(&path)?)
+    Ok(ande_disk::sync_parent(&path)?)
 }
 
 /// Returns whether changing a new file's user and group from `new` to `old` is needed and can

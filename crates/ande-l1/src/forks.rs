@@ -1,25 +1,12 @@
 //! The contract that says when forks begin.
 
-use alloy::{
-    eips::BlockId,
-    primitives::{Address, B256, keccak256},
-    sol,
-    sol_types::{SolCall, SolStruct as _},
-};
+use alloy::{eips::BlockId, primitives::Address, sol_types::SolCall};
 use ande_contracts::AndeForks::{lockInCall, signalCall, stateCall};
-use ande_primitives::{Domain, Signature};
+use ande_primitives::Signature;
+use ande_signing::{ForkSignal, Statement};
 use serde::{Deserialize, Serialize};
 
 use crate::{L1Block, L1Client, L1Error, TxError, TxManager, TxRequest, TxStatus};
-
-sol! {
-    struct ForkSignal {
-        address forks;
-        uint64 number;
-        string name;
-        uint64 time;
-    }
-}
 
 /// What `AndeForks` says at a final block.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,12 +71,11 @@ impl ForkContract {
         })
     }
 
-    /// What a validator signs when it is ready.
+    /// Returns the statement that a validator signs when it is ready.
     #[must_use]
-    pub fn signal_digest(self, domain: &Domain, fork: &AnnouncedFork) -> B256 {
+    pub fn readiness(self, fork: &AnnouncedFork) -> Statement {
         let AnnouncedFork { number, name, time, .. } = fork.clone();
-        let content = ForkSignal { forks: self.address, number, name, time }.eip712_hash_struct();
-        keccak256([&[0x19, 0x01], domain.separator().as_slice(), content.as_slice()].concat())
+        Statement::ForkSignal(ForkSignal { forks: self.address, number, name, time })
     }
 
     /// Brings a signal to the contract; whether it took it. `block` is what the caller has read.

@@ -120,7 +120,7 @@ pub use timing::{Timing, TimingError, check_timing};
 pub use tip::{BatchTip, read_tip};
 pub use trace::inner_calls;
 pub use tx::{
-    Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, TxConfig, TxError, TxManager,
+    Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, TxConfig, TxError, TxKey, TxManager,
     TxOutcome, TxRequest, TxStatus, TxTurn, classify_refusal, spare_gas,
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};

@@ -5,7 +5,8 @@ use std::{io, path::PathBuf};
 use ande_config::{ConfigError, GenesisFileError};
 use ande_l1::{DeploymentError, L1Error};
 use ande_primitives::{Height, NodeId};
-use ande_store::{GuardError, StoreError};
+use ande_slashing_protection::GuardError;
+use ande_store::StoreError;
 
 use crate::FallbackFault;
 
@@ -30,6 +31,9 @@ pub enum MembershipError {
     /// The slashing protection file is locked, damaged, or belongs to another key or chain.
     #[error("slashing protection (keys.guard) rejects this process")]
     Guard(#[from] GuardError),
+    /// The key did not sign a fallback.
+    #[error(transparent)]
+    Sign(#[from] ande_consensus_api::SignError),
     /// The slashing protection file of another phase cannot be moved aside.
     #[error("cannot rename the slashing protection file {guard}")]
     MoveGuard {

@@ -9,6 +9,7 @@ use std::{io, path::Path};
 
 use alloy_primitives::{Address, B256, keccak256};
 use ande_primitives::{Era, Height, ValidatorKey};
+use ande_signing::{Statement, StatementSigner};
 use ande_store::{ChainReader, end_contract};
 use tracing::{info, warn};
 
@@ -19,9 +20,6 @@ use crate::{
     error::MembershipError,
     phases::{ERA_ROOM, chain_identity, next_height},
 };
-
-/// Domain separator of the signatures.
-const TAG: &[u8] = b"ande fallback v1";
 
 /// Creates a fallback in which `members` replace the contract's validators from height `first` on,
 /// signed by the contract's owner.
@@ -60,21 +58,20 @@ pub async fn propose_fallback(
     };
     // Sign the cluster exactly as other nodes will parse it.
     let cluster = ClusterConfig::parse(&cluster.section())?;
-    sign_fallback(config, cluster, owner)
+    sign_fallback(config, cluster, owner).await
 }
 
 /// Adds the signature of `key` to a fallback, unless the fallback already has it.
 ///
 /// # Errors
 /// The genesis cannot be read, or the key cannot sign.
-pub fn sign_fallback(
+pub async fn sign_fallback(
     config: &NodeConfig,
     mut cluster: ClusterConfig,
-    key: &ValidatorKey,
+    key: &dyn StatementSigner,
 ) -> Result<ClusterConfig, MembershipError> {
-    let digest = digest(config.l1.consensus, genesis_hash(config)?, &cluster);
-    let signature =
-        key.sign_digest(digest).map_err(|_| MembershipError::NoFallback("the key cannot sign"))?;
+    let statement = statement(config.l1.consensus, genesis_hash(config)?, &cluster);
+    let signature = key.sign(&config.domain(), Statement::Fallback(statement)).await?;
     if let Some(fallback) = &mut cluster.fallback
         && !fallback.signatures.contains(&signature)
     {
@@ -83,10 +80,10 @@ pub fn sign_fallback(
     Ok(cluster)
 }
 
-/// The digest that the owner and the validators sign. It covers every setting that determines the
-/// blocks.
-fn digest(consensus: Address, genesis: B256, cluster: &ClusterConfig) -> B256 {
-    let mut said = [TAG, genesis.as_slice(), consensus.as_slice()].concat();
+/// The statement that the owner and the validators sign. It covers every setting that determines
+/// the blocks.
+fn statement(consensus: Address, genesis: B256, cluster: &ClusterConfig) -> ande_signing::Fallback {
+    let mut said = consensus.to_vec();
     said.extend(cluster.first.0.to_be_bytes());
     said.extend(cluster.era.0.to_be_bytes());
     if let Some(Fallback { contract_era, epoch, owner, .. }) = &cluster.fallback {
@@ -100,7 +97,7 @@ fn digest(consensus: Address, genesis: B256, cluster: &ClusterConfig) -> B256 {
         said.extend(member.signer);
         said.extend(member.node_id.0);
     }
-    keccak256(said)
+    ande_signing::Fallback { genesis, terms: said.into() }
 }
 
 /// Returns the last height for which this node knows the contract's validator set.

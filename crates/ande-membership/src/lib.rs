@@ -54,4 +54,6 @@ pub use fallback::{
     Agreement, FallbackFault, agreement, begin_fallback, check_fallback, has_fallback,
     last_named_height, propose_fallback, sign_fallback,
 };
-pub use phases::{ERA_ROOM, chain_identity, present, switch_guard, watch_height, watch_others};
+pub use phases::{
+    ERA_ROOM, GuardPaths, chain_identity, present, switch_guard, watch_height, watch_others,
+};

@@ -11,7 +11,8 @@ use ande_config::{LaterContract, NodeConfig};
 use ande_l1::L1View;
 use ande_primitives::{Era, Height, ValidatorKey};
 use ande_sequencer::PeerDirectory;
-use ande_store::{ChainIdentity, ChainReader, GuardError, GuardedSigner, Store};
+use ande_slashing_protection::{GuardError, GuardedSigner};
+use ande_store::{ChainIdentity, ChainReader, Store};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -69,6 +70,32 @@ pub(crate) async fn next_height(chain: Option<&ChainReader>) -> Result<Height, M
 /// Maximum number of symbolic links to follow, as on Linux.
 const MAX_LINKS: usize = 40;
 
+/// The paths of a node's slashing protection files.
+#[derive(Debug)]
+pub struct GuardPaths {
+    /// The file in use, after following symbolic links.
+    pub current: PathBuf,
+    /// The place of the current phase's file while another phase applies.
+    pub own: PathBuf,
+    /// The place of the other phase's file.
+    pub other: PathBuf,
+}
+
+impl GuardPaths {
+    /// Returns the paths in the phase that `now` describes.
+    #[must_use]
+    pub fn of(now: &NodeConfig) -> Self {
+        let behind =
+            |link: &PathBuf| std::fs::read_link(link).ok().map(|to| link.with_file_name(to));
+        let links = std::iter::successors(Some(now.keys.guard.clone()), behind);
+        let current = links.take(MAX_LINKS).last().unwrap_or_default();
+        let [own, other] = [now.settles(), !now.settles()].map(|settles| {
+            current.with_added_extension(if settles { "contract" } else { "cluster" })
+        });
+        Self { current, own, other }
+    }
+}
+
 /// Switches to the slashing protection file of the phase `now`, if the file in place belongs to
 /// another phase.
 ///
@@ -85,10 +112,7 @@ pub fn switch_guard(
 ) -> Result<(), MembershipError> {
     // A chain with a single phase has a single file. A wrong file is rejected when it is opened.
     let Some(key) = key.filter(|_| configured.until().is_some()) else { return Ok(()) };
-    // Keep a symbolic link, and swap the files at its target.
-    let behind = |link: &PathBuf| std::fs::read_link(link).ok().map(|to| link.with_file_name(to));
-    let links = std::iter::successors(Some(now.keys.guard.clone()), behind);
-    let guard = &links.take(MAX_LINKS).last().unwrap_or_default();
+    let GuardPaths { current: guard, own, other } = &GuardPaths::of(now);
     let moved = |source| MembershipError::MoveGuard { guard: guard.clone(), source };
     let next = guard.with_added_extension("next");
     let is_of = |phase: &NodeConfig| match GuardedSigner::open(key.clone(), phase.domain(), guard) {
@@ -114,8 +138,6 @@ pub fn switch_guard(
     if next.exists() {
         std::fs::remove_file(&next).map_err(moved)?;
     }
-    let [own, other] = [now.settles(), !now.settles()]
-        .map(|settles| guard.with_added_extension(if settles { "contract" } else { "cluster" }));
     if own.exists() {
         std::fs::hard_link(own, &next).map_err(moved)?;
     }
@@ -168,7 +190,7 @@ mod left_behind_tests;
 #[cfg(test)]
 mod tests {
     use ande_config::{Mode, RawCluster, usable};
-    use ande_consensus_api::ConsensusSigner as _;
+    use ande_consensus_api::{ConsensusSigner as _, SlashingProtection as _};
 
     use super::*;
     use crate::test_support::{cluster, vote};
@@ -204,7 +226,8 @@ mod tests {
             [(&configured, 7), (&settled, 700), (&configured, 7), (&settled, 700)]
         {
             switch_guard(&configured, phase, Some(&key)).unwrap();
-            let signed = open(phase).unwrap().high_water().map(|high| high.height);
+            let signed =
+                open(phase).unwrap().history().await.unwrap().high_water.map(|high| high.height);
             assert_eq!(signed, Some(Height(height)));
         }
 

@@ -123,7 +123,7 @@ pub fn main() -> ExitCode {
     match run(&cli, &sockets) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            if matches!(error, NodeError::NewEra(_)) {
+            if error.is_restart() {
                 // This returns only if `exec` fails. The process supervisor then restarts the node.
                 report(&NodeError::Runtime(restart::start_again(&sockets)));
             }

@@ -17,7 +17,9 @@ use ande_membership::MembershipError;
 use ande_peer::PeerError;
 use ande_primitives::{Era, Height};
 use ande_sequencer::SequencerError;
-use ande_store::{GuardError, StoreError};
+use ande_signing::LinkError;
+use ande_slashing_protection::GuardError;
+use ande_store::StoreError;
 use ande_sync::SyncError;
 use ande_telemetry::TelemetryError;
 
@@ -145,6 +147,12 @@ pub enum NodeError {
     /// The node must restart because a new era began or its role changed. This is not a failure.
     #[error("era {0} began")]
     NewEra(Era),
+    /// The node must restart for another reason than an era. This is not a failure.
+    #[error("{0}")]
+    Restart(&'static str),
+    /// The connection to the remote signer cannot be set up.
+    #[error("the connection to the signer cannot be set up")]
+    Signer(#[from] LinkError),
     /// The external execution client is misconfigured or does not respond.
     #[error("the execution client cannot be used")]
     Client(#[source] ExecutionClientError),
@@ -173,6 +181,7 @@ impl NodeError {
             Self::Guard(error) => guard_exit_code(error),
             Self::Store(error) if error.is_permanent() => EXIT_CONFIG,
             Self::Sign(SignError::Guard(source)) if is_disk_full(source) => EXIT_FAILURE,
+            Self::Sign(SignError::Unavailable(_)) => EXIT_FAILURE,
             Self::Key(_) | Self::Sign(_) | Self::UnsafePoster { .. } => EXIT_KEY,
             Self::Config(_)
             | Self::Genesis(_)
@@ -195,6 +204,8 @@ impl NodeError {
             | Self::Wal(_)
             | Self::UnsafeContract(_)
             | Self::NewEra(_)
+            | Self::Restart(_)
+            | Self::Signer(_)
             | Self::DataLayer(_)
             | Self::Engine(_)
             | Self::Service(_)
@@ -220,6 +231,11 @@ impl NodeError {
         )
     }
 
+    /// Whether the node replaces its process instead of exiting.
+    pub(crate) const fn is_restart(&self) -> bool {
+        matches!(self, Self::NewEra(_) | Self::Restart(_))
+    }
+
     /// Converts the result of an `ande-membership` watcher into the result of a service.
     pub(crate) fn on_new_era(era: Option<Era>) -> Result<(), Self> {
         era.map_or(Ok(()), |era| Err(Self::NewEra(era)))
@@ -231,7 +247,7 @@ fn membership_exit_code(error: &MembershipError) -> u8 {
     match error {
         E::Guard(error) => guard_exit_code(error),
         E::Store(error) if error.is_permanent() => EXIT_CONFIG,
-        E::MoveGuard { .. } => EXIT_KEY,
+        E::MoveGuard { .. } | E::Sign(_) => EXIT_KEY,
         E::Config(_)
         | E::Genesis(_)
         | E::L1(_)

@@ -17,7 +17,8 @@
 //! 5. It starts the batcher (`node/batches.rs`), the watchers, and the servers (`node/servers.rs`).
 //! 6. It starts an engine (`node/consensus.rs`). A validator runs Tendermint consensus. A follower
 //!    runs the follower engine (`node/follower.rs`) and relays its clients' transactions to the
-//!    validators (`node/tx_relay.rs`).
+//!    validators (`node/tx_relay.rs`). A validator with a remote signer follows until the signer
+//!    serves it (`node/standby.rs`).
 //!
 //! Tools run the start-up checks without starting a node: see [`check_settlement`],
 //! [`check_client`], [`check_celestia`] and [`remarks`].

@@ -1,4 +1,4 @@
-//! Restarts the node in place when a new era begins.
+//! Restarts the node in place when a new era begins or its role changes.
 
 use std::{os::unix::process::CommandExt as _, process::Command};
 

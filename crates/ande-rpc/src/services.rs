@@ -11,9 +11,11 @@ use ande_index::Index;
 use ande_l1::L1View;
 use ande_peer::Hello;
 use ande_primitives::{EpochSet, NodeId};
+use ande_signing::SignerState;
 use ande_store::Store;
 use ande_telemetry::Metrics;
 use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 
 use crate::{AttestationSource, Draining, Finances, OpsAccess, RpcApis};
 
@@ -217,6 +219,8 @@ pub struct RpcServices {
     pub index: Index,
     /// How the external execution client is doing; none without one.
     pub client: Option<watch::Receiver<ClientStatus>>,
+    /// The state of the remote signer; `None` without one.
+    pub signer: Option<watch::Receiver<SignerState>>,
     /// Signs roots for the bridge; `None` unless the node is an attester.
     pub attester: Option<Arc<dyn AttestationSource>>,
     /// What the listeners serve.
@@ -233,6 +237,8 @@ pub struct RpcServices {
     pub draining: Draining,
     /// Asks the consensus engine to hand over.
     pub transfer: Transfer,
+    /// Asks the node to restart in place.
+    pub restart: CancellationToken,
     /// Limits.
     pub limits: RpcLimits,
     /// Networks without limits per address, whose `X-Forwarded-For` header names the client.

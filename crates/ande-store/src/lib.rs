@@ -1,5 +1,5 @@
-//! The node's durable storage: the chain database, the transaction journal and slashing protection.
-//! The EVM state belongs to `ande-execution`, and the consensus WAL to `ande-consensus-bft`.
+//! The node's durable storage: the chain database and the transaction journal. The EVM state belongs
+//! to `ande-execution`, and the consensus WAL to `ande-consensus-bft`.
 //!
 //! # The chain database
 //!
@@ -18,12 +18,6 @@
 //! store*, which is an LSM tree ([`FjallStore`]). The index is derived data: it is written one
 //! block behind the chain, and is caught up or rebuilt at startup.
 //!
-//! # Slashing protection
-//!
-//! [`GuardedSigner`] wraps the validator key and prevents double signing. It keeps a high-water
-//! mark ([`HighWater`]) and its recent signatures in a file of its own (`keys.guard`), an
-//! append-only log with hash-chained checksums.
-//!
 //! # Invariants
 //!
 //! * [`Store::commit`] stores a block and its certificate in one database transaction, and only if
@@ -33,8 +27,6 @@
 //!   [`ChainIdentity`].
 //! * Stored values are verified when they are read. Corruption gives a [`StoreError`] that names
 //!   the table and says what to do.
-//! * A vote or checkpoint signature is released only after its record is durable, and one slot
-//!   never gets two different signatures.
 
 mod batch_row;
 mod batches;
@@ -44,7 +36,6 @@ mod chain;
 mod checkpoints;
 mod checksum;
 mod contract_start;
-mod durable;
 mod eras;
 mod error;
 mod evidence;
@@ -64,14 +55,12 @@ mod reader;
 mod recent;
 mod schema;
 mod sets;
-mod slashing_protection;
 mod sql;
 mod sqlite_version;
 mod store;
 
 pub use batch_row::{BatchRow, BatchState, BatchSummary, DataSize};
 pub use contract_start::{ContractStart, begin_contract, end_contract};
-pub use durable::sync_parent;
 pub use eras::EraStart;
 pub use error::StoreError;
 pub use fjall_store::FjallStore;
@@ -83,8 +72,5 @@ pub use l1_transactions::{L1TxRow, L1TxState};
 pub use lock::lock_holder;
 pub use meta::{L1Cursor, STORAGE_VERSION};
 pub use reader::ChainReader;
-#[cfg(feature = "fuzzing")]
-pub use slashing_protection::fuzzing;
-pub use slashing_protection::{GUARDED_BATCHES, GuardError, GuardedSigner, HighWater, check_guard};
 pub use sqlite_version::sqlite_version;
 pub use store::{Store, StoreOptions};

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use ande_store::sync_parent;
+use ande_disk::sync_parent;
 
 /// The subdirectory of the consensus WAL.
 pub const ENGINE_DIR: &str = "engine";

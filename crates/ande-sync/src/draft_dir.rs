@@ -5,8 +5,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use ande_disk::sync_parent;
 use ande_keys::FileError;
-use ande_store::sync_parent;
 
 use crate::data_dir::resolve;
 

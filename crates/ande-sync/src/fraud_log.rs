@@ -9,8 +9,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use ande_disk::sync_parent;
 use ande_primitives::Era;
-use ande_store::sync_parent;
 
 /// The file of a node that `rewind` has pinned. Its findings apply in all eras.
 const HELD_FILE: &str = "forgeries.txt";

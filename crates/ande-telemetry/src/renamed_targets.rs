@@ -31,7 +31,7 @@ const RENAMED: &[(&str, &str)] = &[
     ("ande_node::settlement", "ande_node::preflight::deployment"),
     ("ande_batcher::follower", "ande_batcher::batch_tracker"),
     ("ande_follow::state", "ande_follower::state_sync"),
-    ("ande_store::guard", "ande_store::slashing_protection"),
+    ("ande_store::guard", "ande_slashing_protection"),
 ];
 
 /// One directive of a filter: `target[selector]=level`.

@@ -269,6 +269,19 @@ metrics! {
          `idleIntervalMs` if longer, plus one takeover delay for each L1 transaction of the \
          largest batch";
 
+    // Remote signer.
+    signer_down: Gauge = "ande_signer_down", "flag",
+        "1 while the node's remote signer is unreachable or cannot sign, and 0 if it works or none \
+         is configured";
+    signer_standby: Gauge = "ande_signer_standby", "flag",
+        "1 while the node's remote signer serves another node";
+    signer_signatures: Counter = "ande_signer_signatures_total", "signatures",
+        "Consensus signatures that the node has received from its remote signer";
+    signer_wait: Counter = "ande_signer_wait_microseconds_total", "microseconds",
+        "Time that the node has waited for the signatures of its remote signer";
+    signer_rejections: Counter = "ande_signer_rejections_total", "requests",
+        "Requests of this node that the remote signer's slashing protection has rejected";
+
     // External execution client.
     client_up: Gauge = "ande_execution_client_up", "flag",
         "1 while the external execution client validates blocks, and 0 if it fails or none is \

@@ -15,7 +15,7 @@ use ande_consensus_bft::Voter;
 use ande_devnet::L2_CHAIN_ID;
 use ande_peer::body_hash;
 use ande_primitives::{Domain, NodeKey, NodeSignature, Round};
-use ande_store::GuardedSigner;
+use ande_slashing_protection::GuardedSigner;
 use bytes::Bytes;
 use eyre::{ContextCompat as _, Result, ensure};
 

@@ -21,6 +21,7 @@ mod payloads;
 mod pool;
 mod restore;
 mod schedule;
+mod signer;
 mod snapshot;
 mod status;
 mod tx;
@@ -34,6 +35,6 @@ pub(crate) use self::{
     fees::FeesArgs, haproxy::HaproxyCommand, healthcheck::HealthcheckArgs, init::InitCommand,
     keys::KeysCommand, leadership_transfer::TransferArgs, man::ManArgs, pause::PauseArgs,
     payloads::PayloadsArgs, pool::PoolCommand, restore::RestoreArgs, schedule::ScheduleArgs,
-    snapshot::SnapshotCommand, status::StatusArgs, tx::TxArgs, validator::ValidatorCommand,
-    verify_l1::VerifyL1Args, why_stalled::WhyStalledArgs,
+    signer::SignerCommand, snapshot::SnapshotCommand, status::StatusArgs, tx::TxArgs,
+    validator::ValidatorCommand, verify_l1::VerifyL1Args, why_stalled::WhyStalledArgs,
 };

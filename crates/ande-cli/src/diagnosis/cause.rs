@@ -26,6 +26,8 @@ pub(crate) enum Cause {
     Halted,
     /// Execution clients give no verdicts.
     ExecutionClientDown,
+    /// Remote signers do not sign.
+    SignerDown,
     /// No quorum has the same rules.
     ForkNotReady,
     /// Validators do not vote for what is proposed.

@@ -3,7 +3,7 @@
 use super::cause::Cause;
 use crate::{
     nodes::{Asked, NodeStatus, Validator},
-    output::plain,
+    output::{plain, printable},
 };
 
 /// A validator of the current set that does not participate.
@@ -34,7 +34,9 @@ pub(super) fn missing<'a>(
     let mut missing = Vec::new();
     for validator in best.validators() {
         let mut add = |kind, why| missing.push(Missing { validator, kind, why });
-        let own = answers.iter().find(|node| node.node.signer == Some(validator.signer));
+        // A validator may have a standby, which says less about it than the active node.
+        let own = answers.iter().filter(|node| node.node.signer == Some(validator.signer));
+        let own = own.min_by_key(|node| !node.is_active());
         if let Some(own) = own {
             let height = own.consensus.height;
             let behind = (height.saturating_add(near) < best.consensus.height)
@@ -96,6 +98,9 @@ pub(crate) fn silent(node: &NodeStatus) -> Option<(Cause, String)> {
         let why = plain(client.error.as_deref().unwrap_or(&client.health));
         let why = format!("has no working execution client: {why}");
         return Some((Cause::ExecutionClientDown, why));
+    }
+    if let Some(error) = node.remote_signer.as_ref().and_then(|signer| signer.error.as_ref()) {
+        return Some((Cause::SignerDown, format!("has no working signer: {}", printable(error))));
     }
     let reason = node.consensus.refusal.as_ref()?;
     Some((Cause::BlocksRefused, format!("does not vote for the block: {}", plain(reason))))

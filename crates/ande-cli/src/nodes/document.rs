@@ -34,6 +34,7 @@ pub(crate) struct NodeStatus {
     /// None where the chain is not settled.
     pub(crate) l1: Option<Settlement>,
     pub(crate) execution_client: Option<ExecutionClient>,
+    pub(crate) remote_signer: Option<RemoteSigner>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -191,7 +192,19 @@ pub(crate) struct ExecutionClient {
     pub(crate) error: Option<String>,
 }
 
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct RemoteSigner {
+    pub(crate) role: String,
+    pub(crate) error: Option<String>,
+}
+
 impl NodeStatus {
+    /// Whether the node's remote signer serves it, or the node has none.
+    pub(crate) fn is_active(&self) -> bool {
+        self.remote_signer.as_ref().is_none_or(|signer| signer.role == "active")
+    }
+
     /// Age of the latest block by the node's own clock, or since it came if its timestamp is older;
     /// time since the node's start before the first one.
     pub(crate) fn block_age_ms(&self) -> u64 {

@@ -19,6 +19,7 @@ mod metered;
 mod peer_metrics;
 mod peers;
 mod rates;
+mod redials;
 mod roster;
 mod slots;
 mod status_pace;

@@ -33,6 +33,7 @@ use super::{
     inbound::{Inbound, Policy},
     peer_metrics::{METRICS_PREFIX, PeerMetrics},
     peers::{Due, Peers},
+    redials::Redials,
     roster::parse_agent,
     status_pace::StatusPace,
     swarm::{self, Swarm},
@@ -65,6 +66,7 @@ pub(super) fn start(
         answers: HashMap::new(),
         held: HeldParts::new(forwarding_delay),
         status_pace: StatusPace::default(),
+        redials: Redials::default(),
         inbound: Inbound::new(policy),
     };
     traffic.ask_for_statuses();
@@ -83,6 +85,7 @@ pub(super) struct Traffic {
     answers: HashMap<InboundRequestId, (ResponseChannel, bool)>,
     pub held: HeldParts,
     status_pace: StatusPace,
+    redials: Redials,
     pub inbound: Inbound,
 }
 
@@ -175,9 +178,12 @@ impl Traffic {
         match event {
             SwarmEvent::Behaviour(event) => return self.on_protocol(event),
             SwarmEvent::NewListenAddr { address, .. } => return Some(Event::Listening(address)),
-            SwarmEvent::ConnectionEstablished { peer_id, num_established, .. } => {
+            SwarmEvent::ConnectionEstablished { peer_id, num_established, endpoint, .. } => {
+                let is_redial =
+                    self.redials.on_connection(peer_id, endpoint.is_listener(), Instant::now());
                 match num_established.get() {
                     1 => self.peers.key_proofs.expect(peer_id),
+                    _ if is_redial => self.disconnect(peer_id, "a new process has taken its place"),
                     _ => self.ask_for_statuses(),
                 }
             }
@@ -187,6 +193,7 @@ impl Traffic {
                 }
                 if num_established == 0 {
                     self.peers.key_proofs.forget(&peer_id);
+                    self.redials.on_disconnect(&peer_id);
                     self.peers.roster.on_disconnect(&peer_id);
                     if self.swarm.behaviour_mut().gossip.take_flooder(&peer_id) {
                         self.ban(peer_id, Rejection::Rate);

@@ -1,6 +1,7 @@
 //! The engine's signer and verifier on top of the guarded signer of the node, and which bytes a
 //! signature is over.
 
+mod earlier_votes;
 mod logged;
 mod parts;
 mod signer;
@@ -10,6 +11,7 @@ use alloy_rlp::Encodable as _;
 use ande_primitives::{Round as ChainRound, Vote as ChainVote, VoteKind};
 use malachitebft_core_types::{Round, VoteType};
 
+pub(crate) use earlier_votes::EarlierVotes;
 pub(crate) use logged::LoggedSigner;
 pub(crate) use parts::{Format, LegacySigners, PartSignatureError, SignedPart, UNSIGNED};
 pub(crate) use signer::EngineSigner;
@@ -122,6 +124,27 @@ mod tests {
             assert_eq!(signed.signature.main.recover(digest), Ok(key(0).address()));
             assert!(signed.signature.binding.is_none());
         }
+    }
+
+    #[tokio::test]
+    async fn a_standby_keeps_the_lock_until_it_has_verified_a_later_polka() {
+        let precommit = Vote { round: Round::new(0), ..vote(VoteType::Precommit, 1) };
+        let earlier = EarlierVotes::new(vec![chain_vote(&height_sets(), &precommit).unwrap()]);
+        let standby = signer(key(0)).0.honouring(earlier.clone());
+        let verifier = EngineVerifier::new(domain(), height_sets()).informing(earlier);
+        let other_block = |round, by| Vote {
+            round: Round::new(round),
+            signer: Address(key(by).address()),
+            ..vote(VoteType::Prevote, 2)
+        };
+        let signed = standby.sign_vote(other_block(1, 0)).await.unwrap();
+        assert_eq!(signed.value, NilOrVal::Nil);
+        assert!(verifier.is_vote_by(&signed.message, &signed.signature, key(0).address()));
+        for peer in 1..4 {
+            let prevote = signer(key(peer)).0.sign_vote(other_block(1, peer)).await.unwrap();
+            assert!(verifier.is_vote_by(&prevote.message, &prevote.signature, key(peer).address()));
+        }
+        assert_eq!(standby.sign_vote(other_block(2, 0)).await.unwrap().message, other_block(2, 0));
     }
 
     #[tokio::test]

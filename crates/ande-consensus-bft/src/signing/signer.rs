@@ -8,14 +8,15 @@ use ande_primitives::{Height, Round, Signature, Vote as ChainVote};
 use async_trait::async_trait;
 use bytes::Bytes;
 use malachitebft_core_types::{
-    Round as EngineRound, SignedMessage, ValidatorProof, VoteExtensionScope,
+    NilOrVal, Round as EngineRound, SignedMessage, ValidatorProof, VoteExtensionScope,
 };
 use malachitebft_signing::{Error, Signer};
 use tokio::sync::mpsc;
 use tracing::{error, warn};
 
 use super::{
-    Format, PEER_TAG, PROPOSAL_TAG, SignedPart, binding_message, chain_proposal, chain_vote,
+    EarlierVotes, Format, PEER_TAG, PROPOSAL_TAG, SignedPart, binding_message, chain_proposal,
+    chain_vote,
 };
 use crate::{
     context::{Address, BlockHash, Ctx, Proposal, Vote},
@@ -32,6 +33,7 @@ use crate::{
 pub(crate) struct EngineSigner {
     signer: Arc<dyn ConsensusSigner>,
     height_sets: HeightSets,
+    earlier: EarlierVotes,
     faults: mpsc::UnboundedSender<String>,
 }
 
@@ -41,7 +43,12 @@ impl EngineSigner {
         height_sets: HeightSets,
         faults: mpsc::UnboundedSender<String>,
     ) -> Self {
-        Self { signer, height_sets, faults }
+        Self { signer, height_sets, earlier: EarlierVotes::default(), faults }
+    }
+
+    /// Makes this signer's votes consistent with those that another node has cast.
+    pub(crate) fn honouring(self, earlier: EarlierVotes) -> Self {
+        Self { earlier, ..self }
     }
 
     fn on_error(&self, error: &SignError) {
@@ -49,6 +56,7 @@ impl EngineSigner {
             SignError::Refused { .. } => {
                 warn!(%error, "slashing protection rejected a signature, abstaining");
             }
+            SignError::Unavailable(_) => warn!(%error, "abstaining"),
             SignError::Guard(_) | SignError::Key(_) => self.fail(error.to_string()),
         }
     }
@@ -114,9 +122,18 @@ impl EngineSigner {
 
 #[async_trait]
 impl Signer<Ctx> for EngineSigner {
-    async fn sign_vote(&self, vote: Vote) -> Result<SignedMessage<Ctx, Vote>, Error> {
-        let signature = match chain_vote(&self.height_sets, &vote) {
-            Some(message) => self.sign_slot(&message).await,
+    async fn sign_vote(&self, mut vote: Vote) -> Result<SignedMessage<Ctx, Vote>, Error> {
+        let set = self.height_sets.get(vote.height.into());
+        let signature = match chain_vote(&self.height_sets, &vote).zip(set) {
+            Some((wanted, set)) => {
+                // Malachite counts and publishes the vote that it gets back.
+                let block_hash = self.earlier.choose(&wanted, &set);
+                vote.value = match block_hash {
+                    B256::ZERO => NilOrVal::Nil,
+                    hash => NilOrVal::Val(BlockHash(hash)),
+                };
+                self.sign_slot(&ChainVote { block_hash, ..wanted }).await
+            }
             None => None,
         };
         let signature = signature.map_or_else(EngineSignature::withheld, EngineSignature::of_vote);

@@ -13,8 +13,8 @@ use malachitebft_signing::{Error, VerificationResult, Verifier};
 use parking_lot::Mutex;
 
 use super::{
-    Format, LegacySigners, PEER_TAG, PROPOSAL_TAG, PartSignatureError, SignedPart, binding_message,
-    chain_proposal, chain_vote,
+    EarlierVotes, Format, LegacySigners, PEER_TAG, PROPOSAL_TAG, PartSignatureError, SignedPart,
+    binding_message, chain_proposal, chain_vote,
 };
 use crate::{
     context::{Address, Ctx, Proposal, Vote},
@@ -32,6 +32,7 @@ pub(crate) struct EngineVerifier {
     domain: Domain,
     height_sets: HeightSets,
     pub legacy: LegacySigners,
+    earlier: EarlierVotes,
     /// The network verifies a vote before relaying it. Malachite then asks again, and once more for each certificate.
     recovered: Arc<Mutex<HashMap<(B256, Signature), ChainAddress>>>,
     /// The last vote with its digest. In a step of a round nearly all sign the same.
@@ -44,9 +45,15 @@ impl EngineVerifier {
             domain,
             height_sets,
             legacy: LegacySigners::default(),
+            earlier: EarlierVotes::default(),
             recovered: Arc::default(),
             last: Arc::default(),
         }
+    }
+
+    /// Reports each valid vote to `earlier`, before Malachite can act on that vote.
+    pub(crate) fn informing(self, earlier: EarlierVotes) -> Self {
+        Self { earlier, ..self }
     }
 
     pub(crate) const fn height_sets(&self) -> &HeightSets {
@@ -59,9 +66,10 @@ impl EngineVerifier {
         signature: &EngineSignature,
         signer: ChainAddress,
     ) -> bool {
-        chain_vote(&self.height_sets, vote).is_some_and(|vote| {
-            signature.binding.is_none() && self.is_by(self.digest(vote), &signature.main, signer)
-        })
+        let valid = chain_vote(&self.height_sets, vote).filter(|vote| {
+            signature.binding.is_none() && self.is_by(self.digest(*vote), &signature.main, signer)
+        });
+        valid.inspect(|vote| self.earlier.note(vote, signer)).is_some()
     }
 
     /// The member of the validator set that signed a part.

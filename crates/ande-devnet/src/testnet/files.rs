@@ -369,7 +369,7 @@ mod tests {
         fs::write(&config, text).unwrap();
         let loaded = ande_config::load(&config, &Default::default()).unwrap();
         assert_eq!(loaded.p2p.advertise, "node-1:30303");
-        ande_keys::read_configured_key(&loaded.keys.validator.unwrap()).unwrap();
+        ande_keys::read_configured_key(loaded.keys.validator_file().unwrap()).unwrap();
         ande_keys::read_admin_token(&loaded.admin_token_file.unwrap()).unwrap();
         ande_keys::read_node_key(&loaded.keys.node.unwrap()).unwrap();
     }

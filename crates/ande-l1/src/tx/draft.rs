@@ -12,13 +12,11 @@ use alloy::{
         eip4844::DATA_GAS_PER_BLOB,
         eip7594::{BlobTransactionSidecarVariant as Sidecar, CELLS_PER_EXT_BLOB},
     },
-    network::TxSignerSync as _,
     primitives::{Address, B256, Bytes, TxKind, U256},
-    signers::local::PrivateKeySigner,
 };
 use ande_store::L1TxRow;
 
-use super::{Fees, TxError, TxRequest, fees::calldata_floor};
+use super::{Fees, TxError, TxRequest, fees::calldata_floor, key::TxKey};
 
 /// Everything that is signed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,15 +105,10 @@ impl Draft {
     }
 
     /// Hash and bytes of the signed transaction, as pools take it.
-    pub(super) fn sign(
-        &self,
-        chain_id: u64,
-        signer: &PrivateKeySigner,
-    ) -> Result<(B256, Bytes), TxError> {
-        let failed = |error: alloy::signers::Error| TxError::Signing(error.to_string());
+    pub(super) async fn sign(&self, chain_id: u64, key: &TxKey) -> Result<(B256, Bytes), TxError> {
         let envelope: TxEnvelope = match &self.blobs {
             None => {
-                let mut transaction = TxEip1559 {
+                let transaction = TxEip1559 {
                     chain_id,
                     nonce: self.nonce,
                     gas_limit: self.gas,
@@ -126,11 +119,11 @@ impl Draft {
                     input: self.input.clone(),
                     ..Default::default()
                 };
-                let signature = signer.sign_transaction_sync(&mut transaction).map_err(failed)?;
+                let signature = key.sign(&transaction).await?;
                 transaction.into_signed(signature).into()
             }
             Some(sidecar) => {
-                let mut transaction = TxEip4844 {
+                let transaction = TxEip4844 {
                     chain_id,
                     nonce: self.nonce,
                     gas_limit: self.gas,
@@ -143,7 +136,7 @@ impl Draft {
                     blob_versioned_hashes: sidecar.versioned_hashes().collect(),
                     ..Default::default()
                 };
-                let signature = signer.sign_transaction_sync(&mut transaction).map_err(failed)?;
+                let signature = key.sign_locally(&transaction)?;
                 let with = TxEip4844WithSidecar::from_tx_and_sidecar(transaction, sidecar.clone());
                 TxEip4844Variant::TxEip4844WithSidecar(with).into_signed(signature).into()
             }

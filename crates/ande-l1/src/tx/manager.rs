@@ -9,15 +9,13 @@ use std::{
 use alloy::{
     primitives::{Address, U256},
     rpc::types::TransactionReceipt,
-    signers::local::PrivateKeySigner,
 };
-use ande_primitives::ValidatorKey;
 use ande_store::{L1TxRow, L1TxState, Store};
 use tokio::sync::{Mutex, watch};
 use tracing::{debug, warn};
 
 use super::{
-    FeePolicy, Prices, TxError, TxOutcome, TxRequest, TxTurn,
+    FeePolicy, Prices, TxError, TxKey, TxOutcome, TxRequest, TxTurn,
     draft::{is_of_the_other_pool, same_call},
 };
 use crate::{L1Client, L1Error};
@@ -63,7 +61,7 @@ pub struct TxManager {
 pub(super) struct Inner {
     pub(super) client: L1Client,
     pub(super) store: Store,
-    pub(super) signer: PrivateKeySigner,
+    pub(super) signer: TxKey,
     pub(super) config: TxConfig,
     pub(super) unaffordable: watch::Sender<Option<U256>>,
     /// Lock held by the caller that may use the next nonces.
@@ -76,8 +74,8 @@ pub(super) type Slot = Vec<L1TxRow>;
 impl TxManager {
     /// A manager for `key`. No other program may send with this key.
     #[must_use]
-    pub fn new(client: L1Client, store: Store, key: &ValidatorKey, config: TxConfig) -> Self {
-        let signer = PrivateKeySigner::from_signing_key(key.signing_key().clone());
+    pub fn new(client: L1Client, store: Store, key: impl Into<TxKey>, config: TxConfig) -> Self {
+        let signer = key.into();
         let (unaffordable, turn) = Default::default();
         Self { inner: Arc::new(Inner { client, store, signer, config, unaffordable, turn }) }
     }

@@ -158,7 +158,7 @@ impl TxManager {
 
     /// Writes the journal row durably, and only then broadcasts the transaction.
     async fn journal_and_offer(&self, purpose: &str, draft: &Draft) -> Result<L1TxRow, TxError> {
-        let (hash, raw) = draft.sign(self.inner.client.chain_id(), &self.inner.signer)?;
+        let (hash, raw) = draft.sign(self.inner.client.chain_id(), &self.inner.signer).await?;
         // Otherwise each attempt would leave another large rejected transaction in the journal.
         if let Some(limit) = self.inner.client.shared().limit_for(&raw).await {
             return Err(TxError::Refused(limit.with_remedy()));

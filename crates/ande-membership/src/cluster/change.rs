@@ -8,16 +8,16 @@ use alloy::{
     consensus::{Transaction as _, TxEnvelope},
     eips::Decodable2718 as _,
 };
-use alloy_primitives::{Address, B256, Bytes, keccak256};
+use alloy_primitives::{Address, B256, Bytes};
 use ande_config::{ClusterConfig, ConfigProblems, RawCluster};
-use ande_primitives::{Era, Height, KeyError, Signature, ValidatorKey};
+use ande_consensus_api::SignError;
+use ande_primitives::{Domain, Era, Height, Signature};
+use ande_signing::{Statement, StatementSigner};
 use serde::{Deserialize, Serialize};
 
 /// The recipient of cluster change transactions. The address has neither a key nor code.
 pub const CLUSTER_ADDRESS: Address = Address::new(*b"\0\0\0\0\0\0\0\0ande cluster");
 
-/// Domain separator of the signature.
-const TAG: &[u8] = b"ande cluster v1";
 /// Maximum number of blocks by which a change may delay its activation. No other change can
 /// activate earlier.
 const MAX_DELAY: u64 = 1_000;
@@ -53,10 +53,16 @@ impl ClusterChange {
     /// Signs the change and returns the data of its transaction.
     ///
     /// # Errors
-    /// See [`ValidatorKey::sign_digest`].
-    pub fn signed(&self, genesis: B256, key: &ValidatorKey) -> Result<Bytes, KeyError> {
+    /// The key cannot sign.
+    pub async fn signed(
+        &self,
+        genesis: B256,
+        domain: &Domain,
+        key: &dyn StatementSigner,
+    ) -> Result<Bytes, SignError> {
         let text = serde_json::json!(self).to_string();
-        let signature = key.sign_digest(digest(genesis, text.as_bytes()))?;
+        let statement = Statement::ClusterChange(statement(genesis, text.as_bytes()));
+        let signature = key.sign(domain, statement).await?;
         Ok([signature.as_bytes(), text.as_bytes()].concat().into())
     }
 
@@ -71,7 +77,7 @@ impl ClusterChange {
         }
         let (signature, text) = transaction.input().split_at_checked(Signature::BYTES)?;
         let signature = Signature::from_bytes(signature.try_into().ok()?);
-        let signer = signature.recover(digest(genesis, text)).ok()?;
+        let signer = signature.recover(statement(genesis, text).digest()).ok()?;
         Some((signer, serde_json::from_slice(text).ok()?))
     }
 
@@ -94,9 +100,8 @@ impl ClusterChange {
     }
 }
 
-/// The digest that a member signs. The genesis hash binds the signature to one chain.
-fn digest(genesis: B256, text: &[u8]) -> B256 {
-    keccak256([TAG, genesis.as_slice(), text].concat())
+fn statement(genesis: B256, text: &[u8]) -> ande_signing::ClusterChange {
+    ande_signing::ClusterChange { genesis, text: Bytes::copy_from_slice(text) }
 }
 
 #[cfg(test)]
@@ -112,13 +117,13 @@ mod tests {
     use super::*;
     use crate::test_support::cluster;
 
-    #[test]
-    fn what_a_member_signed_is_read_and_nothing_else() {
+    #[tokio::test]
+    async fn what_a_member_signed_is_read_and_nothing_else() {
         let genesis = B256::repeat_byte(5);
         let clusters = [cluster(1, Mode::Raft, &[1, 2])];
         let change = ClusterChange::new(&clusters, &cluster(2, Mode::Health, &[1, 2, 3])).unwrap();
-        let key = ValidatorKey::from_bytes(&[7; 32]).unwrap();
-        let input = change.signed(genesis, &key).unwrap();
+        let key = ande_primitives::ValidatorKey::from_bytes(&[7; 32]).unwrap();
+        let input = change.signed(genesis, &Domain::new(0, Address::ZERO, 1), &key).await.unwrap();
         // Anybody may pay.
         let payer = PrivateKeySigner::random();
         let sent = |to: Address, input: &Bytes| {

@@ -1,6 +1,7 @@
 use ande_config::{RawCluster, RawConfig, usable};
 use ande_primitives::{Committee, Epoch, EpochSet, Member};
 use ande_store::Store;
+use futures::FutureExt as _;
 use tempfile::TempDir;
 
 use super::*;
@@ -68,7 +69,8 @@ impl Stopped {
         let fallback = Some(Fallback { contract_era, epoch, owner, signatures: Vec::new() });
         let unsigned = ClusterConfig { era: Era(64), fallback, ..cluster(first, Mode::Raft, &[1]) };
         let config = self.config(&[]);
-        signers.iter().fold(unsigned, |file, key| sign_fallback(&config, file, key).unwrap())
+        let sign = |file, key| sign_fallback(&config, file, key).now_or_never().unwrap().unwrap();
+        signers.iter().fold(unsigned, |file, key| sign(file, key))
     }
 
     /// Signed by the owner and three of the four validators of epoch 0.
@@ -158,13 +160,13 @@ fn the_digest_covers_the_chain_and_the_cluster() {
     let (consensus, genesis) = (Address::repeat_byte(1), B256::repeat_byte(2));
     let proposed = cluster(50, Mode::Raft, &[1, 2]);
     for other in [
-        digest(Address::ZERO, genesis, &proposed),
-        digest(consensus, B256::ZERO, &proposed),
-        digest(consensus, genesis, &ClusterConfig { first: Height(51), ..proposed.clone() }),
-        digest(consensus, genesis, &ClusterConfig { era: Era(7), ..proposed.clone() }),
-        digest(consensus, genesis, &ClusterConfig { mode: Mode::Single, ..proposed.clone() }),
-        digest(consensus, genesis, &ClusterConfig { members: Vec::new(), ..proposed.clone() }),
+        statement(Address::ZERO, genesis, &proposed),
+        statement(consensus, B256::ZERO, &proposed),
+        statement(consensus, genesis, &ClusterConfig { first: Height(51), ..proposed.clone() }),
+        statement(consensus, genesis, &ClusterConfig { era: Era(7), ..proposed.clone() }),
+        statement(consensus, genesis, &ClusterConfig { mode: Mode::Single, ..proposed.clone() }),
+        statement(consensus, genesis, &ClusterConfig { members: Vec::new(), ..proposed.clone() }),
     ] {
-        assert_ne!(other, digest(consensus, genesis, &proposed));
+        assert_ne!(other, statement(consensus, genesis, &proposed));
     }
 }

@@ -8,7 +8,7 @@ use ande_l1::stored_owner;
 use ande_primitives::{Epoch, EpochSet, Era, Height};
 use ande_store::ChainReader;
 
-use super::digest;
+use super::statement;
 use crate::{error::MembershipError, phases::present};
 
 /// How much of the validators' weight agrees to a fallback.
@@ -139,7 +139,7 @@ pub async fn agreement(
 ) -> Result<Option<Agreement>, MembershipError> {
     let fallback = fallback_of(cluster)?;
     let consensus = config.contracts().unwrap_or(&config.l1).consensus;
-    let digest = digest(consensus, genesis_hash(config)?, cluster);
+    let digest = statement(consensus, genesis_hash(config)?, cluster).digest();
     let signers = fallback.signatures.iter().filter_map(|signature| signature.recover(digest).ok());
     let signers: BTreeSet<Address> = signers.collect();
     if !signers.contains(&fallback.owner) {

@@ -10,7 +10,7 @@ use ande_batcher::{
 };
 use ande_config::data_layer;
 use ande_execution::EvmReader;
-use ande_l1::{BlobSource, TxConfig, TxManager};
+use ande_l1::{BlobSource, TxConfig, TxKey, TxManager};
 use ande_membership::{watch_departure, watch_era};
 use ande_peer::PeerClient;
 use ande_rpc::{AttestationSource, Draining};
@@ -21,6 +21,7 @@ use super::{
     Node, attester::Attester, attester_watch::AttesterWatch, bridge_watch::BridgeWatch,
     chain::ChainServices, forced_watch::ForcedWatch, fork_contract, fraud_alarm::FraudAlarm,
     l1::Settlement, payouts::Payouts, report_watch::ReportWatch, services::Services, spending,
+    voting_key::VotingKey,
 };
 use crate::{error::NodeError, preflight::poster};
 
@@ -70,9 +71,15 @@ pub(super) async fn start(
         ..TxConfig::default()
     };
     let manager = |key| TxManager::new(client.clone(), store.clone(), key, tx_config);
-    let transactions = manager(&keys.poster);
+    let transactions = manager(TxKey::Local(keys.poster.clone()));
     // Two managers for one key would compete for its nonces.
-    let voting_key = keys.validator.as_ref().filter(|key| key.address() != keys.poster.address());
+    let voting_key = match node.signer.as_ref().and_then(VotingKey::remote) {
+        Some(signer) => Some(TxKey::Remote(signer.clone(), config.domain())),
+        None => keys
+            .local_validator()
+            .filter(|it| it.address() != keys.poster.address())
+            .map(TxKey::from),
+    };
     let voting_key = voting_key.map(manager);
     if voting_key.is_some() {
         let check = poster::check(client.by_majority(), config.l1.consensus, keys.poster.address());

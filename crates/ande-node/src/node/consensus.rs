@@ -12,8 +12,14 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    Node, chain::ChainServices, follower, services::Services, share_links::PeerLinks,
+    Node,
+    chain::ChainServices,
+    follower,
+    services::Services,
+    share_links::PeerLinks,
     slashing_protection,
+    standby::{LOST_SIGNER, Standby},
+    voting_key::Place,
 };
 use crate::error::NodeError;
 
@@ -26,17 +32,17 @@ pub(super) fn engine(
     node: &Node,
     handed: mpsc::Receiver<(NodeId, Bytes)>,
 ) -> Result<Box<dyn OrderingEngine>, NodeError> {
-    let Some(signer) = &node.signer else {
-        return Ok(Box::new(follower::engine(node, node.config.follow_sources.clone())?));
-    };
-    let config = bft_config(node);
-    let engine = BftEngine::new(config, signer.clone(), node.directory.addresses())?;
-    Ok(Box::new(engine.with_shares(Arc::new(PeerLinks::of(node)), handed)))
+    let view = node.view.clone();
+    if node.signer.is_none() {
+        let engine = follower::engine(node, node.config.follow_sources.clone())?;
+        return Ok(Box::new(engine.with_view(view)));
+    }
+    let engine = BftEngine::new(bft_config(node), node.signer(), node.directory.addresses())?;
+    Ok(Box::new(engine.with_shares(Arc::new(PeerLinks::of(node)), handed).with_view(view)))
 }
 
-/// Runs the engine once the node has [caught up](follower::catch_up) and slashing protection has
-/// closed the heights at which a vote is unsafe. `has_forgotten` says that the consensus WAL lacks
-/// votes that the validator has signed.
+/// Runs the engine once the node has [caught up](follower::catch_up), a remote signer has granted
+/// it the [lease](Standby), and slashing protection has closed the heights at which a vote is unsafe.
 ///
 /// # Errors
 /// The HTTP client cannot be set up.
@@ -45,7 +51,6 @@ pub(super) fn start(
     chain: &ChainServices,
     engine: Box<dyn OrderingEngine>,
     is_successor: bool,
-    has_forgotten: bool,
     services: &mut Services,
 ) -> Result<(), NodeError> {
     let stop = node.stop.clone();
@@ -61,33 +66,53 @@ pub(super) fn start(
         let watch = stop.clone().run_until_cancelled_owned(watch);
         services.spawn_era_watch("other members", watch);
     }
-    let forgetful = node.signer.clone().filter(|_| has_forgotten);
-    let (store, freeze) = (node.store.clone(), node.freeze.clone());
-    let (posting, l1) = (node.signer.clone().filter(|_| node.config.settles()), node.l1.clone());
+    let (standby, mut has_forgotten) = match node.signer.as_ref().map(|key| key.place.clone()) {
+        Some(Place::Remote(signer)) => (Some(Standby::start(node, signer, services)?), false),
+        Some(Place::Local { has_forgotten }) => (None, has_forgotten),
+        None => (None, false),
+    };
+    let signer = node.signer.as_ref().map(|key| key.consensus.clone());
+    let (store, freeze, l1) = (node.store.clone(), node.freeze.clone(), node.l1.clone());
+    let (settles, key) = (node.config.settles(), node.signer());
     services.spawn("consensus engine", async move {
         freeze.run_until_cancelled(catching_up).await.unwrap_or(Ok(()))?;
         caught_up.cancel();
-        if let Some(signer) = posting {
-            let closed = slashing_protection::close_posted_heights(&signer, &store, l1);
-            freeze.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
-        }
-        if let Some(signer) = forgetful {
-            let next = async {
-                let start = application.start_height().await.map_err(EngineError::from)?;
-                Ok(Some(start.set))
-            };
-            let closed = slashing_protection::close_forgotten_height(&signer, &store, next);
-            stop.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
-        }
-        // A frozen node must not start the engine: it would create a new WAL, and the next start
-        // would not notice that the old one was lost.
-        if !freeze.is_cancelled() {
-            engine.run(application, freeze.clone()).await?;
+        let running = async {
+            if let Some(standby) = standby {
+                has_forgotten = standby.follow(application.clone(), &freeze).await?;
+            }
+            if let Some(signer) = signer.as_ref().filter(|_| settles) {
+                let closed = slashing_protection::close_posted_heights(signer, &store, l1);
+                freeze.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
+            }
+            if let Some(signer) = signer.as_deref().filter(|_| has_forgotten) {
+                let next = async {
+                    let start = application.start_height().await.map_err(EngineError::from)?;
+                    Ok(Some(start.set))
+                };
+                let closed = slashing_protection::close_forgotten_height(signer, &store, next);
+                stop.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
+            }
+            // A frozen node must not start the engine: it would create a new WAL, and the next start
+            // would not notice that the old one was lost.
+            if !freeze.is_cancelled() {
+                engine.run(application, freeze.clone()).await?;
+            }
+            Ok(())
+        };
+        match running.await {
+            // The start of the engine needs the signer.
+            Err(NodeError::Sign(_) | NodeError::Engine(EngineError::Start(_)))
+                if !key.is_active() =>
+            {
+                return Err(LOST_SIGNER);
+            }
+            ended => ended?,
         }
         if freeze.is_cancelled() {
             stop.cancelled().await;
         }
-        Ok::<_, NodeError>(())
+        Ok(())
     });
     Ok(())
 }

@@ -6,13 +6,13 @@ use std::time::Duration;
 use ande_execution::EvmReader;
 use ande_forks::date;
 use ande_l1::{ForkContract, L1Reader, L1View, TxError, TxManager};
-use ande_primitives::{Domain, ValidatorKey, with_causes};
+use ande_primitives::{Domain, with_causes};
 use ande_store::Store;
 use ande_sync::Forks;
 use tokio::sync::watch;
 use tracing::{info, warn};
 
-use super::{Node, chain::ChainServices, services::Services};
+use super::{Node, chain::ChainServices, services::Services, voting_key::VotingKey};
 use crate::error::NodeError;
 
 /// Starts the reader and the signaller, if the genesis names a fork contract. They are separate
@@ -36,7 +36,7 @@ pub(super) fn start(
     let following = follow(reader, l1.clone(), pause, store.clone(), evm.clone(), forks);
     let following = stop.clone().run_until_cancelled_owned(following);
     services.spawn("fork contract", async { following.await.unwrap_or(Ok(())) });
-    if let Some(key) = node.keys.validator.clone() {
+    if let Some(key) = node.signer.clone() {
         let beside_client = config.execution_client.is_some().then_some(evm);
         let signaller =
             Signaller { contract, transactions, key, domain: config.domain(), beside_client };
@@ -77,7 +77,7 @@ async fn follow(
 struct Signaller {
     contract: ForkContract,
     transactions: TxManager,
-    key: ValidatorKey,
+    key: VotingKey,
     domain: Domain,
     /// Present if an external execution client must support the fork too.
     beside_client: Option<EvmReader>,
@@ -87,7 +87,9 @@ impl Signaller {
     async fn run(self, mut forks: watch::Receiver<Forks>) {
         while forks.changed().await.is_ok() {
             let now = forks.borrow_and_update().clone();
-            if let Err(error) = self.step(&now).await {
+            if self.key.consensus.is_active()
+                && let Err(error) = self.step(&now).await
+            {
                 warn!(
                     error = with_causes(&error),
                     "cannot signal readiness for the fork; retrying"
@@ -115,9 +117,11 @@ impl Signaller {
             );
             return Ok(());
         }
-        if !announced.signalled.contains(&self.key.address()) {
-            let digest = self.contract.signal_digest(&self.domain, announced);
-            if let Ok(signature) = self.key.sign_digest(digest)
+        let key = &self.key.statements;
+        if !announced.signalled.contains(&key.validator()) {
+            let signed = key.sign(&self.domain, self.contract.readiness(announced)).await;
+            if let Ok(signature) =
+                signed.inspect_err(|error| warn!(%error, "cannot sign the fork signal"))
                 && self.contract.signal(&self.transactions, block, &signature).await?
             {
                 info!(fork, "told the contract that this validator is ready");

@@ -1,20 +1,27 @@
 //! The keys of a node.
 
 use alloy_primitives::Address;
-use ande_config::{NodeConfig, data_layer};
+use ande_config::{NodeConfig, ValidatorSource, data_layer};
 use ande_execution::JwtSecret;
 use ande_keys::{
     random_node_key, random_validator_key, read_configured_key, read_jwt_secret, read_node_key,
 };
 use ande_primitives::{NodeKey, ValidatorKey};
+use ande_signing::SignerConfig;
 use zeroize::Zeroizing;
 
 use crate::error::NodeError;
 
+/// A node's access to its validator key.
+pub(crate) enum Validator {
+    Local(ValidatorKey),
+    Remote(SignerConfig),
+}
+
 /// All secrets of a node.
 pub(crate) struct Keys {
     /// None for a follower.
-    pub(crate) validator: Option<ValidatorKey>,
+    pub(crate) validator: Option<Validator>,
     /// Signs roots for the bridge, if the node is an attester.
     pub(crate) attester: Option<ValidatorKey>,
     pub(crate) node: NodeKey,
@@ -32,11 +39,15 @@ impl Keys {
     /// # Errors
     /// The first file that cannot be used.
     pub(crate) fn read(config: &NodeConfig) -> Result<Self, NodeError> {
-        let validator = config.keys.validator.as_ref().map(read_configured_key).transpose()?;
+        let validator = match &config.keys.validator {
+            Some(ValidatorSource::File(key)) => Some(Validator::Local(read_configured_key(key)?)),
+            Some(ValidatorSource::Signer { config, .. }) => Some(Validator::Remote(config.clone())),
+            None => None,
+        };
         let poster = match (&config.keys.poster, &validator) {
             (Some(key), _) => read_configured_key(key)?,
-            (None, Some(validator)) => validator.clone(),
-            (None, None) => random_validator_key(),
+            (None, Some(Validator::Local(key))) => key.clone(),
+            (None, _) => random_validator_key(),
         };
         let node = match &config.keys.node {
             Some(file) => read_node_key(file)?,
@@ -48,13 +59,26 @@ impl Keys {
             attester: attester.map(|it| read_configured_key(&it.key)).transpose()?,
             node,
             poster,
-            client: client.map(|client| read_jwt_secret(&client.jwt_secret)).transpose()?,
+            client: client
+                .map(|client| read_jwt_secret(&client.jwt_secret, JwtSecret::from_hex))
+                .transpose()?,
             celestia: data_layer::token(config)?,
         })
     }
 
     /// Address of the validator; none for a follower.
     pub(crate) fn signer(&self) -> Option<Address> {
-        self.validator.as_ref().map(ValidatorKey::address)
+        self.validator.as_ref().map(|validator| match validator {
+            Validator::Local(key) => key.address(),
+            Validator::Remote(signer) => signer.validator,
+        })
+    }
+
+    /// Returns the validator key, if it is in this process.
+    pub(crate) const fn local_validator(&self) -> Option<&ValidatorKey> {
+        match &self.validator {
+            Some(Validator::Local(key)) => Some(key),
+            _ => None,
+        }
     }
 }

@@ -27,8 +27,10 @@ mod share_links;
 mod shutdown;
 mod slashing_protection;
 mod spending;
+mod standby;
 mod storage;
 mod tx_relay;
+mod voting_key;
 
 use std::{sync::Arc, time::Duration};
 
@@ -45,7 +47,8 @@ use ande_peer::{PeerClient, PeerTimeouts};
 use ande_primitives::{Era, NodeId, with_causes};
 use ande_rpc::Finances;
 use ande_sequencer::PeerDirectory;
-use ande_store::{GuardedSigner, Store};
+use ande_signing::SignerState;
+use ande_store::Store;
 use ande_sync::{LastFailure, data_dir::remove_wal, is_held, pruner};
 use ande_telemetry::{Metrics, init_tracing};
 use bytes::Bytes;
@@ -62,6 +65,7 @@ use self::{
     services::Services,
     shutdown::Shutdown,
     storage::Storage,
+    voting_key::VotingKey,
 };
 pub(crate) use self::{keys::Keys, listeners::Sockets};
 use crate::error::NodeError;
@@ -113,12 +117,13 @@ pub(crate) async fn run(
     };
     let outcome = match outcome {
         // A restarted process would not know of the signal, so exit. The next start begins the era.
-        Err(NodeError::NewEra(_)) if asked.is_cancelled() => Ok(()),
+        Err(error) if error.is_restart() && asked.is_cancelled() => Ok(()),
         outcome => outcome,
     };
     match &outcome {
         Ok(()) => info!("stopped"),
         Err(NodeError::NewEra(era)) => info!(era = era.0, "restarting in a new era"),
+        Err(NodeError::Restart(reason)) => info!(reason, "restarting"),
         Err(error) => {
             error!(%error, "stopped by a failure");
             if !error.is_about_foreign_data() {
@@ -144,7 +149,7 @@ async fn assemble(
     let is_held = is_held(&config.data_dir);
     let config =
         if is_held { config } else { begin_fallback(config, trusts_fallback, remove_wal).await? };
-    switch_guard(&configured, &config, keys.validator.as_ref())?;
+    switch_guard(&configured, &config, keys.local_validator())?;
     let mut services = Services::new(stop.clone());
     let genesis = Genesis::read(&config)?;
     if config.attester.is_some() && genesis.bridge().is_none() {
@@ -153,13 +158,12 @@ async fn assemble(
     let block_zero = genesis.payload();
     let mut storage = Storage::open(&config, &keys, block_zero.hash()).await?;
     attester::check_history(config.attester.as_ref(), &storage.store).await?;
-    let has_forgotten = storage.has_forgotten;
     let validators =
         Validators::open(&config, &keys, &genesis, &mut storage, &mut services, &stop).await?;
     let (shares, handed) = mpsc::channel(SHARE_QUEUE_CAPACITY);
     let node = Node::new(config, keys, block_zero, storage, &validators, shares, stop.clone())?;
     let engine = consensus::engine(&node, handed)?;
-    let view = engine.view();
+    let view = node.view.subscribe();
     let chain = chain::open(&node, genesis, view.clone()).await?;
     let signers = match validators {
         Validators::OfContract(settlement) => {
@@ -179,13 +183,14 @@ async fn assemble(
                 .spawn_era_watch("others", watch_others(others, l1, store, until, stop.clone()));
         }
     }
-    consensus::start(&node, &chain, engine, is_successor, has_forgotten, &mut services)?;
+    consensus::start(&node, &chain, engine, is_successor, &mut services)?;
     LastFailure::clear(&node.config.data_dir);
 
     let outcome = services.supervise().await;
     // Flush the state before the process ends. Otherwise the next start replays blocks.
     chain.execution.close().await;
-    if matches!(view.borrow().phase, EnginePhase::Halted(_)) {
+    let is_restart = outcome.as_ref().is_err_and(NodeError::is_restart);
+    if matches!(view.borrow().phase, EnginePhase::Halted(_)) && !is_restart {
         node.metrics.consensus_halted.set_flag(true);
         tokio::time::sleep(LAST_SCRAPE_DELAY).await;
     }
@@ -274,7 +279,9 @@ struct Node {
     /// The era that the store was opened in.
     era: Era,
     /// None for a follower.
-    signer: Option<Arc<GuardedSigner>>,
+    signer: Option<VotingKey>,
+    /// The state of whichever engine runs.
+    view: watch::Sender<View>,
     /// The validators, and the rest of the L1 view if the chain has an L1.
     l1: watch::Receiver<L1View>,
     /// None where a contract names the validators.
@@ -320,6 +327,7 @@ impl Node {
             store,
             era,
             signer,
+            view: watch::Sender::default(),
             l1,
             members,
             peer_client,
@@ -333,10 +341,15 @@ impl Node {
         })
     }
 
+    /// Watches the remote signer, if the node votes through one.
+    fn signer_state(&self) -> Option<watch::Receiver<SignerState>> {
+        Some(self.signer.as_ref()?.remote()?.state())
+    }
+
     /// Returns the validator's signer, or for a follower a signer that rejects every request.
     fn signer(&self) -> Arc<dyn ConsensusSigner> {
         match &self.signer {
-            Some(signer) => signer.clone(),
+            Some(key) => key.consensus.clone(),
             None => Arc::new(NoSigner(self.config.domain())),
         }
     }

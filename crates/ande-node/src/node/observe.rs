@@ -13,6 +13,7 @@ use ande_execution::{ClientHealth, ClientStatus, EvmReader};
 use ande_l1::{EndpointStatus, ForcedBacklog, L1View, Standing, ValidatorStatus};
 use ande_peer::PeerClient;
 use ande_primitives::Height;
+use ande_signing::{Role, SignerState};
 use ande_store::Store;
 use ande_telemetry::{Metrics, ValidatorStatusLabels};
 use tokio::sync::watch;
@@ -42,6 +43,7 @@ pub(super) struct Observed {
     /// None with the executor `none`.
     evm: Option<EvmReader>,
     client: Option<watch::Receiver<ClientStatus>>,
+    signer: Option<watch::Receiver<SignerState>>,
     peer_client: Arc<PeerClient>,
     /// Maximum number of transactions in the mempool.
     pool_capacity: usize,
@@ -72,6 +74,7 @@ impl Observed {
             ingress: chain.ingress.clone(),
             evm: chain.execution.reader(),
             client: chain.execution.client(),
+            signer: node.signer_state(),
             peer_client: node.peer_client.clone(),
             pool_capacity: node.config.pool.max_transactions,
             data_dir: node.config.data_dir.clone(),
@@ -109,6 +112,7 @@ impl Observed {
         self.settlement();
         self.forced_queue().await;
         self.execution_client();
+        self.remote_signer();
         self.machine();
         crypto::export(metrics);
         metrics.uptime_ms.set(u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX));
@@ -150,6 +154,18 @@ impl Observed {
         metrics.client_head.set(client.head);
         metrics.client_failures.raise_to(client.failures);
         metrics.client_blocks_fed.raise_to(client.fed);
+    }
+
+    fn remote_signer(&self) {
+        let Some(signer) = &self.signer else { return };
+        let (metrics, signer) = (&self.metrics, signer.borrow());
+        metrics.signer_down.set_flag(matches!(signer.role, Role::Unavailable(_)));
+        metrics.signer_standby.set_flag(matches!(signer.role, Role::Standby(_)));
+        metrics.signer_signatures.raise_to(signer.signatures);
+        metrics
+            .signer_wait
+            .raise_to(signer.signing_time.as_micros().try_into().unwrap_or(u64::MAX));
+        metrics.signer_rejections.raise_to(signer.rejections);
     }
 
     fn settlement(&self) {

@@ -1,11 +1,12 @@
 //! Brings the fund's refunds to this validator's posting account (rule F9), and the surplus to its
 //! recipient (rule F10). A closing call starts the withdrawal, and this service claims it on L1.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use alloy::{eips::BlockId, sol_types::SolCall as _};
 use alloy_primitives::{Address, Bytes, U256};
 use ande_clock::now_ms;
+use ande_consensus_api::ConsensusSigner;
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::{CallError, EvmReader};
 use ande_fees::{AndeFees, FUND};
@@ -48,6 +49,8 @@ enum PayoutError {
 /// Decides when a validator collects its earnings, and claims the fund's withdrawals.
 pub(super) struct Payouts {
     signer: Address,
+    /// Tells whether this node is a standby, which leaves the claims to the active node.
+    key: Arc<dyn ConsensusSigner>,
     store: Store,
     evm: EvmReader,
     transactions: TxManager,
@@ -67,6 +70,7 @@ impl Payouts {
     ) -> Self {
         Self {
             signer,
+            key: node.signer(),
             store: node.store.clone(),
             evm,
             transactions,
@@ -97,7 +101,9 @@ impl Payouts {
         let is_usable = |it: &&BridgeView| view.is_up() && view.latest_time >= it.paused_until;
         let head = self.evm.head().number;
         let has_fund = self.evm.account(head, FUND).is_ok_and(|fund| fund.has_code());
-        let Some(bridge) = view.bridge.as_ref().filter(is_usable).filter(|_| has_fund) else {
+        let Some(bridge) =
+            view.bridge.as_ref().filter(is_usable).filter(|_| has_fund && self.key.is_active())
+        else {
             return Ok(false);
         };
         let is_waiting = self.claim_all(self.signer, view, bridge).await?;

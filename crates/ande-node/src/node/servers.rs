@@ -44,6 +44,7 @@ pub(super) fn start(
         evm: chain.execution.reader(),
         index: index::start(node, chain, services),
         client: chain.execution.client(),
+        signer: node.signer_state(),
         attester,
         apis: config.rpc.apis.clone(),
         access: crate::ops_access(config)?,
@@ -52,6 +53,7 @@ pub(super) fn start(
         engine_metrics: Some(ande_consensus_bft::export_metrics),
         draining,
         transfer: node.transfer.clone(),
+        restart: restart_on_request(stop, services),
         limits: config.rpc.limits,
         trusted_proxies: config.rpc.trusted_proxies.clone(),
     };
@@ -87,6 +89,16 @@ pub(super) fn start(
         last.cancel();
         drop(ops.await);
     })
+}
+
+/// Returns the token whose cancellation restarts the node.
+fn restart_on_request(stop: &CancellationToken, services: &mut Services) -> CancellationToken {
+    let restart = CancellationToken::new();
+    let requested = stop.clone().run_until_cancelled_owned(restart.clone().cancelled_owned());
+    services.spawn("restart requests", async {
+        requested.await.map_or(Ok(()), |()| Err(NodeError::Restart("an operator asked for it")))
+    });
+    restart
 }
 
 fn genesis_file(config: &NodeConfig) -> Option<PathBuf> {

@@ -79,7 +79,7 @@ impl Services {
             let problem = match joined {
                 Ok((_, Ok(()))) if asked => None,
                 Ok((name, Ok(()))) => Some(NodeError::Service(name)),
-                Ok((_, Err(era @ NodeError::NewEra(_)))) => Some(era),
+                Ok((_, Err(restart))) if restart.is_restart() => Some(restart),
                 Ok((name, Err(error))) => {
                     error!(service = name, %error, "service failed");
                     Some(error)

@@ -6,10 +6,12 @@
 
 use std::{path::Path, sync::Arc, time::Duration};
 
+use ande_consensus_api::{HighWater, SlashingProtection};
 use ande_consensus_bft::recover_log;
 use ande_l1::L1View;
 use ande_primitives::{Domain, EpochSet, Height, ValidatorKey};
-use ande_store::{GuardedSigner, HighWater, Store};
+use ande_slashing_protection::GuardedSigner;
+use ande_store::Store;
 use ande_sync::data_dir::remove_dir;
 use tokio::sync::watch;
 use tracing::{info, warn};
@@ -24,11 +26,12 @@ const L1_OUTAGE_TIMEOUT: Duration = Duration::from_secs(10);
 /// votes that the validator has signed.
 pub(super) async fn reconcile_wal(
     dir: &Path,
-    signer: &GuardedSigner,
+    signer: &dyn SlashingProtection,
     store: &Store,
 ) -> Result<bool, NodeError> {
-    let logged = recover_log(dir, signer.last_vote()).map_err(NodeError::Wal)?;
-    let (Some(high), next) = (signer.high_water(), store.latest().next()) else { return Ok(false) };
+    let history = signer.history().await.map_err(NodeError::Sign)?;
+    let logged = recover_log(dir, history.last_vote).map_err(NodeError::Wal)?;
+    let (Some(high), next) = (history.high_water, store.latest().next()) else { return Ok(false) };
     // The engine would replay the signatures of the ended era from the WAL instead of signing anew.
     let is_ended = high.height == next && high.era < store.era_of(next);
     if is_ended {
@@ -51,12 +54,13 @@ pub(super) async fn reconcile_wal(
 /// majority quorum. If the validator set of that height is unknown, the set of the next height
 /// (`next`) decides. Votes of an ended era do not count.
 pub(super) async fn close_forgotten_height(
-    signer: &GuardedSigner,
+    signer: &dyn SlashingProtection,
     store: &Store,
     next: impl Future<Output = Result<Option<Arc<EpochSet>>, NodeError>>,
 ) -> Result<(), NodeError> {
     let counts = |high: &HighWater| high.era >= store.era_of(high.height);
-    let Some(high) = signer.high_water().filter(counts) else { return Ok(()) };
+    let history = signer.history().await.map_err(NodeError::Sign)?;
+    let Some(high) = history.high_water.filter(counts) else { return Ok(()) };
     let set = match store.set_at(high.height).await? {
         Some(set) => Some(set),
         None => next.await?,
@@ -81,11 +85,11 @@ pub(super) async fn close_forgotten_height(
 /// the node waits for L1, and signs no vote for a height in an accepted batch. During an L1 outage
 /// a node with blocks continues after a while, and closes the heights when L1 is back.
 pub(super) async fn close_posted_heights(
-    signer: &Arc<GuardedSigner>,
+    signer: &Arc<dyn SlashingProtection>,
     store: &Store,
     mut l1: watch::Receiver<L1View>,
 ) -> Result<(), NodeError> {
-    if signer.high_water().is_some() {
+    if signer.history().await.map_err(NodeError::Sign)?.high_water.is_some() {
         return Ok(());
     }
     info!("the slashing protection file has no votes yet; reading L1 before the first vote");
@@ -114,7 +118,7 @@ pub(super) async fn close_posted_heights(
 /// Closes the posted heights once L1 reports the last batch. Returns `None` if the L1 reader ends
 /// first.
 async fn close_when_known(
-    signer: Arc<GuardedSigner>,
+    signer: Arc<dyn SlashingProtection>,
     store: Store,
     mut l1: watch::Receiver<L1View>,
 ) -> Option<Result<(), NodeError>> {
@@ -182,7 +186,7 @@ mod tests {
     }
 
     /// An empty store with a new slashing protection file.
-    async fn new_node(dir: &Path) -> (Store, Arc<GuardedSigner>) {
+    async fn new_node(dir: &Path) -> (Store, Arc<dyn SlashingProtection>) {
         let store = Store::open(&dir.join("data"), identity()).await.unwrap();
         let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
         let signer = open_guard(&key, domain(), &dir.join("guard"), &store).unwrap();

@@ -11,6 +11,7 @@ use std::path::Path;
 
 use alloy_primitives::B256;
 use ande_config::{ExecutorConfig, Genesis, NodeConfig, data_layer};
+use ande_execution::JwtSecret;
 use ande_execution::{EvmGenesis, ExecutionClient, ExecutionClientConfig};
 use ande_keys::{read_admin_token, read_jwt_secret, without_secrets};
 use ande_l1::L1Reader;
@@ -79,7 +80,9 @@ pub async fn check_celestia(config: &NodeConfig) -> Result<(), NodeError> {
 /// The client does not respond, or rejects the token.
 pub async fn check_client(config: &NodeConfig) -> Result<(), NodeError> {
     let Some(client) = &config.execution_client else { return Ok(()) };
-    let Ok(secret) = read_jwt_secret(&client.jwt_secret) else { return Ok(()) };
+    let Ok(secret) = read_jwt_secret(&client.jwt_secret, JwtSecret::from_hex) else {
+        return Ok(());
+    };
     let config = ExecutionClientConfig::new(client.url.clone(), secret);
     let client = ExecutionClient::new(config).map_err(NodeError::Client)?;
     client.chain_id().await.map(drop).map_err(NodeError::Client)
@@ -91,7 +94,7 @@ pub async fn check_client(config: &NodeConfig) -> Result<(), NodeError> {
 /// The file does not hold a valid secret.
 pub fn check_client_secret(config: &NodeConfig) -> Result<(), NodeError> {
     if let Some(client) = &config.execution_client {
-        read_jwt_secret(&client.jwt_secret)?;
+        read_jwt_secret(&client.jwt_secret, JwtSecret::from_hex)?;
     }
     Ok(())
 }

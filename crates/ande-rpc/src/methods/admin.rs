@@ -1,4 +1,4 @@
-//! `admin_*`: node identity, peers, draining, leadership transfer and pausing.
+//! `admin_*`: node identity, peers, draining, restarting, leadership transfer and pausing.
 
 use std::sync::Arc;
 
@@ -75,6 +75,13 @@ pub(crate) async fn drain(context: Arc<Context>, _: Args) -> Result<bool, RpcErr
 pub(crate) async fn undrain(context: Arc<Context>, _: Args) -> Result<bool, RpcError> {
     tracing::info!("draining cancelled by an operator: rejoining the load balancer");
     Ok(context.services.draining.ask(false))
+}
+
+/// Replaces the node's process by a new one, which reads the configuration again and keeps the
+/// listening sockets. Returns true.
+pub(crate) async fn restart(context: Arc<Context>, _: Args) -> Result<bool, RpcError> {
+    context.services.restart.cancel();
+    Ok(true)
 }
 
 /// Whether one operator has all validators.

@@ -151,6 +151,7 @@ impl Table {
         self.add("admin_peers", 0, admin::peers)?;
         self.add("admin_drain", 0, admin::drain)?;
         self.add("admin_undrain", 0, admin::undrain)?;
+        self.add("admin_restart", 0, admin::restart)?;
         self.add("admin_transfer", 1, admin::transfer)?;
         self.add("admin_pause", 0, admin::pause)?;
         self.add("admin_resume", 0, admin::resume)

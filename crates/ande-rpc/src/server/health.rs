@@ -1,7 +1,9 @@
-//! `/healthz`, `/readyz`, `/lbz`: alive, ready, wanted by the load balancer.
+//! `/healthz`, `/readyz`, `/lbz`, `/activez`: alive, ready, wanted by the load balancer, and not a
+//! standby.
 
 use std::sync::Arc;
 
+use ande_signing::Role;
 use axum::{
     Json, Router,
     extract::State,
@@ -19,6 +21,7 @@ pub(super) fn routes() -> Router<Arc<Context>> {
         .route("/livez", get(healthz))
         .route("/readyz", get(readyz))
         .route("/lbz", get(lbz))
+        .route("/activez", get(activez))
 }
 
 /// Alive when it answers; depends on nothing.
@@ -30,6 +33,16 @@ async fn readyz(State(context): State<Arc<Context>>) -> Response {
     let readiness = Readiness::of(&context).await;
     let status = if readiness.ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, Json(readiness)).into_response()
+}
+
+/// Lets a proxy send the other validators to the node that its remote signer serves.
+async fn activez(State(context): State<Arc<Context>>) -> (StatusCode, &'static str) {
+    match &context.services.signer {
+        Some(signer) if signer.borrow().role != Role::Active => {
+            (StatusCode::SERVICE_UNAVAILABLE, "not active")
+        }
+        _ => (StatusCode::OK, "active"),
+    }
 }
 
 /// For `http-check disable-on-404`: 404 keeps sessions and sends nothing new, 503 is down.

@@ -6,6 +6,7 @@ use ande_clock::now_ms;
 use ande_consensus_api::EnginePhase;
 use ande_execution::ClientHealth;
 use ande_primitives::{EpochSet, Member};
+use ande_signing::Role;
 use serde::Serialize;
 
 use crate::context::Context;
@@ -111,6 +112,11 @@ impl Readiness {
                     false
                 }
             };
+        if let Some(Role::Unavailable(reason)) =
+            services.signer.as_ref().map(|signer| signer.borrow().role.clone())
+        {
+            warnings.push(format!("this node does not vote: {reason}"));
+        }
         let paused = *services.store.paused().borrow();
         if paused {
             warnings.push("paused: this node produces no blocks until `ande resume`".into());

@@ -5,6 +5,7 @@ use ande_consensus_api::{EnginePhase, View};
 use ande_execution::ClientHealth;
 use ande_l1::ForcedBacklog;
 use ande_primitives::{EpochSet, Term};
+use ande_signing::Role;
 use ande_store::{BatchState, BatchSummary};
 use serde_json::{Value, json};
 
@@ -66,6 +67,7 @@ pub(crate) async fn status(context: &Context) -> Value {
         "executor": info.executor,
         "forks": forks,
         "execution_client": execution_client(context),
+        "remote_signer": remote_signer(context),
         "uptime_ms": millis(context.started.elapsed()),
         "ready": readiness.ready,
         "draining": readiness.checks.draining,
@@ -141,6 +143,18 @@ pub(crate) async fn status(context: &Context) -> Value {
         "l1": l1(context),
         "peers": peers,
     })
+}
+
+/// The remote signer; null without one.
+fn remote_signer(context: &Context) -> Value {
+    let Some(signer) = &context.services.signer else { return Value::Null };
+    let signer = signer.borrow();
+    let (role, active_node, error) = match &signer.role {
+        Role::Active => ("active", Some(&context.services.info.name), None),
+        Role::Standby(holder) => ("standby", Some(holder), None),
+        Role::Unavailable(error) => ("unavailable", None, Some(error)),
+    };
+    json!({ "role": role, "active_node": active_node, "error": error })
 }
 
 /// The external execution client; null without one.

@@ -488,6 +488,8 @@ impl Node {
             evm: evm.as_ref().map(EmbeddedExecutor::reader),
             index: index.clone(),
             client: None,
+            signer: None,
+            restart: Default::default(),
             apis,
             ingress: pool.clone(),
             metrics: metrics.clone(),

@@ -131,6 +131,7 @@ async fn every_answer_has_the_specified_shape() {
         ("admin_peers", json!([])),
         ("admin_drain", json!([])),
         ("admin_undrain", json!([])),
+        ("admin_restart", json!([])),
         ("admin_transfer", json!([])),
     ];
     let document = document();

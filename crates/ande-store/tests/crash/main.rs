@@ -1,4 +1,4 @@
-//! Processes killed at any moment: nothing acknowledged is lost, nothing is signed twice.
+//! Processes killed at any moment: nothing acknowledged is lost.
 //!
 //! The tests start this test program again as a child that works in a loop and reports what it was
 //! promised, kill it with SIGKILL after a random report, and look at what is left.
@@ -15,12 +15,11 @@ mod common;
 use std::collections::{HashMap, HashSet};
 
 use alloy_primitives::{B256, Bytes, keccak256};
-use ande_consensus_api::ConsensusSigner as _;
 use ande_failpoint::test_support::{Child, Random, report, task};
-use ande_primitives::{Height, Round, VoteKind, with_causes};
-use ande_store::{GuardedSigner, Store};
+use ande_primitives::{Height, Round, with_causes};
+use ande_store::Store;
 
-use common::{block, candidate, checkpoint, commit, domain, hashed, identity, key, open, tx, vote};
+use common::{block, candidate, commit, hashed, identity, open, tx};
 
 fn run<T>(future: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_multi_thread()
@@ -142,113 +141,6 @@ fn a_killed_store_keeps_its_promises() {
     assert!(promises.committed.len() > 20, "{} commits", promises.committed.len());
 }
 
-/// Signs other blocks than its predecessors until it is killed.
-#[test]
-fn child_that_signs() {
-    let Some((dir, salt)) = task() else { return };
-    run(async {
-        let signer = GuardedSigner::open(key(1), domain(), &dir.join("guard")).unwrap();
-        let start = signer.high_water().map_or(1, |high| high.height.0.saturating_sub(1).max(1));
-        let mut random = Random(salt);
-        for height in start.. {
-            for round in 0..2 {
-                for kind in [VoteKind::Proposal, VoteKind::Prevote, VoteKind::Precommit] {
-                    let block = keccak256(random.next(1 << 30).to_be_bytes());
-                    let vote = vote(height, round, kind, block);
-                    if let Ok(signature) = signer.sign_vote(&vote).await {
-                        let slot = format!("{height}/{round}/{}", kind as u8);
-                        report(format!("{slot} {} {signature}", domain().vote_digest(&vote)));
-                    }
-                }
-            }
-            let checkpoint = checkpoint(height, 0, 1, random.next(250) as u8, 1);
-            if signer.sign_checkpoint(&checkpoint).await.is_ok() {
-                report(format!("batch{height} {} -", checkpoint.content_hash));
-            }
-        }
-    });
-}
-
-#[test]
-fn a_killed_signer_never_signs_two_digests_for_one_slot() {
-    let dir = tempfile::tempdir().unwrap();
-    let mut random = Random(12);
-    let mut signed: HashMap<String, String> = HashMap::new();
-    for round in 1..=30 {
-        let mut child = Child::start("child_that_signs", dir.path(), round);
-        let mut reports: Vec<String> = (0..=random.next(60))
-            .map(|_| child.next_report().expect("the child works until it is killed"))
-            .collect();
-        reports.extend(child.kill());
-        for report in reports {
-            let (slot, what) = report.split_once(' ').unwrap();
-            let first = signed.entry(slot.to_owned()).or_insert_with(|| what.to_owned());
-            assert_eq!(first, what, "slot {slot} in round {round}");
-        }
-    }
-    assert!(signed.len() > 200, "{} signatures", signed.len());
-}
-
-/// Signs the next votes, announcing each before it is signed.
-#[test]
-fn child_that_fills_its_guard() {
-    let Some((dir, salt)) = task() else { return };
-    run(async {
-        let signer = GuardedSigner::open(key(1), domain(), &dir.join("guard")).unwrap();
-        for height in FILLED - 2..FILLED + 40 {
-            let vote = vote(height, 0, VoteKind::Prevote, B256::repeat_byte(salt as u8));
-            report(format!("signing{height} {salt}"));
-            if signer.sign_vote(&vote).await.is_ok() {
-                report(format!("{height} {}", domain().vote_digest(&vote)));
-            }
-        }
-        // The parent kills; an end by itself would hide what it did not see.
-        std::future::pending::<()>().await;
-    });
-}
-
-/// Votes in a guard file that is almost full: the file has room for 4095.
-const FILLED: u64 = 4090;
-
-#[test]
-fn a_signer_killed_while_its_guard_is_rewritten_forgets_nothing() {
-    let full = tempfile::tempdir().unwrap();
-    let path = full.path().join("guard");
-    run(async {
-        let signer = GuardedSigner::open(key(1), domain(), &path).unwrap();
-        for height in 1..=FILLED {
-            let vote = vote(height, 0, VoteKind::Prevote, B256::repeat_byte(1));
-            signer.sign_vote(&vote).await.unwrap();
-        }
-    });
-    let bytes = std::fs::read(&path).unwrap();
-    let mut random = Random(13);
-    for round in 2..=12 {
-        std::fs::write(&path, &bytes).unwrap();
-        let mut signed: HashMap<String, String> = HashMap::new();
-        for salt in [round, round + 100] {
-            let mut child = Child::start("child_that_fills_its_guard", full.path(), salt);
-            // The file is full, and so rewritten, after five votes of the first child.
-            let announced = format!("signing{}", FILLED + 5 + random.next(3));
-            let mut reports = Vec::new();
-            while let Some(report) = child.next_report() {
-                let done = report.starts_with(&announced);
-                reports.push(report);
-                if done {
-                    break;
-                }
-            }
-            reports.extend(child.kill());
-            for report in reports.iter().filter(|report| !report.starts_with("signing")) {
-                let (slot, what) = report.split_once(' ').unwrap();
-                let first = signed.entry(slot.to_owned()).or_insert_with(|| what.to_owned());
-                assert_eq!(first, what, "height {slot} in round {round}");
-            }
-        }
-        assert!(signed.len() >= 4, "{} signatures", signed.len());
-    }
-}
-
 /// Tries what another process already has.
 #[test]
 fn child_that_intrudes() {
@@ -256,8 +148,6 @@ fn child_that_intrudes() {
     run(async {
         let store = Store::open(&dir, identity()).await.unwrap_err();
         report(with_causes(&store));
-        let guard = GuardedSigner::open(key(1), domain(), &dir.join("guard")).unwrap_err();
-        report(with_causes(&guard));
     });
 }
 
@@ -266,14 +156,11 @@ fn a_second_process_is_told_what_to_do() {
     let dir = tempfile::tempdir().unwrap();
     run(async {
         let store = open(dir.path()).await;
-        let _signer = GuardedSigner::open(key(1), domain(), &dir.path().join("guard")).unwrap();
         let mut intruder = Child::start("child_that_intrudes", dir.path(), 0);
         let about_store = intruder.next_report().expect("a refusal");
-        let about_guard = intruder.next_report().expect("a refusal");
         let _ = intruder.kill();
         let own = format!("process {}", std::process::id());
         assert!(about_store.contains(&own) && about_store.contains("stop that process"));
-        assert!(about_guard.contains("another process signs with this validator key"));
         store.close().await;
     });
 }

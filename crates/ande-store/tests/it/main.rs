@@ -9,4 +9,3 @@ mod forced;
 mod journal;
 mod ledger;
 mod open;
-mod slashing_protection;

@@ -48,7 +48,7 @@ impl<'a> NewFile<'a> {
         written.sync_all().map_err(failed())?;
         let bytes = written.metadata().map_err(failed())?.len();
         let named =
-            fs::rename(&self.part, self.file).and_then(|()| ande_store::sync_parent(self.file));
+            fs::rename(&self.part, self.file).and_then(|()| ande_disk::sync_parent(self.file));
         named.map_err(FileError::when("name", self.file))?;
         Ok(bytes)
     }

@@ -35,6 +35,7 @@ mod rebuild;
 mod released;
 mod restarts;
 mod shares;
+mod signers;
 mod slashing;
 mod snapshot;
 mod tools;

@@ -25,7 +25,8 @@ use ande_primitives::{
     BatchHeader, Block, Certificate, Commit, CommitSignature, DaPointer, Domain, Epoch, EpochSet,
     Era, Header, Height, NodeId, Round, Signature, Skip, ValidatorKey, Vote, VoteKind,
 };
-use ande_store::{BatchRow, BatchState, ChainIdentity, GuardedSigner, Store};
+use ande_slashing_protection::GuardedSigner;
+use ande_store::{BatchRow, BatchState, ChainIdentity, Store};
 use ande_telemetry::Metrics;
 use async_trait::async_trait;
 use tokio::{sync::watch, task::JoinHandle};

@@ -14,7 +14,7 @@ use alloy::{
 };
 use ande_config::{ClusterConfig, ClusterMember, Mode, NodeConfig};
 use ande_devnet::{parse_duration, wait_for_receipt};
-use ande_keys::{read_configured_key, read_validator_key};
+use ande_keys::read_validator_key;
 use ande_membership::{CLUSTER_ADDRESS, ClusterChange};
 use ande_primitives::Height;
 use clap::Args;
@@ -29,6 +29,7 @@ use crate::{
     config_file::ConfigFile,
     deployment::signer,
     nodes::{Asked, Role, ask_all, direct_client},
+    voting_key,
 };
 
 /// Interval at which the configuration is re-read.
@@ -159,13 +160,13 @@ impl Change {
 
     /// Sends the signed change to the local node and waits for its inclusion.
     async fn send(&self, config: &NodeConfig, change: &ClusterChange) -> Result<B256> {
-        let key = config.keys.validator.as_ref();
-        let key = read_configured_key(key.wrap_err("only a member can change the cluster")?)?;
-        let input = change.signed(ande_config::genesis_hash(config)?, &key)?;
+        ensure!(config.keys.validator.is_some(), "only a member can change the cluster");
         let payer = match &self.pay_with {
             Some(file) => read_validator_key(file)?,
-            None => key,
+            None => voting_key::local(config, "name a paying key with --pay-with")?,
         };
+        let (genesis, key) = (ande_config::genesis_hash(config)?, voting_key::open(config)?);
+        let input = change.signed(genesis, &config.domain(), &*key).await?;
         let wallet = EthereumWallet::from(signer(&payer));
         let provider =
             ProviderBuilder::new().wallet(wallet).connect_provider(local_provider(config)?);

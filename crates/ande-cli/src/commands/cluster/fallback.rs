@@ -7,7 +7,7 @@ use ande_config::{ClusterConfig, Mode, NodeConfig};
 use ande_contracts::AndeConsensus;
 use ande_devnet::parse_duration;
 use ande_execution::GATE;
-use ande_keys::{read_configured_key, read_text, read_validator_key, replace_text};
+use ande_keys::{read_text, read_validator_key, replace_text};
 use ande_l1::{L1Config, L1Reader};
 use ande_membership::{Agreement, agreement, last_named_height, propose_fallback, sign_fallback};
 use ande_primitives::Height;
@@ -25,6 +25,7 @@ use crate::{
     config_file::ConfigFile,
     nodes::Role,
     output::{Output, note},
+    voting_key,
 };
 
 #[derive(Debug, Args)]
@@ -170,8 +171,7 @@ impl Agree {
         if !self.dry_run {
             // Sign nothing that nodes reject, such as a file that drops finalized blocks.
             agreement(&config, &cluster).await?;
-            let key = config.keys.validator.as_ref().wrap_err("this node has no validator key")?;
-            cluster = sign_fallback(&config, cluster, &read_configured_key(key)?)?;
+            cluster = sign_fallback(&config, cluster, &*voting_key::open(&config)?).await?;
             replace_text::<std::io::Error>(&self.file, &file_text(&cluster), |_| Ok(()))
                 .wrap_err_with(|| format!("cannot write {}", self.file.display()))?;
         }

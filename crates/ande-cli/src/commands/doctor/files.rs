@@ -6,7 +6,7 @@ use alloy::primitives::{Address, B256};
 use ande_config::{KeyConfig, NodeConfig};
 use ande_keys::KeyFileError;
 use ande_primitives::NodeId;
-use ande_store::{GuardError, check_guard};
+use ande_slashing_protection::{GuardError, check_guard};
 
 use super::finding::{Findings, whole};
 use crate::nodes::NodeStatus;
@@ -50,10 +50,11 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
             }
         }
     };
-    let validator = config.keys.validator.as_ref().and_then(|key| address(key, findings));
+    let local = config.keys.validator_file().and_then(|key| address(key, findings));
+    let validator = local.or(config.keys.signer().map(|signer| signer.validator));
     let poster = match &config.keys.poster {
         Some(key) => address(key, findings),
-        None => validator,
+        None => local,
     };
     let attester = config.attester.as_ref().and_then(|it| address(&it.key, findings));
     let node = match config.keys.node.as_deref().map(ande_keys::read_node_key).transpose() {
@@ -141,7 +142,7 @@ pub(super) fn genesis(config: &NodeConfig, findings: &mut Findings) -> Option<B2
 /// this node is not running, which means that another process signs with the key.
 pub(super) fn guard(config: &NodeConfig, running: bool, findings: &mut Findings) {
     let path = &config.keys.guard;
-    match config.keys.validator.as_ref().map(|_| check_guard(path)) {
+    match config.keys.validator_file().map(|_| check_guard(path)) {
         Some(Err(error @ GuardError::Io { .. })) => findings.warning(
             "guard-file",
             whole(&error),

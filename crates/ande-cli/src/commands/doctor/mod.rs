@@ -15,6 +15,7 @@ mod machine;
 mod members;
 mod network;
 mod readiness;
+mod signer;
 
 use std::{path::Path, time::Duration};
 
@@ -95,6 +96,7 @@ impl DoctorArgs {
         let direct = direct_client(self.timeout).unwrap_or_default();
         let status = network::running(&direct, config, &keys).await;
         let running = status.is_some();
+        signer::check(config, findings).await;
         if let Some(status) = &status {
             forks::forks(status, findings);
             fees::fund(&direct, config, findings).await;
@@ -125,6 +127,7 @@ impl DoctorArgs {
             && chain::settlement(&client_for(&config.l1.rpc_urls), config, genesis, findings).await
         {
             chain::validator(&direct, config, &keys, running, findings).await;
+            signer::funds(config, findings).await;
             chain::poster(config, &keys, balance, findings).await;
             l1_endpoints::check(config, keys.poster, findings).await;
             known_faults::consensus(config, findings).await;

@@ -18,7 +18,7 @@ use eyre::Result;
 use self::{
     collect::CollectArgs, create::CreateArgs, holder::RedeemArgs, session::Target, show::ShowArgs,
 };
-use super::validator::{Node, checks::Checks};
+use super::validator::{Node, checks::Checks, new_key::NewKey};
 use crate::{amount::parse_tokens, deployment::ChainArgs, output::Output};
 
 #[derive(Debug, Subcommand)]
@@ -97,9 +97,8 @@ pub(crate) enum PoolCommand {
     RotateSigner {
         #[command(flatten)]
         target: Target,
-        /// Key file of the new signer, which signs a proof of consent
-        #[arg(long, value_name = "FILE")]
-        new_key: PathBuf,
+        #[command(flatten)]
+        new_key: NewKey,
     },
     /// Update the validator's node ID and endpoint; allowed once per epoch (operator only)
     #[command(after_help = "Example:\n  \

@@ -1,6 +1,6 @@
 //! The commands by which the operator manages the pool's validator.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use alloy::{primitives::U256, sol_types::SolCall};
 use ande_contracts::{AndeConsensus::SignerRotationScheduled, AndePool};
@@ -9,14 +9,11 @@ use eyre::{ContextCompat as _, Result, ensure};
 use super::{contract::Stage, session::Session};
 use crate::{
     amount::format_tokens,
-    commands::validator::{
-        Node,
-        checks::Checks,
-        owner::{create_slashing_protection, node_key},
-    },
+    commands::validator::{Node, checks::Checks, new_key::NewKey},
     deployment::ChainArgs,
     output::note,
     validators::RegisteredValidator,
+    voting_key,
 };
 
 impl Session {
@@ -32,15 +29,15 @@ impl Session {
         self.pool.require(Stage::Open)?;
         self.require_admission().await?;
         let voting = match signer_key {
-            Some(file) => ande_keys::read_validator_key(&file)?,
-            None => {
-                node_key(&chain.node()?.wrap_err("no voting key: pass --config or --signer-key")?)?
-            }
+            Some(file) => Box::new(ande_keys::read_validator_key(&file)?),
+            None => voting_key::open(
+                &chain.node()?.wrap_err("no voting key: pass --config or --signer-key")?,
+            )?,
         };
         let node_id = node.id(chain)?;
         checks.publishing(chain, &self.owner, (node_id, &node.endpoint)).await?;
         checks.staking(chain, &self.owner).await?;
-        let (proof, signature) = self.owner.consent(&voting, node_id).await?;
+        let (proof, signature) = self.owner.consent(&*voting, node_id).await?;
         let call = AndePool::launchCall {
             signer: proof.signer,
             p2pPeerId: node_id,
@@ -52,17 +49,17 @@ impl Session {
         Ok(self)
     }
 
-    /// Rotates the signer to the key in `file`.
-    pub(super) async fn rotate(self, file: &Path) -> Result<Self> {
+    /// Rotates the signer to a new key.
+    pub(super) async fn rotate(self, key: &NewKey) -> Result<Self> {
         let node_id = self.operated_validator()?.node.0;
-        let (new, deployment) = (ande_keys::read_validator_key(file)?, &self.owner.deployment);
+        let (new, deployment) = (key.open().await?, &self.owner.deployment);
         ensure!(
-            deployment.consensus.idOfSigner(new.address()).call().await? == 0,
+            deployment.consensus.idOfSigner(new.validator()).call().await? == 0,
             "{} is or was the key of a validator; generate a key with `ande keys new`",
-            new.address()
+            new.validator()
         );
         let domain = deployment.domain().await?;
-        let (proof, signature) = self.owner.consent(&new, node_id).await?;
+        let (proof, signature) = self.owner.consent(&*new, node_id).await?;
         let call = AndePool::rotateSignerCall {
             newSigner: proof.signer,
             deadline: proof.deadline,
@@ -70,7 +67,7 @@ impl Session {
         };
         let receipt = self.send(&call).await?;
         if receipt.is_some() || self.owner.sender.is_external() {
-            create_slashing_protection(&new, domain, file);
+            key.create_slashing_protection(domain)?;
         }
         if let Some(event) = receipt.and_then(|it| it.decoded_log::<SignerRotationScheduled>()) {
             note(&format!(

@@ -145,6 +145,9 @@ fn state(node: &NodeStatus) -> String {
         Phase::Halted => "halted",
     };
     let mut text = phase.to_owned();
+    if node.remote_signer.as_ref().is_some_and(|signer| signer.role == "standby") {
+        text.push_str(", standby");
+    }
     if node.draining {
         text.push_str(", draining");
     } else if !node.ready {

@@ -11,7 +11,7 @@ use clap::Args;
 use eyre::{Result, WrapErr as _, bail, ensure};
 use url::Url;
 
-use super::owner::{Owner, node_key};
+use super::owner::Owner;
 use crate::{
     config_file::local_url,
     deployment::{ChainArgs, check_node_starts},
@@ -19,6 +19,7 @@ use crate::{
     output::{note, plain},
     send::refused,
     validators::{RegisteredValidator, list},
+    voting_key,
 };
 
 /// Timeout for the status of the validator's node.
@@ -98,7 +99,7 @@ impl Checks {
     /// Before a validator gets its duties back: its node must be able to do them.
     pub(crate) async fn returning(&self, chain: &ChainArgs) -> Result<()> {
         let Some(config) = chain.node()?.filter(|_| !self.force) else { return Ok(()) };
-        let signer = node_key(&config).map(|key| key.address());
+        let signer = voting_key::address(&config);
         let answer = ask_one(&direct_client(STATUS_TIMEOUT)?, &local_url(config.ops_listen)).await;
         let own = answer.clone().unwrap_or_default();
         // The owner may be unable to read the node's key.
@@ -137,7 +138,8 @@ async fn is_configured_node(config: &NodeConfig, node_id: B256, endpoint: &str) 
         return Ok(());
     };
     // During a rotation of the node key, the node still runs with the old key.
-    let has_signer = || node_key(config).is_ok_and(|key| Some(key.address()) == status.node.signer);
+    let has_signer =
+        || voting_key::address(config).is_ok_and(|key| Some(key) == status.node.signer);
     ensure!(
         status.node.node_id.is_some_and(|id| id.0 == node_id) || has_signer(),
         "a different node, \"{}\", responds at {endpoint}",

@@ -1,6 +1,7 @@
 //! `ande validator`: registers and manages a validator.
 
 pub(crate) mod checks;
+pub(crate) mod new_key;
 pub(crate) mod owner;
 mod show;
 
@@ -13,7 +14,8 @@ use serde::Serialize;
 
 use self::{
     checks::Checks,
-    owner::{Duty, Owner, OwnerKey, node_key},
+    new_key::NewKey,
+    owner::{Duty, Owner, OwnerKey},
     show::ShowArgs,
 };
 use crate::{
@@ -101,9 +103,8 @@ pub(crate) enum ValidatorCommand {
     RotateSigner {
         #[command(flatten)]
         key: OwnerKey,
-        /// Key file of the new signer, which signs a proof of consent
-        #[arg(long, value_name = "FILE")]
-        new_key: PathBuf,
+        #[command(flatten)]
+        new_key: NewKey,
     },
     /// Offer the validator and its stake to a new owner, who completes the transfer with `accept`
     ///
@@ -184,8 +185,8 @@ impl ValidatorCommand {
             Self::Register { key, checks, node, stake, signer_key } => {
                 let node_id = node.id(chain)?;
                 let voting = match (signer_key, chain.node()?) {
-                    (Some(file), _) => Some(ande_keys::read_validator_key(&file)?),
-                    (None, Some(node)) => Some(node_key(&node)?),
+                    (Some(file), _) => Some(Box::new(ande_keys::read_validator_key(&file)?) as _),
+                    (None, Some(node)) => Some(crate::voting_key::open(&node)?),
                     (None, None) => None,
                 };
                 let owner = Owner::open(chain, &key).await?;
@@ -196,7 +197,7 @@ impl ValidatorCommand {
                 );
                 checks.publishing(chain, &owner, (node_id, &node.endpoint)).await?;
                 checks.staking(chain, &owner).await?;
-                owner.register(node_id, node.endpoint, stake.tokens, voting.as_ref()).await?;
+                owner.register(node_id, node.endpoint, stake.tokens, voting.as_deref()).await?;
                 owner
             }
             Self::TopUp { key, checks, stake } => {

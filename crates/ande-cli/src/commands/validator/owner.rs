@@ -1,20 +1,20 @@
 //! Transactions that a validator's owner sends to the contracts.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use alloy::{
     primitives::{Address, B256, Bytes, U256},
     rpc::types::TransactionReceipt,
     sol_types::SolCall,
 };
-use ande_config::NodeConfig;
 use ande_contracts::{AndeConsensus, AndeToken};
 use ande_forks::date;
-use ande_primitives::{Domain, SignerKey, ValidatorKey};
-use ande_store::GuardedSigner;
+use ande_primitives::{SignerKey, ValidatorKey};
+use ande_signing::StatementSigner;
 use clap::Args;
 use eyre::{ContextCompat as _, Result, ensure};
 
+use super::new_key::NewKey;
 use crate::{
     amount::format_tokens,
     consent::sign_consent,
@@ -23,6 +23,7 @@ use crate::{
     password::Password,
     send::{Call, SendMode, Sender, refused},
     validators::{RegisteredValidator, find},
+    voting_key,
 };
 
 /// Source of the owner key. The key itself is never an argument, because all local users can see
@@ -47,15 +48,6 @@ pub(crate) struct OwnerKey {
     mode: SendMode,
 }
 
-/// The validator key of a node.
-pub(crate) fn node_key(node: &NodeConfig) -> Result<ValidatorKey> {
-    let key = node.keys.validator.as_ref();
-    let key = key.wrap_err(
-        "this node is a follower and has no keys.validator: generate one with `ande keys new`",
-    )?;
-    Ok(ande_keys::read_configured_key(key)?)
-}
-
 impl OwnerKey {
     fn read(&self, chain: &ChainArgs) -> Result<ValidatorKey> {
         match (&self.key, &self.keystore) {
@@ -65,7 +57,7 @@ impl OwnerKey {
                 let node = chain
                     .node()?
                     .wrap_err("no owner key: pass --key, --keystore, --config or --from")?;
-                node_key(&node)
+                voting_key::local(&node, "name the owner with --key, --keystore or --from")
             }
         }
     }
@@ -119,7 +111,7 @@ impl Owner {
         node: B256,
         endpoint: String,
         stake: U256,
-        voting: Option<&ValidatorKey>,
+        voting: Option<&dyn StatementSigner>,
     ) -> Result<()> {
         ensure!(
             voting.is_some() || !self.sender.is_external(),
@@ -127,7 +119,7 @@ impl Owner {
              --signer-key"
         );
         self.approve(stake).await?;
-        let Some(voting) = voting.filter(|key| key.address() != self.address) else {
+        let Some(voting) = voting.filter(|key| key.validator() != self.address) else {
             let call = AndeConsensus::registerValidatorCall {
                 p2pPeerId: node,
                 rpcEndpoint: endpoint,
@@ -155,13 +147,12 @@ impl Owner {
     }
 
     /// Rotates the signer key. Returns the first epoch of the new key if the call was sent.
-    pub(super) async fn rotate(&self, file: &Path) -> Result<Option<u64>> {
-        let (new, domain) =
-            (&ande_keys::read_validator_key(file)?, self.deployment.domain().await?);
+    pub(super) async fn rotate(&self, new: &NewKey) -> Result<Option<u64>> {
+        let domain = self.deployment.domain().await?;
         let consensus = &self.deployment.consensus;
         let id = self.own().await?;
         let node = consensus.getValidator(id).call().await.map_err(refused)?.p2pPeerId;
-        let (proof, signature) = self.consent(new, node).await?;
+        let (proof, signature) = self.consent(&*new.open().await?, node).await?;
         let call = AndeConsensus::rotateSignerCall {
             id,
             newSigner: proof.signer,
@@ -171,12 +162,12 @@ impl Owner {
         let Some(receipt) = self.send(&call).await? else {
             let is_unused = consensus.idOfSigner(proof.signer).call().await.map_err(refused)? == 0;
             if is_unused && self.sender.is_external() {
-                create_slashing_protection(new, domain, file);
+                new.create_slashing_protection(domain)?;
             }
             return Ok(None);
         };
         // The contract accepts only an unused key.
-        create_slashing_protection(new, domain, file);
+        new.create_slashing_protection(domain)?;
         note(&format!(
             "{} still owns the stake: keep its key, and pass it with --key or --keystore",
             self.address
@@ -188,7 +179,7 @@ impl Owner {
     /// Signs a key's proof of consent, and notes its deadline if the call is sent later.
     pub(crate) async fn consent(
         &self,
-        key: &ValidatorKey,
+        key: &dyn StatementSigner,
         node: B256,
     ) -> Result<(SignerKey, Bytes)> {
         let (proof, signature) = sign_consent(&self.deployment, key, self.address, node).await?;
@@ -264,23 +255,5 @@ impl Owner {
         self.validator().await?.wrap_err_with(|| {
             format!("{} owns no validator; run `ande validator register` first", self.address)
         })
-    }
-}
-
-/// Creates the slashing protection file of a key that has never voted. A node cannot know that: if
-/// it creates the file itself, it does not sign at the current height, where the chain may be
-/// waiting for this key.
-pub(crate) fn create_slashing_protection(key: &ValidatorKey, domain: Domain, key_file: &Path) {
-    let guard = ande_keys::guard_beside(key_file);
-    match GuardedSigner::open(key.clone(), domain, &guard) {
-        Ok(_) => note(&format!(
-            "the slashing protection file of the new key is {}: move it together with the key, and \
-             keep no copy",
-            guard.display()
-        )),
-        Err(error) => note(&format!(
-            "{error}; start the node once with the new key before its epoch, to create its \
-             slashing protection file"
-        )),
     }
 }

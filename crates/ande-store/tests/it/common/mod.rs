@@ -3,10 +3,10 @@
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
 use ande_consensus_api::{Candidate, Evidence, SignedVote};
 use ande_primitives::{
-    BatchHeader, Block, Certificate, Checkpoint, Commit, CommitSignature, Committee, DaPointer,
-    Domain, Epoch, EpochSet, Era, ForcedTransaction, Header, Height, Member, QuorumCertificate,
-    QuorumFraction, Round, ScheduleMode, ScheduleRules, Signature, Skip, Term, ValidatorKey, Vote,
-    VoteKind, forced_accumulator, genesis_batch_hash,
+    BatchHeader, Block, Certificate, Commit, CommitSignature, Committee, DaPointer, Domain, Epoch,
+    EpochSet, Era, ForcedTransaction, Header, Height, Member, QuorumCertificate, QuorumFraction,
+    Round, ScheduleMode, ScheduleRules, Signature, Skip, Term, ValidatorKey, Vote, VoteKind,
+    forced_accumulator, genesis_batch_hash,
 };
 use ande_store::{BatchRow, BatchState, ChainIdentity, Store};
 
@@ -127,18 +127,6 @@ pub fn vote(height: u64, round: u32, kind: VoteKind, block_hash: B256) -> Vote {
         round: Round(round),
         kind,
         block_hash,
-    }
-}
-
-pub fn checkpoint(index: u64, attempt: u32, parent: u8, content: u8, da: u8) -> Checkpoint {
-    Checkpoint {
-        era: Era(0),
-        epoch: Epoch(0),
-        batch_index: index,
-        attempt,
-        parent_batch_hash: B256::repeat_byte(parent),
-        content_hash: B256::repeat_byte(content),
-        da_hash: B256::repeat_byte(da),
     }
 }
 

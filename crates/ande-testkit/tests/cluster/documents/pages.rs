@@ -25,7 +25,7 @@ const RUN: [&str; 7] = [
     "docs/chain-owners/deploy-contracts.md",
 ];
 /// Documents whose commands other tests run, or that are written by `cargo xtask gen`.
-const ELSEWHERE: [&str; 17] = [
+const ELSEWHERE: &[&str] = &[
     // `bridge::documented`
     "docs/tutorials/bridge.md",
     "docs/chain-owners/bridge-incident.md",
@@ -42,6 +42,8 @@ const ELSEWHERE: [&str; 17] = [
     "docs/operators/backup-and-recovery.md",
     // The `safe` tests of `ande-cli` run these commands with flags in place of a configuration.
     "docs/validators/safe.md",
+    // `signers::moves`
+    "docs/validators/remote-signer.md",
     // `pools`
     "docs/validators/pools.md",
     // `way_up`

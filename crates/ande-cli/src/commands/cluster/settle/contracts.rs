@@ -7,13 +7,13 @@ use alloy::{
 use ande_config::{ClusterConfig, ClusterMember, NodeConfig};
 use ande_contracts::{AndeConsensus, AndeToken, RunningChainCoordinator};
 use ande_devnet::{Account, Contracts, DeployPlan, deploy, has_configured};
-use ande_keys::read_configured_key;
 use eyre::{Context as _, Result, ensure};
 
 use super::Settle;
 use crate::{
     deployment::signer,
     send::{Call, send},
+    voting_key,
 };
 
 impl Settle {
@@ -122,12 +122,10 @@ impl Settle {
         last: &ClusterConfig,
         contracts: &Contracts,
     ) -> Result<()> {
-        let Some(key) = &config.keys.validator else { return Ok(()) };
-        let key = read_configured_key(key)?;
-        let member = last.members.iter().find(|it| it.signer == key.address());
+        let own =
+            config.keys.validator.as_ref().map(|_| voting_key::address(config)).transpose()?;
+        let member = last.members.iter().find(|it| Some(it.signer) == own);
         let Some(member) = member else { return Ok(()) };
-        let account = Account::new(self.l1_rpc.as_str(), signer(&key))?;
-        let consensus = AndeConsensus::new(contracts.consensus, account.provider());
         let registered = self.registered(last, contracts.consensus).await?;
         if registered.contains(&member.signer) {
             return Ok(());
@@ -135,6 +133,9 @@ impl Settle {
         self.check_order(config, last, &registered).wrap_err_with(|| {
             format!("this member is not registered with {} yet", contracts.consensus)
         })?;
+        let key = voting_key::local(config, "register it with `ande validator register --key`")?;
+        let account = Account::new(self.l1_rpc.as_str(), signer(&key))?;
+        let consensus = AndeConsensus::new(contracts.consensus, account.provider());
         let stake = U256::from(consensus.config().call().await?.minStake);
         let token = AndeToken::new(contracts.token, account.provider());
         let call = token.approve(contracts.consensus, stake);

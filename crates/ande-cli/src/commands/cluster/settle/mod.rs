@@ -16,7 +16,7 @@ use alloy::{
 use ande_config::{ClusterConfig, ExecutorConfig, Genesis, NodeConfig, Overrides};
 use ande_contracts::AndeConsensus;
 use ande_devnet::{Account, Contracts, parse_duration};
-use ande_keys::{read_configured_key, read_text, read_validator_key, replace_text};
+use ande_keys::{read_text, read_validator_key, replace_text};
 use ande_l1::{L1Client, Timing, check_timing};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Report, Result, ensure};
@@ -39,6 +39,7 @@ use crate::{
     nodes::Role,
     output::{Output, note},
     send::refused,
+    voting_key,
 };
 
 #[derive(Debug, Args)]
@@ -206,10 +207,10 @@ impl Settle {
         last: &ClusterConfig,
         registered: &[Address],
     ) -> Result<()> {
-        let Some(key) = config.keys.validator.as_ref().filter(|_| !self.any_order) else {
+        if config.keys.validator.is_none() || self.any_order {
             return Ok(());
-        };
-        check_order(last, registered, read_configured_key(key)?.address())
+        }
+        check_order(last, registered, voting_key::address(config)?)
     }
 
     /// Returns the signers of the members that are registered.

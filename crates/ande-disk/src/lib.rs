@@ -1,4 +1,4 @@
-//! Names of files that survive a loss of power.
+//! Makes the creation, renaming and removal of files survive a power failure.
 
 use std::{fs::File, io, path::Path};
 

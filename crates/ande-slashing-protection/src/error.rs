@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use alloy_primitives::{Address, B256};
 
-use super::file::VERSION;
+use crate::file::VERSION;
 
 /// The reason why the slashing protection file cannot be used. The node then signs nothing.
 #[derive(Debug, thiserror::Error)]

@@ -2,19 +2,17 @@
 
 use std::{io, path::Path, sync::Arc};
 
-use alloy_primitives::{Address, B256};
-use ande_consensus_api::{ConsensusSigner, SignError};
+use alloy_primitives::{Address, B256, Bytes};
+use ande_consensus_api::{ConsensusSigner, HighWater, SignError, SlashingProtection, VoteHistory};
 use ande_failpoint::{corrupts, failpoint_blocking};
-use ande_primitives::{
-    BatchHeader, Checkpoint, Domain, Era, Height, Signature, ValidatorKey, Vote,
-};
+use ande_primitives::{BatchHeader, Checkpoint, Domain, Era, Height, Signature, Vote};
 use async_trait::async_trait;
 use parking_lot::Mutex;
 
-use super::{
-    GuardError, HighWater,
+use crate::{
+    DigestSigner, GuardError,
     file::{GuardFile, Owner},
-    rules::{CheckpointRecord, Decision, Record, Rules, Signed, VoteRecord},
+    rules::{CheckpointRecord, Decision, Record, Rules, Signed, VoteContent, VoteRecord},
 };
 
 /// A validator key with slashing protection. It signs at most one digest for each era, height,
@@ -23,10 +21,11 @@ use super::{
 /// durable. The file stays locked for the life of the signer.
 #[derive(Debug)]
 pub struct GuardedSigner {
-    key: ValidatorKey,
+    key: Arc<dyn DigestSigner>,
     domain: Domain,
     guard: Arc<Mutex<Guard>>,
     is_new: bool,
+    records_whole_votes: bool,
 }
 
 #[derive(Debug)]
@@ -43,18 +42,22 @@ impl GuardedSigner {
     /// # Errors
     /// Another process has the file open, it belongs to another key or chain, other users may write
     /// it, or it is corrupt. Every message says what to do.
-    pub fn open(key: ValidatorKey, domain: Domain, guard_path: &Path) -> Result<Self, GuardError> {
+    pub fn open(
+        key: impl DigestSigner,
+        domain: Domain,
+        guard_path: &Path,
+    ) -> Result<Self, GuardError> {
         Self::open_or_close(key, domain, guard_path, None)
     }
 
     /// Works like [`open`](Self::open). In a new file, the votes up to `unknown` are
-    /// [closed](Self::close_votes) before the file gets its name, so no crash leaves a file that
+    /// [closed](SlashingProtection::close_votes) before the file gets its name, so no crash leaves a file that
     /// would allow them.
     ///
     /// # Errors
     /// Fails like [`open`](Self::open).
     pub fn open_or_close(
-        key: ValidatorKey,
+        key: impl DigestSigner,
         domain: Domain,
         guard_path: &Path,
         unknown: Option<(Era, Height)>,
@@ -67,7 +70,15 @@ impl GuardedSigner {
         };
         let (file, records, is_new) = GuardFile::open(guard_path, owner, first)?;
         let rules = Rules::replay(&records);
-        Ok(Self { key, domain, guard: Arc::new(Mutex::new(Guard { rules, file })), is_new })
+        let guard = Arc::new(Mutex::new(Guard { rules, file }));
+        Ok(Self { key: Arc::new(key), domain, guard, is_new, records_whole_votes: false })
+    }
+
+    /// Records the block of each vote too, for [`ConsensusSigner::earlier_votes`]. v0.2.0 cannot
+    /// read such a file.
+    #[must_use]
+    pub fn recording_whole_votes(self) -> Self {
+        Self { records_whole_votes: true, ..self }
     }
 
     /// Whether the file was newly created. If the data directory already has a chain, the old file
@@ -77,24 +88,39 @@ impl GuardedSigner {
         self.is_new
     }
 
-    /// Returns the highest recorded vote.
+    /// Encodes the records for [`import`](Self::import). The caller must stop signing first.
     #[must_use]
-    pub fn high_water(&self) -> Option<HighWater> {
-        self.guard.lock().rules.high_water()
+    pub fn export(&self) -> Bytes {
+        let without_content = |record| match record {
+            Record::Vote(vote) => Record::Vote(VoteRecord { content: None, ..vote }),
+            other => other,
+        };
+        let records = self.guard.lock().rules.snapshot().into_iter().map(without_content);
+        alloy_rlp::encode(Vec::from_iter(records)).into()
     }
 
-    /// Returns the height and signature of the highest recorded prevote or precommit.
-    #[must_use]
-    pub fn last_vote(&self) -> Option<(Height, Signature)> {
-        self.guard.lock().rules.last_vote()
+    /// Adds the records of an [`export`](Self::export) of this key and domain. Durable on return.
+    ///
+    /// Forged records can replace real ones, so only a holder of the private key may supply them.
+    ///
+    /// # Errors
+    /// The records are malformed, or the file cannot be written.
+    pub async fn import(&self, exported: &[u8]) -> Result<(), SignError> {
+        let records = alloy_rlp::decode_exact(exported)
+            .map_err(|error| SignError::Guard(io::Error::other(error)))?;
+        self.with_guard(move |guard| {
+            guard.rules = guard.rules.merged(records);
+            guard.rewrite()
+        })
+        .await
     }
 
-    /// Permanently forbids new votes up to and including `height` of `era`. Durable on return.
+    /// Makes the file ready for the next record, which repairs it after a failed write.
     ///
     /// # Errors
     /// The file cannot be written.
-    pub async fn close_votes(&self, era: Era, height: Height) -> Result<(), SignError> {
-        self.with_guard(move |guard| guard.record(Record::VoteFloor(era, height))).await
+    pub async fn prepare(&self) -> Result<(), SignError> {
+        self.with_guard(Guard::prepare).await
     }
 
     async fn with_guard<T: Send + 'static>(
@@ -118,7 +144,7 @@ impl GuardedSigner {
         let key = self.key.clone();
         self.with_guard(move |guard| match decide(&guard.rules) {
             Decision::Release(signature) => Ok(signature),
-            Decision::Reject(_) if corrupts("sign-twice") => Ok(key.sign_digest(digest)?),
+            Decision::Reject(_) if corrupts("sign-twice") => key.sign_digest(digest),
             Decision::Reject(reason) => Err(SignError::Refused { what, reason }),
             Decision::Sign => {
                 let signature = key.sign_digest(digest)?;
@@ -135,12 +161,30 @@ impl GuardedSigner {
 impl Guard {
     /// Makes a record durable, then applies it to the rules.
     fn record(&mut self, record: Record) -> Result<(), SignError> {
-        if self.file.is_full() {
-            self.file.rewrite(&self.rules.snapshot()).map_err(SignError::Guard)?;
-        }
+        self.prepare()?;
         self.file.append(&record).map_err(SignError::Guard)?;
         self.rules.apply(&record);
         Ok(())
+    }
+
+    /// A rewrite is safe after a failed write: the rules hold every released signature.
+    fn prepare(&mut self) -> Result<(), SignError> {
+        if self.file.needs_rewrite() { self.rewrite() } else { Ok(()) }
+    }
+
+    fn rewrite(&mut self) -> Result<(), SignError> {
+        self.file.rewrite(&self.rules.snapshot()).map_err(SignError::Guard)
+    }
+}
+
+#[async_trait]
+impl SlashingProtection for GuardedSigner {
+    async fn history(&self) -> Result<VoteHistory, SignError> {
+        self.with_guard(|guard| Ok(guard.rules.history())).await
+    }
+
+    async fn close_votes(&self, era: Era, height: Height) -> Result<(), SignError> {
+        self.with_guard(move |guard| guard.record(Record::VoteFloor(era, height))).await
     }
 }
 
@@ -154,15 +198,21 @@ impl ConsensusSigner for GuardedSigner {
         &self.domain
     }
 
+    async fn earlier_votes(&self) -> Result<Vec<Vote>, SignError> {
+        self.with_guard(|guard| Ok(guard.rules.whole_votes())).await
+    }
+
     async fn sign_vote(&self, vote: &Vote) -> Result<Signature, SignError> {
         let vote = *vote;
         let digest = self.domain.vote_digest(&vote);
         let slot = HighWater::from(&vote);
+        let content = VoteContent { epoch: vote.epoch, block_hash: vote.block_hash };
+        let content = self.records_whole_votes.then_some(content);
         self.sign(
             slot.to_string(),
             digest,
             move |rules| rules.validate_vote(&vote, digest),
-            move |signed| Record::Vote(VoteRecord { slot, signed }),
+            move |signed| Record::Vote(VoteRecord { slot, signed, content }),
         )
         .await
     }
@@ -189,6 +239,6 @@ impl ConsensusSigner for GuardedSigner {
     }
 
     async fn sign_engine(&self, tag: &str, message: &[u8]) -> Result<Signature, SignError> {
-        Ok(self.key.sign_digest(self.domain.engine_digest(tag, message))?)
+        self.key.sign_digest(self.domain.engine_digest(tag, message))
     }
 }

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use alloy_primitives::B256;
 use alloy_rlp::{Decodable, Encodable, RlpDecodable, RlpEncodable};
-use ande_primitives::{Checkpoint, Era, Height, MAX_COMMITTEE, Round, Signature, Vote, VoteKind};
+use ande_consensus_api::{HighWater, VoteHistory};
+use ande_primitives::{Checkpoint, Epoch, Era, Height, MAX_COMMITTEE, Signature, Vote, VoteKind};
 
 /// Maximum number of votes of the current height whose signatures are kept. An older vote is
 /// rejected because it is below the high-water mark.
@@ -19,32 +20,6 @@ const MAX_ATTEMPTS: usize = MAX_COMMITTEE;
 pub const GUARDED_BATCHES: usize = 12;
 const MAX_CHECKPOINTS: usize = GUARDED_BATCHES * MAX_ATTEMPTS;
 
-/// The position of a vote, in the total order in which votes may be signed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, RlpEncodable, RlpDecodable)]
-pub struct HighWater {
-    /// Era of the vote.
-    pub era: Era,
-    /// Height of the vote.
-    pub height: Height,
-    /// Round of the vote.
-    pub round: Round,
-    /// Step of the vote.
-    pub kind: VoteKind,
-}
-
-impl From<&Vote> for HighWater {
-    fn from(vote: &Vote) -> Self {
-        Self { era: vote.era, height: vote.height, round: vote.round, kind: vote.kind }
-    }
-}
-
-impl std::fmt::Display for HighWater {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self { era, height, round, kind } = self;
-        write!(f, "{kind:?} of era {era} height {height} round {round}")
-    }
-}
-
 /// A signature with what it signs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]
 pub(crate) struct Signed {
@@ -53,9 +28,28 @@ pub(crate) struct Signed {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]
+#[rlp(trailing)]
 pub(crate) struct VoteRecord {
     pub(crate) slot: HighWater,
     pub(crate) signed: Signed,
+    /// Only a remote signer records this. A node's file omits it, so that v0.2.0 can read the file
+    /// after a rollback.
+    pub(crate) content: Option<VoteContent>,
+}
+
+/// The fields of a vote that are not in its slot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]
+pub(crate) struct VoteContent {
+    pub(crate) epoch: Epoch,
+    pub(crate) block_hash: B256,
+}
+
+impl VoteRecord {
+    fn vote(&self) -> Option<Vote> {
+        let HighWater { era, height, round, kind } = self.slot;
+        let VoteContent { epoch, block_hash } = self.content?;
+        Some(Vote { era, epoch, height, round, kind, block_hash })
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]
@@ -135,7 +129,7 @@ struct BatchEntry {
 /// The earlier signatures that still restrict what may be signed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Rules {
-    votes: BTreeMap<HighWater, Signed>,
+    votes: BTreeMap<HighWater, VoteRecord>,
     vote_floor: Option<(Era, Height)>,
     batches: BTreeMap<BatchKey, BatchEntry>,
     highest_batch: u64,
@@ -157,16 +151,33 @@ impl Rules {
         self.votes.last_key_value().map(|(slot, _)| *slot)
     }
 
-    /// Height and signature of the highest prevote or precommit.
-    pub(crate) fn last_vote(&self) -> Option<(Height, Signature)> {
-        let (slot, signed) =
-            self.votes.iter().rfind(|(slot, _)| slot.kind != VoteKind::Proposal)?;
-        Some((slot.height, signed.signature))
+    pub(crate) fn history(&self) -> VoteHistory {
+        let last = self.votes.values().rfind(|record| record.slot.kind != VoteKind::Proposal);
+        VoteHistory {
+            high_water: self.high_water(),
+            last_vote: last.map(|record| (record.slot.height, record.signed.signature)),
+        }
+    }
+
+    /// The votes of the highest height whose content is recorded, in the order of their slots.
+    pub(crate) fn whole_votes(&self) -> Vec<Vote> {
+        self.votes.values().filter_map(VoteRecord::vote).collect()
+    }
+
+    /// Returns the rules that forbid everything that these rules or `records` forbid.
+    pub(crate) fn merged(&self, mut records: Vec<Record>) -> Self {
+        records.extend(self.snapshot());
+        // Votes must be applied in the order of their slots. The order of other records is free.
+        records.sort_by_key(|record| match record {
+            Record::Vote(vote) => Some(vote.slot),
+            _ => None,
+        });
+        Self::replay(&records)
     }
 
     pub(crate) fn validate_vote(&self, vote: &Vote, digest: B256) -> Decision {
         let slot = HighWater::from(vote);
-        if let Some(signed) = self.votes.get(&slot) {
+        if let Some(VoteRecord { signed, .. }) = self.votes.get(&slot) {
             return if signed.digest == digest {
                 Decision::Release(signed.signature)
             } else {
@@ -227,7 +238,7 @@ impl Rules {
         if self.high_water().is_some_and(|high| (high.era, high.height) < (slot.era, slot.height)) {
             self.votes.clear();
         }
-        self.votes.insert(slot, record.signed);
+        self.votes.insert(slot, *record);
         while self.votes.len() > MAX_VOTES {
             self.votes.pop_first();
         }
@@ -256,11 +267,7 @@ impl Rules {
         if let Some((era, height)) = self.vote_floor {
             records.push(Record::VoteFloor(era, height));
         }
-        records.extend(
-            self.votes
-                .iter()
-                .map(|(slot, signed)| Record::Vote(VoteRecord { slot: *slot, signed: *signed })),
-        );
+        records.extend(self.votes.values().copied().map(Record::Vote));
         let attempts = self.batches.values().flat_map(|entry| entry.attempts.values());
         records.extend(attempts.map(|record| Record::Checkpoint(*record)));
         if self.batch_floor > 0 {

@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use alloy_primitives::{Address, B256};
+use ande_consensus_api::HighWater;
 use ande_primitives::{Checkpoint, Epoch, Era, Height, Round, Signature, VoteKind};
 
-use super::{
-    HighWater,
+use crate::{
     file::{BLOCK, CONTENT, Owner, finish_block, owner_block, parse, sum_of, write_block},
-    rules::{CheckpointRecord, Record, Rules, Signed, VoteRecord},
+    rules::{CheckpointRecord, Record, Rules, Signed, VoteContent, VoteRecord},
 };
 
 const OWNER: Owner = Owner { key: Address::ZERO, domain: B256::ZERO, l2_chain_id: 1 };
@@ -48,9 +48,10 @@ pub fn guard_seed() -> Vec<u8> {
         content_hash: hash,
         da_hash: hash,
     };
+    let content = Some(VoteContent { epoch: Epoch(1), block_hash: hash });
     let records = [
         Record::VoteFloor(era, Height(8)),
-        Record::Vote(VoteRecord { slot, signed }),
+        Record::Vote(VoteRecord { slot, signed, content }),
         Record::CheckpointFloor(2),
         Record::Checkpoint(CheckpointRecord { checkpoint, signed }),
     ];

@@ -18,17 +18,18 @@ use std::{
 
 use alloy_primitives::{Address, B256, keccak256};
 use alloy_rlp::Decodable as _;
+use ande_disk::sync_parent;
+use ande_failpoint::failpoint_blocking;
 
-use super::{GuardError, rules::Record};
-use crate::sync_parent;
+use crate::{GuardError, rules::Record};
 
 /// Version of the file.
 pub(crate) const VERSION: u16 = 1;
 
 const MAGIC: &[u8; 8] = b"ANDEGRD\n";
-pub(super) const BLOCK: usize = 512;
+pub(crate) const BLOCK: usize = 512;
 const SUM: usize = 32;
-pub(super) const CONTENT: usize = BLOCK - SUM;
+pub(crate) const CONTENT: usize = BLOCK - SUM;
 /// Blocks after the first: 2 MiB, an hour of votes at two seconds a block.
 const CAPACITY: usize = 4095;
 const FILE_BYTES: usize = BLOCK * (1 + CAPACITY);
@@ -53,7 +54,7 @@ pub(crate) struct GuardFile {
     next: usize,
     /// Checksum of the block before it.
     sum: B256,
-    /// Set when a write failed. The file's contents are then unknown, so nothing more is signed.
+    /// Set when a write failed. The file's contents are then unknown until it is rewritten.
     failed: bool,
 }
 
@@ -105,19 +106,20 @@ impl GuardFile {
         Ok((Self { path, owner, file, next, sum, failed: false }, parsed, false))
     }
 
-    /// Whether the next append must be preceded by a [`rewrite`](Self::rewrite).
-    pub(crate) const fn is_full(&self) -> bool {
-        self.next > CAPACITY
+    /// Whether the next append must be preceded by a [`rewrite`](Self::rewrite), because the file
+    /// is full or a write has failed.
+    pub(crate) const fn needs_rewrite(&self) -> bool {
+        self.failed || self.next > CAPACITY
     }
 
     /// Makes a record durable.
     pub(crate) fn append(&mut self, record: &Record) -> io::Result<()> {
-        self.check()?;
         let block = write_block(self.sum, record)?;
         // Assume failure until the sync succeeds: an error below leaves the file in an unknown
         // state.
         self.failed = true;
         self.file.write_all_at(&block, (self.next * BLOCK) as u64)?;
+        failpoint_blocking("guard-after-write");
         self.file.sync_data()?;
         self.failed = false;
         self.sum = sum_of(&block);
@@ -127,34 +129,23 @@ impl GuardFile {
 
     /// Replaces the file by one that holds only these records.
     pub(crate) fn rewrite(&mut self, records: &[Record]) -> io::Result<()> {
-        self.check()?;
         self.failed = true;
         let temporary = with_suffix(&self.path, "tmp");
         let (file, sum) = write_whole(&temporary, self.owner, records)?;
         file.try_lock().map_err(io::Error::from)?;
+        failpoint_blocking("guard-before-rename");
         std::fs::rename(&temporary, &self.path)?;
-        sync_parent(&self.path)?;
         // Release the old file's lock only after the path leads to the new file.
-        self.file = file;
-        self.sum = sum;
-        self.next = 1 + records.len();
+        (self.file, self.sum, self.next) = (file, sum, 1 + records.len());
+        failpoint_blocking("guard-after-rename");
+        sync_parent(&self.path)?;
         self.failed = false;
-        Ok(())
-    }
-
-    fn check(&self) -> io::Result<()> {
-        if self.failed {
-            return Err(io::Error::other(
-                "an earlier write failed, so the contents of the file are unknown: restart the \
-                 node",
-            ));
-        }
         Ok(())
     }
 }
 
 /// Parses the file. Returns its records and the checksum of its last used block.
-pub(super) fn parse(
+pub(crate) fn parse(
     path: &Path,
     owner: Owner,
     bytes: &[u8],
@@ -267,7 +258,7 @@ fn write_whole(path: &Path, owner: Owner, records: &[Record]) -> io::Result<(Fil
     Ok((file, sum))
 }
 
-pub(super) fn owner_block(owner: Owner) -> [u8; BLOCK] {
+pub(crate) fn owner_block(owner: Owner) -> [u8; BLOCK] {
     let mut content = MAGIC.to_vec();
     content.extend_from_slice(&VERSION.to_be_bytes());
     content.extend_from_slice(owner.key.as_slice());
@@ -317,7 +308,7 @@ fn check_owner(path: &Path, block: &[u8; BLOCK], owner: Owner) -> Result<(), Gua
     Ok(())
 }
 
-pub(super) fn write_block(previous: B256, record: &Record) -> io::Result<[u8; BLOCK]> {
+pub(crate) fn write_block(previous: B256, record: &Record) -> io::Result<[u8; BLOCK]> {
     let payload = alloy_rlp::encode(record);
     let length = u16::try_from(payload.len())
         .ok()
@@ -344,7 +335,7 @@ fn read_block(previous: B256, block: &[u8; BLOCK]) -> Result<Record, String> {
     }
 }
 
-pub(super) fn finish_block(previous: B256, content: &[u8]) -> [u8; BLOCK] {
+pub(crate) fn finish_block(previous: B256, content: &[u8]) -> [u8; BLOCK] {
     let mut block = [0u8; BLOCK];
     block[..content.len()].copy_from_slice(content);
     let sum = checksum(previous, &block[..CONTENT]);
@@ -356,7 +347,7 @@ fn checksum(previous: B256, content: &[u8]) -> B256 {
     keccak256([previous.as_slice(), content].concat())
 }
 
-pub(super) fn sum_of(block: &[u8; BLOCK]) -> B256 {
+pub(crate) fn sum_of(block: &[u8; BLOCK]) -> B256 {
     B256::from_slice(&block[CONTENT..])
 }
 

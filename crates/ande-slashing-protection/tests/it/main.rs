@@ -1,4 +1,8 @@
-//! The sign guard: one digest per slot, for ever.
+//! Slashing protection with real files: one digest per slot, also after a restart.
+
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, unreachable_pub)]
+
+mod common;
 
 use std::{
     collections::HashMap,
@@ -7,9 +11,9 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256};
-use ande_consensus_api::{ConsensusSigner as _, SignError};
+use ande_consensus_api::{ConsensusSigner as _, SignError, SlashingProtection as _};
 use ande_primitives::{Checkpoint, Domain, Epoch, Era, Height, Round, Signature, Vote, VoteKind};
-use ande_store::{GuardError, GuardedSigner};
+use ande_slashing_protection::{GuardError, GuardedSigner};
 use proptest::prelude::*;
 
 use crate::common::{checkpoint, domain, key, vote};
@@ -60,7 +64,7 @@ async fn one_digest_per_slot_also_after_a_restart() {
     let next_era = Vote { era: Era(1), ..vote(2, 0, VoteKind::Prevote, hash(3)) };
     signer.sign_vote(&next_era).await.expect("a new era starts lower");
     assert!(refused(signer.sign_vote(&vote(7, 0, VoteKind::Prevote, hash(3))).await));
-    let high = signer.high_water().unwrap();
+    let high = signer.history().await.unwrap().high_water.unwrap();
     assert_eq!((high.era, high.height, high.round), (Era(1), Height(2), Round(0)));
 }
 
@@ -136,6 +140,51 @@ async fn a_full_file_is_rewritten_without_forgetting() {
     assert!(refused(signer.sign_vote(&vote(last, 0, VoteKind::Precommit, hash(2))).await));
     assert!(refused(signer.sign_vote(&vote(last - 1, 0, VoteKind::Precommit, hash(1))).await));
     signer.sign_vote(&vote(last, 0, VoteKind::Precommit, hash(1))).await.unwrap();
+}
+
+#[tokio::test]
+async fn an_import_adds_to_the_records_in_either_order_of_age() {
+    let dir = tempfile::tempdir().unwrap();
+    let [older, newer] = ["older", "newer"].map(|name| open(&dir.path().join(name)));
+    older.sign_vote(&vote(5, 0, VoteKind::Prevote, hash(1))).await.unwrap();
+    older.sign_checkpoint(&checkpoint(1, 0, 1, 1, 1)).await.unwrap();
+    let last = newer.sign_vote(&vote(7, 0, VoteKind::Prevote, hash(1))).await.unwrap();
+    newer.sign_checkpoint(&checkpoint(2, 0, 1, 1, 1)).await.unwrap();
+    let exported = [older.export(), newer.export()];
+    older.import(&exported[1]).await.unwrap();
+    newer.import(&exported[0]).await.unwrap();
+    assert!(older.import(b"no records").await.is_err());
+    drop((older, newer));
+    for name in ["older", "newer"] {
+        let signer = open(&dir.path().join(name));
+        assert_eq!(signer.sign_vote(&vote(7, 0, VoteKind::Prevote, hash(1))).await.unwrap(), last);
+        assert!(refused(signer.sign_vote(&vote(7, 0, VoteKind::Prevote, hash(2))).await));
+        assert!(refused(signer.sign_vote(&vote(6, 0, VoteKind::Prevote, hash(2))).await));
+        for batch in [1, 2] {
+            assert!(refused(signer.sign_checkpoint(&checkpoint(batch, 1, 1, 2, 1)).await));
+        }
+    }
+}
+
+#[tokio::test]
+async fn whole_votes_survive_a_restart_and_stay_out_of_a_nodes_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("signer");
+    let votes = [VoteKind::Prevote, VoteKind::Precommit].map(|kind| vote(6, 0, kind, hash(1)));
+    let signer = open(&path).recording_whole_votes();
+    signer.sign_vote(&vote(5, 0, VoteKind::Precommit, hash(2))).await.unwrap();
+    for vote in &votes {
+        signer.sign_vote(vote).await.unwrap();
+    }
+    drop(signer);
+    let signer = open(&path);
+    assert_eq!(signer.earlier_votes().await.unwrap(), votes);
+
+    let node = open(&dir.path().join("node"));
+    node.import(&signer.export()).await.unwrap();
+    assert_eq!(node.history().await.unwrap(), signer.history().await.unwrap());
+    node.sign_vote(&vote(6, 1, VoteKind::Prevote, hash(1))).await.unwrap();
+    assert_eq!(node.earlier_votes().await.unwrap(), []);
 }
 
 #[tokio::test]

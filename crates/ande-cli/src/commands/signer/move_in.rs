@@ -1,0 +1,226 @@
+//! `ande signer move`.
+//!
+//! The order of the steps keeps the key from signing in two places, wherever the command is
+//! interrupted. The configuration changes first, so the node never opens its key again. The records
+//! are read under the file's lock, which shows that the old process has stopped. The key is deleted
+//! before its records, so it never lies there without them.
+
+use std::{net::SocketAddr, time::Instant};
+
+use alloy::{
+    primitives::{Address, B256},
+    providers::Provider as _,
+};
+use ande_config::{NodeConfig, Overrides, ValidatorSource};
+use ande_keys::{read_configured_key, read_node_key};
+use ande_primitives::{NodeId, ValidatorKey};
+use ande_signing::{Call, Endpoint, KeyBundle, Response, SecretKey, Session, SignerConfig};
+use ande_slashing_protection::GuardError;
+use clap::Args;
+use eyre::{ContextCompat as _, Result, WrapErr as _, bail, ensure};
+use serde_json::json;
+
+use super::{
+    holdings::{Holdings, l1, move_ether},
+    records::{Records, delete},
+    restart::{POLL_INTERVAL, RESTART_TIMEOUT, RestartArgs},
+    section::Edit,
+};
+use crate::{
+    config_file::ConfigFile,
+    output::{Output, note, printable},
+    send::quoted,
+    voting_key,
+};
+
+#[derive(Debug, Args)]
+pub(crate) struct MoveArgs {
+    #[command(flatten)]
+    file: ConfigFile,
+    /// Address on which the node will wait for the signer to dial it
+    #[arg(long, value_name = "IP:PORT", required_unless_present = "address")]
+    listen: Option<SocketAddr>,
+    /// Address of a signer that listens
+    #[arg(long, value_name = "HOST:PORT", conflicts_with = "listen")]
+    address: Option<String>,
+    /// The signer's ID, as `ande-signer init` printed it
+    #[arg(long, value_name = "ID", required_unless_present = "dry_run")]
+    id: Option<B256>,
+    /// Send the validator key's ether on L1 to the posting key
+    #[arg(long)]
+    move_ether: bool,
+    /// Move the key although it has stake, ether or tips, or the posting key has no ether; keep a
+    /// backup of the key
+    #[arg(long)]
+    force: bool,
+    /// Only run the checks, and print the command that creates the signer
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    restart: RestartArgs,
+}
+
+impl MoveArgs {
+    pub(super) async fn run(self, output: Output) -> Result<()> {
+        let configured = ande_config::load(&self.file.path, &Overrides::default())?;
+        let now = self.file.node().await?;
+        let key_file = match &now.keys.validator {
+            Some(ValidatorSource::File(file)) => file,
+            Some(ValidatorSource::Signer { former_file: Some(file), .. }) if file.file.exists() => {
+                file
+            }
+            Some(ValidatorSource::Signer { .. }) => bail!("the key is in a signer already"),
+            None => bail!("this node is a follower and has no key to move"),
+        };
+        let key = read_configured_key(key_file)?;
+        let (validator, id) = (key.address(), NodeId(self.id.unwrap_or_default()));
+        let dial = || Endpoint::Dial(self.address.clone().unwrap_or_default());
+        let signer = SignerConfig {
+            validator,
+            id,
+            endpoint: self.listen.map_or_else(dial, Endpoint::Listen),
+        };
+        let edit = Edit::new(&self.file.path, Some(&signer))?;
+        let sweep_to = self.check_funds(&now, validator).await?;
+
+        let node = self.restart.find(&now, validator).await?;
+        let status = match &node {
+            Some(node) => node.status().await,
+            None => None,
+        };
+        let has_key_open = status.is_some_and(|status| status.remote_signer.is_none());
+        check_records(&configured, &now, &key, has_key_open)?;
+        let session = voting_key::session(&now, signer.clone())?;
+        if self.id.is_some() {
+            check_signer(&session, &now, validator).await?;
+        }
+        if self.dry_run {
+            let init = init_command(&now, &signer.endpoint)?;
+            let text = format!("the key can move; create its signer with:\n\n  {init}\n");
+            return output.show(&json!({ "validator": validator, "init": init }), |_| text);
+        }
+
+        let restarted = node.as_ref().filter(|_| has_key_open);
+        if let Some(node) = restarted {
+            node.wait_for_gap().await?;
+        }
+        edit.write()?;
+        let unfinished = "the move is unfinished; run the command again";
+        if let Some(node) = restarted {
+            node.restart().await.wrap_err(unfinished)?;
+        }
+        let records = released_records(&configured, &now, &key).await.wrap_err(unfinished)?;
+        let bundle = KeyBundle { key: SecretKey::of(&key), records: records.export() };
+        match session.call(&now.domain(), Call::Import(bundle)).await.wrap_err(unfinished)? {
+            Response::Done => drop(session),
+            other => return Err(other.into_error()).wrap_err(unfinished),
+        }
+        if let Some(poster) = sweep_to {
+            move_ether(&now, &key, poster).await.wrap_err(unfinished)?;
+        }
+        delete(&key_file.file)?;
+        records.delete()?;
+        match &node {
+            Some(node) => node.wait_until_voting(true).await?,
+            None => note("the node is not running: start it"),
+        }
+        let moved = json!({ "validator": validator, "signer": id, "deleted": key_file.file });
+        let file = key_file.file.display();
+        output.show(&moved, |_| {
+            format!("the signer holds the key of {validator}; {file} is deleted\n")
+        })
+    }
+
+    /// Rejects a move that would strand money or stop the posting. Returns the posting key if it
+    /// should get the validator key's ether.
+    async fn check_funds(
+        &self,
+        config: &NodeConfig,
+        validator: Address,
+    ) -> Result<Option<Address>> {
+        if self.force && !self.move_ether {
+            return Ok(None);
+        }
+        let poster = config.keys.poster.as_ref().map(read_configured_key).transpose()?;
+        let poster = poster.map(|key| key.address());
+        ensure!(poster != Some(validator), "keys.poster is the validator key: give it its own key");
+        let mut holdings = Holdings::read(config, validator).await?;
+        let sweep_to = poster.filter(|_| self.move_ether && holdings.ether.take().is_some());
+        let mut objections = holdings.objections();
+        if let Some(poster) = poster.filter(|_| config.settles() && sweep_to.is_none())
+            && l1(config)?.get_balance(poster).await?.is_zero()
+        {
+            objections.push((format!("the posting key {poster} has no ether"), "send it some"));
+        }
+        let lines = objections.iter().map(|(what, remedy)| format!("\n  {what}: {remedy}"));
+        ensure!(
+            self.force || objections.is_empty(),
+            "nothing was changed, because a signer signs no transfers:{}",
+            lines.collect::<String>()
+        );
+        Ok(sweep_to)
+    }
+}
+
+/// Requires `keys.guard` to be the file that the node signs with.
+fn check_records(
+    configured: &NodeConfig,
+    now: &NodeConfig,
+    key: &ValidatorKey,
+    has_key_open: bool,
+) -> Result<()> {
+    let guard = now.keys.guard.display();
+    let remedy = "if the node's environment sets ANDE_KEYS__GUARD, set it for this command too";
+    ensure!(now.keys.guard.exists(), "there is no slashing protection file {guard}: {remedy}");
+    match Records::open(configured, now, key) {
+        Ok(_) if has_key_open => bail!("the running node does not use {guard}: {remedy}"),
+        Err(GuardError::InUse { .. }) if has_key_open => Ok(()),
+        opened => Ok(opened.map(drop)?),
+    }
+}
+
+async fn check_signer(session: &Session, config: &NodeConfig, validator: Address) -> Result<()> {
+    let status = session.status(&config.domain()).await?;
+    match (status.validator, status.problem) {
+        // An import also ends an interrupted move back.
+        (Some(own), _) if own == validator => Ok(()),
+        (_, Some(problem)) => bail!("{}", printable(&problem)),
+        (_, None) => Ok(()),
+    }
+}
+
+/// Waits until the old process has closed the files.
+async fn released_records(
+    configured: &NodeConfig,
+    now: &NodeConfig,
+    key: &ValidatorKey,
+) -> Result<Records> {
+    let began = Instant::now();
+    loop {
+        match Records::open(configured, now, key) {
+            Err(GuardError::InUse { .. }) if began.elapsed() < RESTART_TIMEOUT => {
+                tokio::time::sleep(POLL_INTERVAL).await;
+            }
+            opened => return Ok(opened?),
+        }
+    }
+}
+
+fn init_command(config: &NodeConfig, endpoint: &Endpoint) -> Result<String> {
+    let node = read_node_key(config.keys.node.as_ref().wrap_err("keys.node is not set")?)?.id();
+    let endpoint = match endpoint {
+        Endpoint::Listen(address) if address.ip().is_unspecified() => {
+            let host = config.p2p.advertise.rsplit_once(':').map_or("", |(host, _)| host);
+            format!("--dial {}", quoted(&format!("{host}:{}", address.port())))
+        }
+        Endpoint::Listen(address) => format!("--dial {}", quoted(&address.to_string())),
+        Endpoint::Dial(address) => {
+            format!("--listen 0.0.0.0:{}", address.rsplit_once(':').map_or("", |(_, port)| port))
+        }
+    };
+    let l1 = config
+        .contracts()
+        .map(|l1| format!(" --l1-chain-id {} --consensus {}", l1.chain_id, l1.consensus));
+    let (chain, l1) = (config.chain.l2_chain_id, l1.unwrap_or_default());
+    Ok(format!("ande-signer init --node-id {node} {endpoint} --l2-chain-id {chain}{l1}"))
+}

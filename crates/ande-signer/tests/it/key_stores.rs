@@ -1,0 +1,108 @@
+//! Keys in a keystore and in SoftHSM.
+
+use std::{fs, process::Output};
+
+use ande_signing::{Call, Response};
+
+use crate::harness::{Signer, denied, prevote, validator_key};
+
+const SOFTHSM: &str = "/usr/lib/softhsm/libsofthsm2.so";
+
+/// Creates a token, and returns the options of `init` that use it with this PIN.
+async fn token(signer: &Signer, pin: &str) -> Vec<String> {
+    let tokens = signer.root.path().join("tokens");
+    fs::create_dir(&tokens).unwrap();
+    let settings = format!("directories.tokendir = {}\n", tokens.display());
+    fs::write(signer.root.path().join("softhsm2.conf"), settings).unwrap();
+    let mut create = signer.command("softhsm2-util");
+    create.args("--init-token --free --label ande --pin 1234 --so-pin 5678".split(' '));
+    assert!(create.output().await.unwrap().status.success());
+    let pin = signer.secret("pin", &format!("{pin}\n"));
+    ["--pkcs11-module", SOFTHSM, "--token", "ande", "--pin-file", &pin].map(str::to_owned).into()
+}
+
+fn words(options: &[String]) -> Vec<&str> {
+    options.iter().map(String::as_str).collect()
+}
+
+#[track_caller]
+fn fails(output: &Output, code: i32, words: &str) {
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        output.status.code() == Some(code) && said.contains(words),
+        "{}: {said}",
+        output.status
+    );
+}
+
+/// A token's signatures are random, and half of them need normalising.
+async fn signs_and_repeats(signer: &mut Signer) {
+    let mut node = signer.active_client().await;
+    for height in 1..40 {
+        node.vote(prevote(height, 1)).await.unwrap();
+    }
+    let last = node.vote(prevote(40, 1)).await;
+    signer.kill().await;
+    signer.start(&[]);
+    let mut node = signer.active_client().await;
+    assert_eq!(node.vote(prevote(40, 1)).await, last);
+    assert_eq!(node.vote(prevote(40, 2)).await, None);
+}
+
+#[tokio::test]
+async fn a_key_that_the_token_created_signs_and_cannot_leave() {
+    let mut signer = Signer::blank();
+    let options = token(&signer, "1234").await;
+    signer.init(&[&words(&options)[..], &["--new-key"]].concat()).await;
+    assert_ne!(signer.validator, validator_key().address());
+    signer.start(&[]);
+    signs_and_repeats(&mut signer).await;
+    fails(&signer.run(&["allow-export"]).await, 1, "cannot leave a PKCS#11 token");
+    fails(&signer.run(&["run"]).await, 1, "another signer uses");
+}
+
+#[tokio::test]
+async fn an_imported_key_signs_in_the_token_and_again_after_the_token_was_away() {
+    let mut signer = Signer::blank();
+    let options = token(&signer, "1234").await;
+    signer.init(&words(&options)).await;
+    signer.start(&[]);
+    assert!(matches!(signer.client().await.import(&validator_key(), vec![]).await, Response::Done));
+    assert!(!signer.dir().join("validator.key").exists());
+    signs_and_repeats(&mut signer).await;
+
+    let mut node = signer.active_client().await;
+    let [tokens, away] = ["tokens", "away"].map(|name| signer.root.path().join(name));
+    fs::rename(&tokens, &away).unwrap();
+    denied(node.call(Call::Vote(prevote(41, 1))).await, "token cannot sign");
+    denied(node.claim().await, "token cannot sign");
+    fs::rename(&away, &tokens).unwrap();
+    assert!(matches!(node.claim().await, Response::Done));
+    assert!(node.vote(prevote(41, 2)).await.is_some());
+}
+
+#[tokio::test]
+async fn a_wrong_pin_module_or_password_is_named() {
+    let signer = Signer::blank();
+    let mut options = token(&signer, "9999").await;
+    fails(&signer.try_init(&words(&options)).await, 77, "rejected the PIN");
+    options[3] = "other".into();
+    fails(&signer.try_init(&words(&options)).await, 1, "no token \"other\"");
+    options[1] = "/missing.so".into();
+    fails(&signer.try_init(&words(&options)).await, 1, "cannot load pkcs11.module");
+    fails(&signer.try_init(&["--password-file", "/missing"]).await, 77, "/missing");
+    fails(&signer.run(&["run"]).await, 1, "ande-signer init");
+}
+
+#[tokio::test]
+async fn an_imported_key_is_encrypted_if_the_signer_has_a_password() {
+    let mut signer = Signer::blank();
+    let password = signer.secret("password", "correct horse\n");
+    signer.init(&["--password-file", &password]).await;
+    fails(&signer.try_init(&[]).await, 1, "exists");
+    signer.start(&[]);
+    assert!(matches!(signer.client().await.import(&validator_key(), vec![]).await, Response::Done));
+    let stored = fs::read_to_string(signer.dir().join("validator.key")).unwrap();
+    assert!(ande_keys::is_keystore(&stored));
+    signs_and_repeats(&mut signer).await;
+}

@@ -1,0 +1,26 @@
+//! Slashing protection: keeps a validator key from double signing, also across crashes.
+//!
+//! [`GuardedSigner`] checks each vote and checkpoint against what the key has signed before
+//! (`rules.rs`), and appends a record to a file with hash-chained checksums (`file.rs`). A node
+//! with a key file runs it in its own process. Otherwise `ande-signer` runs it. The code calls the
+//! file the *guard*, after its configuration key `keys.guard`.
+//!
+//! # Invariants
+//!
+//! * A vote or checkpoint signature is released only after its record is durable.
+//! * One slot never gets two different signatures.
+//! * One process at a time opens a file.
+
+mod error;
+mod file;
+#[cfg(feature = "fuzzing")]
+pub mod fuzzing;
+mod key;
+mod rules;
+mod signer;
+
+pub use error::GuardError;
+pub use file::check_guard;
+pub use key::DigestSigner;
+pub use rules::GUARDED_BATCHES;
+pub use signer::GuardedSigner;
