@@ -36,6 +36,14 @@ impl Directory {
         self.0.join(name)
     }
 
+    /// Locates a password or PIN file. A systemd credential with the file's name takes precedence,
+    /// because the service cannot read the file that root uses for the other commands.
+    pub(crate) fn secret(&self, file: &Path) -> PathBuf {
+        let credentials = std::env::var_os("CREDENTIALS_DIRECTORY").map(PathBuf::from);
+        let credential = credentials.zip(file.file_name()).map(|(dir, name)| dir.join(name));
+        credential.filter(|path| path.exists()).unwrap_or_else(|| self.path(file))
+    }
+
     pub(crate) fn config(&self) -> Result<Config> {
         let path = self.path(CONFIG);
         let text = read_text(&path).wrap_err_with(|| {

@@ -26,12 +26,12 @@ impl KeyStore {
     pub(crate) fn open(config: &Config, directory: &Directory) -> Result<Self> {
         Ok(match config.pkcs11.clone() {
             Some(pkcs11) => {
-                let pin_file = directory.path(&pkcs11.pin_file);
+                let pin_file = directory.secret(&pkcs11.pin_file);
                 Self::Token(Token::open(Pkcs11 { pin_file, ..pkcs11 })?)
             }
             None => Self::File(KeyConfig {
                 file: directory.path(VALIDATOR_KEY),
-                password: config.password_file.as_ref().map(|file| directory.path(file)),
+                password: config.password_file.as_ref().map(|file| directory.secret(file)),
             }),
         })
     }
