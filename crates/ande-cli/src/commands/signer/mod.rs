@@ -25,7 +25,8 @@ pub(crate) enum SignerCommand {
     ///
     /// The command checks that the signer is reachable, adds `[signer]` to the configuration, and
     /// restarts a running node between its turns. It deletes the key from this machine once the
-    /// signer has stored it. After an interruption, run it again.
+    /// signer has stored it. With --restart-with it then restarts the node again, so that systemd
+    /// discards its copy of the key. After an interruption, run the command again.
     #[command(after_help = "Examples:\n  \
         ande signer move --config node.toml --listen 10.0.0.5:26659 --dry-run\n  \
         ande signer move --config node.toml --listen 10.0.0.5:26659 --id 0x8c1d... --move-ether")]

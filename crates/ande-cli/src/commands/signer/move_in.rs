@@ -121,7 +121,10 @@ impl MoveArgs {
         delete(&key_file.file)?;
         records.delete()?;
         match &node {
-            Some(node) => node.wait_until_voting(true).await?,
+            Some(node) => {
+                node.wait_until_voting(true).await?;
+                node.discard_key_copy().await?;
+            }
             None => note("the node is not running: start it"),
         }
         let moved = json!({ "validator": validator, "signer": id, "deleted": key_file.file });

@@ -115,6 +115,18 @@ impl RunningNode {
         Ok(())
     }
 
+    /// Restarts a supervised node after its key file is deleted. systemd copies that file into the
+    /// service's credentials at every start, where the node could read it until the next start.
+    pub(super) async fn discard_key_copy(&self) -> Result<()> {
+        if self.command.is_none() {
+            return Ok(());
+        }
+        self.wait_for_gap().await?;
+        let remedy = "the key has moved; restart the node to discard its copy of the key";
+        self.restart().await.wrap_err(remedy)?;
+        self.wait_until_voting(true).await
+    }
+
     /// Waits until the node runs with or without a signer, and has started its engine.
     pub(super) async fn wait_until_voting(&self, has_signer: bool) -> Result<()> {
         let began = Instant::now();
