@@ -21,7 +21,7 @@ touch "$root/var/lib/dpkg/status"
 dpkg --root="$root" --force-depends --force-not-root --force-script-chrootless --install "$package" >"$ANDE_TRY_DIR/dpkg.log" 2>&1 ||
     { cat "$ANDE_TRY_DIR/dpkg.log" >&2; exit 1; }
 # Instead of the packages that it depends on, which come over the network: their files.
-ldd "$root"/usr/bin/ande "$root"/usr/bin/ande-node | grep -o '/[^ ]*\.so[^ ]*' | sort -u |
+ldd "$root"/usr/bin/* | grep -o '/[^ ]*\.so[^ ]*' | sort -u |
     while read -r file; do install -D "$(readlink -f "$file")" "$root$file"; done
 install -D -m 644 /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/ca-certificates.crt"
 # What every machine has.
@@ -35,6 +35,7 @@ ip link set lo up
 run() { env -i HOME=/tmp PATH=/usr/sbin:/usr/bin chroot "$root" "$@"; }
 run /usr/bin/ande --version
 run /usr/bin/ande-node --version
+run /usr/bin/ande-signer --version
 run /usr/bin/ande devnet --dir /tmp/devnet --mode raft --exit-after 20s --load 5 2>&1 | tee "$ANDE_TRY_DIR/devnet.log"
 # The command starts again what has ended, and only counts what was refused.
 if grep -q ' ended with ' "$ANDE_TRY_DIR/devnet.log" ||
@@ -42,7 +43,7 @@ if grep -q ' ended with ' "$ANDE_TRY_DIR/devnet.log" ||
     echo "try-package: a node has ended, or did not take the load" >&2
     exit 1
 fi
-for file in usr/lib/systemd/system/ande-node.service usr/share/man/man1/ande.1.gz \
+for file in usr/lib/systemd/system/ande-{node,signer}.service usr/share/man/man1/ande.1.gz \
     usr/share/bash-completion/completions/ande usr/share/doc/ande/copyright; do
     [ -s "$root/$file" ] || { echo "try-package: the package has no $file" >&2; exit 1; }
 done

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Installs the Debian package into a copy of this machine's system and starts the node there as a service:
-# systemd runs the shipped unit with everything that it forbids.
+# Installs the Debian package into a copy of this machine's system and boots that copy. systemd runs the
+# shipped units with all their restrictions, and try-unit-guest.sh moves the node's key into the signer and back.
 #
 #   deploy/try-unit.sh target/dist/ande_0.3.0_amd64.deb
 #
-# Needs root, and systemd-nspawn of Debian's systemd-container. Nothing of this machine's system is
-# changed; the copy has a network of its own.
+# Needs root, jq, SoftHSM, and systemd-nspawn of Debian's systemd-container. Nothing of this machine's
+# system is changed; the copy has a network of its own.
 set -euo pipefail
 package=$(readlink -f "${1:?usage: deploy/try-unit.sh PACKAGE}")
 if [ -z "${ANDE_TRY_DIR:-}" ]; then
@@ -30,11 +30,14 @@ rm -rf "$root/etc/ande"
 mv "$root/tmp/cluster/node-1" "$root/etc/ande"
 chmod 755 "$root/etc/ande"
 grep -q '0\.0\.0\.0' "$root/etc/ande/node.toml"
+# `ande signer move` must find the unit's files. Frequent empty blocks and no draining keep the test short.
+sed -i -e 's|^data_dir = .*|data_dir = "/var/lib/ande/data"|' -e '/^\[keys\]/a guard = "/var/lib/ande/sign-guard"' \
+    -e 's/^heartbeat_ms = .*/heartbeat_ms = 1000/' -e 's/^drain_ms = .*/drain_ms = 0/' "$root/etc/ande/node.toml"
 
 units=$root/etc/systemd/system
 cat >"$units/try.target" <<'UNIT'
 [Unit]
-Requires=ande-node.service try.service
+Wants=ande-node.service try.service
 UNIT
 cat >"$units/try.service" <<'UNIT'
 [Service]
@@ -43,35 +46,7 @@ ExecStart=/bin/bash /try.sh
 StandardOutput=file:/try.log
 StandardError=file:/try.log
 UNIT
-cat >"$root/try.sh" <<'TRY'
-for _ in $(seq 60); do
-    answer=$(curl -s -m 2 -H 'content-type: application/json' \
-        -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber"}' http://127.0.0.1:8545)
-    case $answer in *'"0x0"'*) ;; *result*)
-        echo "the service makes blocks: $answer"
-        grep -E 'Seccomp:|NoNewPrivs:|CapEff:' "/proc/$(pidof ande-node)/status"
-        touch /works
-        break ;;
-    esac
-    sleep 1
-done
-# Without keys the same unit follows, on the data that it has.
-sed -i '/^\[keys\]/,/^$/d' /etc/ande/node.toml
-rm /etc/ande/*.key
-install -D /usr/share/doc/ande/follower.conf /etc/systemd/system/ande-node.service.d/follower.conf
-systemctl daemon-reload
-systemctl restart ande-node
-for _ in $(seq 30); do
-    phase=$(curl -s -m 2 http://127.0.0.1:9090/status | tr -d ' \n' | grep -o '"phase":"following"') && [ -e /works ] && {
-        echo "without keys it follows: $phase"
-        touch /passed
-        break
-    }
-    sleep 1
-done
-[ -e /passed ] || journalctl --no-pager -u ande-node | tail -n 40
-systemctl --force poweroff
-TRY
+cp "$(dirname "$0")/try-unit-guest.sh" "$root/try.sh"
 timeout -s KILL 150 systemd-nspawn --directory="$root" --boot --private-network --register=no --keep-unit \
     --console=pipe --machine=ande-try systemd.unit=try.target </dev/null >"$ANDE_TRY_DIR/boot.log" 2>&1 || true
 cat "$root/try.log" 2>/dev/null || cat "$ANDE_TRY_DIR/boot.log"

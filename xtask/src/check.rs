@@ -32,7 +32,7 @@ pub(crate) fn run() -> Result<()> {
     timed("links between pages", links::check)?;
     timed("pages use the standard terms", terms::check)?;
     timed("rules of the contracts have tests", rules::check)?;
-    timed("systemd unit", unit::check)?;
+    timed("systemd units", unit::check)?;
     generate::build()?;
     step(
         "monitoring and load balancer are current",

@@ -11,10 +11,10 @@ use eyre::{Context as _, Result, ensure, eyre};
 use crate::{
     links,
     steps::{cargo, leave_out, root, step, succeeds, target_dir, timed},
+    unit::SERVICES,
 };
 
-const UNIT: &str = "deploy/systemd/ande-node.service";
-const PROGRAMS: [&str; 2] = ["ande-node", "ande"];
+const PROGRAMS: [&str; 3] = ["ande-node", "ande-signer", "ande"];
 /// Shell, and where Debian looks for what completes its commands.
 const COMPLETIONS: [(&str, &str); 3] = [
     ("bash", "usr/share/bash-completion/completions/ande"),
@@ -24,7 +24,8 @@ const COMPLETIONS: [(&str, &str); 3] = [
 const DESCRIPTION: &str = "validator-set sequencer for EVM rollups
  Nodes that order the transactions of a rollup, certify every block with a
  quorum of staked validators and post batches to L1, or that keep the chain of
- one operator highly available. Includes the command line tool for operators.";
+ one operator highly available. Includes a remote signer and the command line
+ tool for operators.";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
@@ -50,7 +51,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     if tree.exists() {
         fs::remove_dir_all(&tree)?;
     }
-    timed("collect programs, manual pages, completions, unit and licences", || {
+    timed("collect programs, manual pages, completions, units and licences", || {
         collect(&programs, &tree)
     })?;
     let name = format!("ande-{}-{}", env!("CARGO_PKG_VERSION"), architecture());
@@ -96,11 +97,11 @@ pub(crate) fn check() -> Result<()> {
         Command::new(root().join("deploy/try-package.sh")).arg(&package),
     )?;
     if !succeeds("systemd-nspawn", &["--version"]) {
-        leave_out("without systemd-nspawn the unit is not started");
+        leave_out("without systemd-nspawn the units are not started");
         return Ok(());
     }
     step(
-        "start the node with the shipped unit, under systemd",
+        "run the node and the signer with the shipped units, under systemd",
         Command::new(root().join("deploy/try-unit.sh")).arg(&package),
     )
 }
@@ -108,7 +109,7 @@ pub(crate) fn check() -> Result<()> {
 fn build() -> Result<PathBuf> {
     let mut build = cargo();
     build.args(["build", "--release", "--locked", "--features", "packaged"]);
-    for program in ["ande-node", "ande-cli"] {
+    for program in ["ande-node", "ande-signer", "ande-cli"] {
         build.args(["--package", program]);
     }
     step("build for release (a first build takes several minutes)", &mut build)?;
@@ -132,8 +133,12 @@ fn collect(programs: &Path, tree: &Path) -> Result<()> {
         fs::write(place(tree, file)?, text)?;
     }
     let from = root();
+    for service in SERVICES {
+        let unit = format!("{service}.service");
+        let to = place(tree, &format!("usr/lib/systemd/system/{unit}"))?;
+        fs::copy(from.join("deploy/systemd").join(&unit), to).wrap_err(unit)?;
+    }
     for (file, to) in [
-        (UNIT, "usr/lib/systemd/system/ande-node.service"),
         ("deploy/systemd/follower.conf", "usr/share/doc/ande/follower.conf"),
         ("LICENSE-MIT", "usr/share/doc/ande/LICENSE-MIT"),
         ("LICENSE-APACHE", "usr/share/doc/ande/LICENSE-APACHE"),
