@@ -1,4 +1,4 @@
-# ande-node and ande in a small image without a shell.
+# ande-node, ande-signer and ande in a small image without a shell.
 #
 #   docker build -f deploy/Dockerfile -t ande:local .
 #
@@ -7,6 +7,8 @@
 #
 #   docker build -f deploy/Dockerfile -t ande:local \
 #     --build-arg PROGRAMS=built-before --build-arg BASE=debian:bookworm-slim DIRECTORY-OF-THE-PROGRAMS
+#
+# To run the signer, pass `--entrypoint ande-signer --no-healthcheck` and mount a volume at /var/lib/ande-signer.
 ARG RUST=rust:1.95-bookworm
 ARG BASE=gcr.io/distroless/cc-debian12:nonroot
 ARG PROGRAMS=from-source
@@ -16,18 +18,19 @@ WORKDIR /src
 COPY . .
 # The revision that the programs name.
 ARG ANDE_GIT_SHA
-RUN cargo build --release --locked --package ande-node --package ande-cli --features packaged \
-    && install -D --strip --target-directory /out target/release/ande-node target/release/ande \
-    && mkdir -p /data/ande
+RUN cargo build --release --locked --package ande-node --package ande-signer --package ande-cli --features packaged \
+    && install -D --strip --target-directory /out target/release/ande-node target/release/ande-signer target/release/ande \
+    && mkdir -p /data/ande /data/ande-signer
 
 FROM scratch AS built-before
-COPY ande-node ande /out/
+COPY ande-node ande-signer ande /out/
+WORKDIR /data/ande-signer
 WORKDIR /data/ande
 
 FROM ${PROGRAMS} AS programs
 
 FROM ${BASE}
-COPY --from=programs /out/ande-node /out/ande /usr/bin/
+COPY --from=programs /out/ /usr/bin/
 # A volume takes owner and mode of the directory that it is mounted on, and ANDE_UID may be another. Only what is
 # in a copied directory gets the mode.
 COPY --from=programs --chown=10001:10001 --chmod=1777 /data/ /var/lib/

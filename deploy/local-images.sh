@@ -2,7 +2,7 @@
 # Images for docker-compose-testnet.yml out of the programs of this machine, where no image registry can be
 # reached: each program with its libraries on an empty image. Prints the variables for the compose file.
 #
-#   deploy/local-images.sh target/release >local-images.env     # where ande-node and ande were built
+#   deploy/local-images.sh target/release >local-images.env     # where the binaries were built
 #
 # Needs docker with BuildKit, haproxy, prometheus, busybox and what npm installed; makes
 # Alertmanager's image where prometheus-alertmanager is installed, Grafana's never.
@@ -44,10 +44,10 @@ end() {
 }
 
 begin
-libraries "$programs/ande-node" "$programs/ande"
+libraries "$programs"/{ande-node,ande-signer,ande}
 end ande-base:local
 mkdir "$work/programs"
-for program in ande-node ande; do strip -o "$work/programs/$program" "$programs/$program"; done
+for program in ande-node ande-signer ande; do strip -o "$work/programs/$program" "$programs/$program"; done
 DOCKER_BUILDKIT=1 docker build -q -f deploy/Dockerfile -t ande:local \
     --build-arg PROGRAMS=built-before --build-arg BASE=ande-base:local "$work/programs" >/dev/null
 echo ANDE_IMAGE=ande:local

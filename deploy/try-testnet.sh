@@ -2,7 +2,7 @@
 # Brings docker-compose-testnet.yml up with images made of this machine's programs, registers a validator in
 # it with cast, takes it down and looks for leftovers.
 #
-#   deploy/try-testnet.sh target/debug                      # where ande-node and ande were built
+#   deploy/try-testnet.sh target/debug                      # where the binaries were built
 #   deploy/try-testnet.sh target/debug docker compose       # with another version of compose
 #
 # Needs root, docker's engine, docker-compose and what local-images.sh needs. The engine is one of its own in
@@ -59,6 +59,9 @@ trap end EXIT
 until_true 60 "docker's engine answers" docker version
 
 deploy/local-images.sh "$programs" >"$work/env"
+docker run --rm --network none --volume /var/lib/ande-signer --entrypoint ande-signer ande:local \
+    init --node-id "$(printf '0x%064d' 1)" --listen 127.0.0.1:26659 --l2-chain-id 1 >/dev/null ||
+    fail "the image's signer cannot initialize its volume"
 "$programs/ande" init testnet --follower --dir "$work/testnet" >/dev/null
 # As for a user who is not root, and so not the one of the image.
 chown -R --from=10001 1000:1000 "$work/testnet"
