@@ -39,6 +39,8 @@ inhibit_rules:
   - source_matchers: ['alertname="AndeDiskNearlyFull"']
     target_matchers: ['alertname=~"AndeDiskFillsUp"']
     equal: [instance]
+  - source_matchers: ['alertname="AndeSignerDown"']
+    target_matchers: ['alertname=~"AndeQuorumAtRisk|AndeLeaderChurn"']
   - source_matchers: ['alertname="AndeQuorumLost"']
     target_matchers: ['alertname=~"AndeNodeDown|AndeNodeStuck|AndeChainStalled|AndeRoundStuck|AndeRoundChurn|AndeNodeIsolated|AndeQuorumAtRisk|AndeBatchLag|AndeSafeHeadStuck"']
   - source_matchers: ['alertname="AndeChainStalled"']

@@ -139,6 +139,26 @@ groups:
           summary: "Prometheus has no Alertmanager"
           description: "Alerts fire, but no notifications are sent. This alert is visible only in Prometheus itself."
           runbook: docs/runbooks/AndeNoAlertmanager.md
+  - name: ande-signer
+    rules:
+      - alert: AndeSignerDown
+        expr: "ande_signer_down == 1"
+        for: 30s
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} cannot vote because its remote signer is down"
+          description: "The node cannot reach its remote signer, or the signer cannot sign. The node follows the chain, and votes again by itself when the signer is back. Unless the signer serves another node, the validator is missing and risks being jailed."
+          runbook: docs/runbooks/AndeSignerDown.md
+      - alert: AndeSignerRejects
+        expr: "increase(ande_signer_rejections_total[2m]) > 0"
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "the remote signer keeps rejecting requests of {{ $labels.instance }}"
+          description: "The signer's slashing protection has rejected votes or checkpoints of this node for several minutes. The node abstains each time, so the validator cannot be slashed for these requests. A few rejections after a restart or a failover are harmless and do not trigger this alert."
+          runbook: docs/runbooks/AndeSignerRejects.md
   - name: ande-chain
     rules:
       - alert: AndeQuorumLost
@@ -277,8 +297,8 @@ groups:
           description: "Validators left the set at an epoch boundary because they exited, stayed in jail for too long, or were slashed."
           runbook: docs/runbooks/AndeCommitteeShrank.md
       - alert: AndeLeftCommittee
-        expr: "ande_consensus_is_validator == 0 and ande_consensus_is_validator offset 10m == 1"
-        for: 0s
+        expr: "ande_consensus_is_validator == 0 and ande_consensus_is_validator offset 10m == 1 unless ande_signer_standby == 1 unless ande_signer_down == 1"
+        for: 1m
         labels:
           severity: ticket
         annotations:

@@ -23,7 +23,7 @@ groups:
       - record: ande:validators:working
         expr: "count(ande_consensus_is_validator == 1 and ande_consensus_halted == 0 unless ande:execution_client:down == 1) or vector(0)"
       - record: ande:validators:missing
-        expr: "(ande:validators:expected - ande:validators:working) and on () (count(up{job=\"sequencer\",role!=\"follower\"}) >= ande:validators:expected)"
+        expr: "(ande:validators:expected - ande:validators:working) and on () (count(up{job=\"sequencer\",role!=\"follower\"} unless ande_signer_standby == 1) >= ande:validators:expected)"
       - record: ande:validators:too_few
         expr: "(ande:validators:missing > bool ande:validators:tolerated) * (delta(ande:chain_height:max[20s]) <= bool 0 or vector(1))"
       - record: ande:batch:lag_limit_seconds

@@ -155,6 +155,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x49'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x49'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x49'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x49'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x49'}
@@ -177,6 +185,7 @@ tests:
       - {eval_time: 12m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -361,6 +370,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x49'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x49'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x49'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x49'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x49'}
@@ -383,6 +400,7 @@ tests:
       - {eval_time: 12m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -565,6 +583,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x5'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x5'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x5'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x5'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x5'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x5'}
@@ -587,6 +613,7 @@ tests:
       - {eval_time: 1m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -774,6 +801,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x49'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x49'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x49'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x49'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x49'}
@@ -796,6 +831,7 @@ tests:
       - {eval_time: 12m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeNodeStuck, exp_alerts: []}

@@ -163,6 +163,14 @@ tests:
       - {series: 'ande_rpc_requests_total{job="sequencer",instance="node-2",method="eth_call"}', values: '0+150x61'}
       - {series: 'ande_rpc_requests_total{job="sequencer",instance="node-3",method="eth_call"}', values: '0+150x61'}
       - {series: 'ande_rpc_requests_total{job="sequencer",instance="node-4",method="eth_call"}', values: '0+150x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x61'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x61'}
@@ -185,6 +193,7 @@ tests:
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -382,6 +391,14 @@ tests:
       - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-4",le="+Inf"}', values: '0+150x61'}
       - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-4",le="0.005"}', values: '0+50x200'}
       - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-4",le="5"}', values: '0+150x200'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x61'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x61'}
@@ -404,6 +421,7 @@ tests:
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -589,6 +607,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -619,6 +645,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -809,6 +836,14 @@ tests:
       - {series: 'ande_peer_requests_total{job="sequencer",instance="node-3",route="transactions",outcome="ok"}', values: '0+30x61'}
       - {series: 'ande_peer_requests_total{job="sequencer",instance="node-4",route="transactions",outcome="ok"}', values: '0+30x61'}
       - {series: 'ande_peer_requests_total{job="sequencer",instance="node-4",route="transactions",outcome="refused"}', values: '0+15x200'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x61'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x61'}
@@ -831,6 +866,7 @@ tests:
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1017,6 +1053,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1039,6 +1083,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1223,6 +1268,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x20 0x180'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1245,6 +1298,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1430,6 +1484,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1460,6 +1522,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1648,6 +1711,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1670,6 +1741,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1852,6 +1924,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x61'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x61'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x61'}
       - {series: 'haproxy_backend_retry_warnings_total{job="haproxy",instance="lb",proxy="be_read"}', values: '0+60x200'}
@@ -1875,6 +1955,7 @@ tests:
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -2060,6 +2141,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -2084,6 +2173,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -2269,6 +2359,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x61'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x61'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x61'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x61'}
@@ -2291,6 +2389,7 @@ tests:
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}

@@ -159,6 +159,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x61'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x61'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x61'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x61'}
@@ -181,6 +189,7 @@ tests:
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -370,6 +379,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x61'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x61'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x61'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x61'}
@@ -392,6 +409,7 @@ tests:
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -579,6 +597,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x141'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x141'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x141'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x141'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x141'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x141'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x141'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x141'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x141'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x141'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x141'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x141'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x141'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x141'}
@@ -601,6 +627,7 @@ tests:
       - {eval_time: 35m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 35m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -788,6 +815,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x61'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x61'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x61'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x61'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x61'}
@@ -810,6 +845,7 @@ tests:
       - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1001,6 +1037,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
@@ -1023,6 +1067,7 @@ tests:
       - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}

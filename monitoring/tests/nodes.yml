@@ -118,6 +118,12 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -138,6 +144,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -323,6 +330,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -344,6 +359,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -529,6 +545,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -546,6 +570,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -730,6 +755,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x37'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x37'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x37'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x37'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x37'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x37'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x37'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x37'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x37'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x37'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x37'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x37'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x37'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x37'}
@@ -756,6 +789,7 @@ tests:
       - {eval_time: 9m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 9m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -941,6 +975,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -962,6 +1004,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1147,6 +1190,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1168,6 +1219,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1354,6 +1406,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1375,6 +1435,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1560,6 +1621,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1581,6 +1650,7 @@ tests:
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1766,6 +1836,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x121'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x121'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x121'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x121'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x121'}
@@ -1788,6 +1866,7 @@ tests:
       - {eval_time: 30m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1977,6 +2056,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1999,6 +2086,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -2188,6 +2276,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x281'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x281'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x281'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x281'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x281'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x281'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x281'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x281'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x281'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x281'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x281'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x281'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x281'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x281'}
@@ -2210,6 +2306,7 @@ tests:
       - {eval_time: 70m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 70m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 70m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -2393,6 +2490,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x21'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x21'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x21'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x21'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x21'}
@@ -2415,6 +2520,7 @@ tests:
       - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -2598,6 +2704,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -2621,6 +2735,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -2807,6 +2922,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -2830,6 +2953,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -3015,6 +3139,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -3038,6 +3170,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}

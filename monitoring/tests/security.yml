@@ -155,6 +155,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x5'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x5'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x5'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x5'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x5'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x5'}
@@ -177,6 +185,7 @@ tests:
       - {eval_time: 1m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -365,6 +374,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x21'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x21'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x21'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x21'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x21'}
@@ -387,6 +404,7 @@ tests:
       - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}

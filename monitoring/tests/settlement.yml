@@ -155,6 +155,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -177,6 +185,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -361,6 +370,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -383,6 +400,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -572,6 +590,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x121'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x121'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x121'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x121'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x121'}
@@ -594,6 +620,7 @@ tests:
       - {eval_time: 30m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -783,6 +810,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -805,6 +840,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -990,6 +1026,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x121'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x121'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x121'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x121'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x121'}
@@ -1012,6 +1056,7 @@ tests:
       - {eval_time: 30m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1196,6 +1241,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1218,6 +1271,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1400,6 +1454,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1422,6 +1484,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1604,6 +1667,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1626,6 +1697,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -1808,6 +1880,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -1830,6 +1910,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -2012,6 +2093,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -2034,6 +2123,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -2218,6 +2308,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -2244,6 +2342,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -2427,6 +2526,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -2453,6 +2560,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -2638,6 +2746,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -2664,6 +2780,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -2849,6 +2966,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -2875,6 +3000,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -3058,6 +3184,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
@@ -3080,6 +3214,7 @@ tests:
       - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -3276,6 +3411,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
@@ -3306,6 +3449,7 @@ tests:
       - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
@@ -3504,6 +3648,14 @@ tests:
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
@@ -3526,6 +3678,7 @@ tests:
       - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}

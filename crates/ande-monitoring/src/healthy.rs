@@ -36,6 +36,9 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_chain_sync_lag_blocks", "", "0"),
     ("ande_execution_client_up", "", "0"),
     ("ande_execution_client_failures_total", "", "0"),
+    ("ande_signer_down", "", "0"),
+    ("ande_signer_standby", "", "0"),
+    ("ande_signer_rejections_total", "", "0"),
     ("ande_p2p_peers_count", "", "3"),
     ("ande_p2p_bans_total", "", "0"),
     ("ande_crypto_mismatches_total", "", "0"),
@@ -118,7 +121,36 @@ const OF_PROMETHEUS: &[(&str, &str, &str)] = &[
     ("prometheus_rule_evaluation_failures_total", "rule_group=\"g\"", "0"),
 ];
 
-/// What looks like the fault of an alert and is none: the alert, and the series that differ. It is silent after ten minutes.
+/// A situation in which only the heartbeat alert may fire.
+pub(crate) struct Quiet {
+    pub(crate) name: &'static str,
+    /// Series that differ from the healthy network, as in [`Case::set`].
+    pub(crate) set: &'static [(&'static str, &'static str)],
+    /// The times at which the alerts are checked.
+    pub(crate) times: &'static [&'static str],
+}
+
+pub(crate) const QUIET: &[Quiet] = &[
+    Quiet { name: "without a fault", set: &[], times: &["5m", "30m", "65m"] },
+    // node-4 is the standby of node-3, and takes over after 12 minutes. Prometheus does not scrape
+    // the fourth validator, so counting the standby would make that validator seem to be missing.
+    Quiet {
+        name: "for a standby or a failover",
+        set: &[
+            ("l2_uptime_ms{job=\"sequencer\",instance=\"node-3\"}", "0+15000x48 0+15000x50"),
+            ("ande_signer_down{job=\"sequencer\",instance=\"node-3\"}", "0x48 1 0x50"),
+            ("ande_signer_standby{job=\"sequencer\",instance=\"node-3\"}", "0x49 1x50"),
+            ("ande_consensus_is_validator{job=\"sequencer\",instance=\"node-3\"}", "1x48 0x50"),
+            ("ande_p2p_peers_count{job=\"sequencer\",instance=\"node-3\"}", "3x48 0x50"),
+            ("ande_signer_standby{job=\"sequencer\",instance=\"node-4\"}", "1x48 0x50"),
+            ("ande_consensus_is_validator{job=\"sequencer\",instance=\"node-4\"}", "0x49 1x50"),
+            ("ande_p2p_peers_count{job=\"sequencer\",instance=\"node-4\"}", "0x49 3x50"),
+        ],
+        times: &["11m", "12m30s", "13m", "15m", "20m"],
+    },
+];
+
+/// What looks like the fault of an alert and is none: the alert, and the series that differ. It is silent after 12 minutes.
 pub(crate) const LOOKALIKES: &[(&str, &[(&str, &str)])] = &[
     (
         "AndeWaitingForSet",
@@ -151,6 +183,13 @@ pub(crate) const LOOKALIKES: &[(&str, &[(&str, &str)])] = &[
                 "0x34 1x160",
             ),
         ],
+    ),
+    // Slashing protection rejects a few requests after each of two restarts.
+    ("AndeSignerRejects", &[("ande_signer_rejections_total", "0x15 3x19 6x20")]),
+    // AndeSignerDown reports this fault.
+    (
+        "AndeLeftCommittee",
+        &[("ande_signer_down", "0x20 1x60"), ("ande_consensus_is_validator", "1x20 0x60")],
     ),
     (
         "AndeFewPeers",

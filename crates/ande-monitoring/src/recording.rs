@@ -43,11 +43,12 @@ pub const RECORDINGS: &[Recording] = &[
         "count(ande_consensus_is_validator == 1 and ande_consensus_halted == 0 \
          unless ande:execution_client:down == 1) or vector(0)",
     ),
-    // Says something only where every validator is scraped.
+    // Says something only where every validator is scraped. A standby is not a further validator.
     rule(
         "ande:validators:missing",
         "(ande:validators:expected - ande:validators:working) \
-         and on () (count(up{job=\"sequencer\",role!=\"follower\"}) >= ande:validators:expected)",
+         and on () (count(up{job=\"sequencer\",role!=\"follower\"} unless ande_signer_standby == 1) \
+         >= ande:validators:expected)",
     ),
     // 1 or 0. What is tolerated counts the heaviest validators; light ones may be missing while blocks come.
     rule(

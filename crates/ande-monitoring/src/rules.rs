@@ -69,12 +69,14 @@ pub(crate) fn tests() -> Vec<(String, String)> {
     const NO_FAULT: Case = Case { set: &[], down: &[], at: "65m", fires: &[], also: &[] };
     let quiet: Vec<&Alert> = all().filter(|alert| alert.severity != Severity::Heartbeat).collect();
     let mut healthy = test_file_head();
-    test_head(&mut healthy, "no alert without a fault", &NO_FAULT, &quiet);
-    for at in ["5m", "30m", "65m"] {
-        quiet.iter().for_each(|alert| silent(&mut healthy, alert, at));
+    for healthy::Quiet { name, set, times } in healthy::QUIET {
+        test_head(&mut healthy, &format!("no alert {name}"), &Case { set, ..NO_FAULT }, &quiet);
+        for at in *times {
+            quiet.iter().for_each(|alert| silent(&mut healthy, alert, at));
+        }
     }
     for (name, set) in healthy::LOOKALIKES {
-        let case = Case { set, at: "10m", ..NO_FAULT };
+        let case = Case { set, at: "12m", ..NO_FAULT };
         let alerts: Vec<&Alert> = all().filter(|alert| alert.name == *name).collect();
         test_head(&mut healthy, &format!("no {name} for what only looks like it"), &case, &alerts);
         alerts.iter().for_each(|alert| silent(&mut healthy, alert, case.at));

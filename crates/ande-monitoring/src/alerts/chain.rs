@@ -443,8 +443,9 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeLeftCommittee",
         severity: Ticket,
-        expr: "ande_consensus_is_validator == 0 and ande_consensus_is_validator offset 10m == 1",
-        hold: "0s",
+        expr: "ande_consensus_is_validator == 0 and ande_consensus_is_validator offset 10m == 1 \
+               unless ande_signer_standby == 1 unless ande_signer_down == 1",
+        hold: "1m",
         summary: "{{ $labels.instance }} has left the validator set",
         meaning: "The node still follows the chain but does not vote.",
         look: &[

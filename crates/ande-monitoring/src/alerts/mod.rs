@@ -9,12 +9,14 @@ mod forks;
 mod nodes;
 mod security;
 mod settlement;
+mod signer;
 
 use crate::Alert;
 
 /// The alerts by group.
 pub const ALERTS: &[(&str, &[Alert])] = &[
     ("nodes", nodes::ALERTS),
+    ("signer", signer::ALERTS),
     ("chain", chain::ALERTS),
     ("forks", forks::ALERTS),
     ("settlement", settlement::ALERTS),

@@ -122,6 +122,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "Find the reason for the exit in the log. Configure the supervisor not to restart the \
              node after exit codes 77 and 78.",
             "If the log says that the consensus engine halted, see AndeEngineHalted.",
+            "If the log says that the node has lost its signer, see AndeSignerDown.",
             "If the kernel killed the process for lack of memory, compare \
              `ande_node_resident_memory_bytes` with the [system \
              requirements](../operators/system-requirements.md).",

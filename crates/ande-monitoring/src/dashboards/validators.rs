@@ -102,6 +102,42 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
             ],
         },
         Row {
+            title: "Remote signer (if configured)",
+            panels: &[
+                states(
+                    "Signer down",
+                    &[q("ande_signer_down{instance=~\"$instance\"}", "{{instance}}")],
+                ),
+                states(
+                    "Standby",
+                    &[q("ande_signer_standby{instance=~\"$instance\"}", "{{instance}}")],
+                ),
+                lines(
+                    "Signatures and rejections",
+                    "ops",
+                    &[
+                        q(
+                            "rate(ande_signer_signatures_total{instance=~\"$instance\"}[$__rate_interval])",
+                            "{{instance}} signatures",
+                        ),
+                        q(
+                            "rate(ande_signer_rejections_total{instance=~\"$instance\"}[$__rate_interval])",
+                            "{{instance}} rejections",
+                        ),
+                    ],
+                ),
+                lines(
+                    "Mean wait per signature",
+                    "s",
+                    &[q(
+                        "rate(ande_signer_wait_microseconds_total{instance=~\"$instance\"}[$__rate_interval]) / 1e6 \
+                         / rate(ande_signer_signatures_total{instance=~\"$instance\"}[$__rate_interval])",
+                        "{{instance}}",
+                    )],
+                ),
+            ],
+        },
+        Row {
             title: "Settlement chain (L1)",
             panels: &[
                 states("L1 reachable", &[q("ande_l1_up{instance=~\"$instance\"}", "{{instance}}")]),

@@ -1,0 +1,441 @@
+# Written by `cargo xtask gen` from crates/ande-monitoring. Do not edit.
+rule_files:
+  - ../rules/recording.yml
+  - ../rules/alerts.yml
+evaluation_interval: 15s
+tests:
+  - name: AndeSignerDown
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x20 0x180'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x20 0x180'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x20 1x180'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndeSignerDown
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "node-4 cannot vote because its remote signer is down"
+              description: "The node cannot reach its remote signer, or the signer cannot sign. The node follows the chain, and votes again by itself when the signer is back. Unless the signer serves another node, the validator is missing and risks being jailed."
+              runbook: docs/runbooks/AndeSignerDown.md
+  - name: AndeSignerRejects
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_rejections_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_rejections_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_rejections_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_rejections_total{job="sequencer",instance="node-4"}', values: '0+1x200'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndeSignerRejects
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "the remote signer keeps rejecting requests of node-4"
+              description: "The signer's slashing protection has rejected votes or checkpoints of this node for several minutes. The node abstains each time, so the validator cannot be slashed for these requests. A few rejections after a restart or a failover are harmless and do not trigger this alert."
+              runbook: docs/runbooks/AndeSignerRejects.md
