@@ -12,7 +12,10 @@ use crate::{
 pub(crate) fn run(args: &[OsString]) -> Result<ExitCode> {
     setup::benchmarks()?;
     let mut build = cargo();
-    build.args(["build", "--release", "--package", "ande-node", "--package", "ande-bench"]);
+    build.args(["build", "--release"]);
+    for package in ["ande-node", "ande-signer", "ande-cli", "ande-bench"] {
+        build.args(["--package", package]);
+    }
     build.args(["--features", "ande-node/packaged,ande-bench/jemalloc"]);
     step("build for release (a first build takes ten minutes and more)", &mut build)?;
     devnet::run_instead("release/ande-bench", args)

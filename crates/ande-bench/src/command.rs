@@ -7,7 +7,7 @@ use eyre::Result;
 
 use crate::{
     blob_space, compare, contracts, data, failover, fees, followers, options::Options, overload,
-    serial, sets, soak, states, virtual_time,
+    serial, sets, signers, soak, states, virtual_time,
 };
 
 /// Parses the command line, measures, and gives the exit code.
@@ -53,6 +53,8 @@ async fn run(options: &Options) -> Result<()> {
         serial::run(options, seconds, dir.path(), &say).await
     } else if let Some(rounds) = options.fees {
         fees::run(options, rounds, dir.path(), &say).await
+    } else if let Some(rounds) = options.signers {
+        signers::run(options, rounds, dir.path(), &say).await
     } else if options.data {
         data::run(options, dir.path(), &say).await
     } else if options.overload {

@@ -5,7 +5,7 @@
 //! |---|---|
 //! | `options`, `command` | the command line, and which measurement it asks for |
 //! | `contracts` | the default benchmark: gas per second on published contracts, and reads |
-//! | `compare`, `serial`, `soak`, `overload`, `states`, `followers`, `failover`, `fees`, `data`, `blob_space`, `sets`, `virtual_time` | the other measurements |
+//! | `compare`, `serial`, `soak`, `overload`, `states`, `followers`, `failover`, `fees`, `data`, `blob_space`, `sets`, `signers`, `virtual_time` | the other measurements |
 //! | `target` | what is measured: nodes or anvil |
 //! | `drive` | sends transactions and watches until they are in blocks |
 //! | `signed`, `token` | transactions, signed before the clock starts |
@@ -36,6 +36,7 @@ mod request_rate;
 mod serial;
 mod sets;
 mod signed;
+mod signers;
 mod soak;
 mod states;
 mod steps;

@@ -43,6 +43,7 @@ const STEADY_REQUESTS: u32 = 200;
                   cargo xtask bench --sets 4,8,16,32 --block-time-ms 8000\n  \
                   cargo xtask bench --sets 4,8,16,32,64,100 --virtual-time\n  \
                   cargo xtask bench --fees 4\n  \
+                  cargo xtask bench --signers\n  \
                   cargo xtask bench --failover 30 --block-time-ms 200"
 )]
 pub(crate) struct Options {
@@ -55,7 +56,8 @@ pub(crate) struct Options {
     /// Validators of the cluster.
     #[arg(long, default_value_t = 4)]
     pub(crate) validators: usize,
-    /// Time between blocks, milliseconds [default: 200 for the contract benchmark, otherwise 500].
+    /// Time between blocks, milliseconds [default: 200 for the contract benchmark and --signers,
+    /// otherwise 500].
     #[arg(long)]
     pub(crate) block_time_ms: Option<u64>,
     /// Maximum blobs per batch, which determines the maximum block size [default: the highest value
@@ -70,12 +72,12 @@ pub(crate) struct Options {
     pub(crate) final_after: u16,
     /// Run only the transfer benchmark: bursts of ETH and token transfers, and then a steady load.
     /// --transfers-only, --sustained, --rate, --percent and --percent-of-anvil also select it.
-    #[arg(long, conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "serial", "fees"])]
+    #[arg(long, conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "serial", "fees", "signers"])]
     transfers: bool,
     /// Seconds of steady load in the transfer benchmark, where 0 skips it, and in --start [default: 60].
     #[arg(long)]
     sustained: Option<u64>,
-    /// Transactions per second of the steady load [default: 5000].
+    /// Transactions per second of the steady load [default: 200 for --signers, otherwise 5000].
     #[arg(long)]
     rate: Option<u32>,
     /// Instead of --rate: this percentage of the cluster's throughput in its last burst.
@@ -142,6 +144,10 @@ pub(crate) struct Options {
     /// Run only the fee benchmark: this many bursts each on chains with and without fees, alternating.
     #[arg(long, value_name = "ROUNDS", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "serial", "percent", "percent_of_anvil"])]
     pub(crate) fees: Option<u16>,
+    /// Run only the signer benchmark: the latency of four validators with local keys and with two
+    /// remote signers, alternating for this many rounds [default: 10].
+    #[arg(long, value_name = "ROUNDS", num_args = 0..=1, default_missing_value = "10", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "serial", "fees", "percent", "percent_of_anvil", "validators"])]
+    pub(crate) signers: Option<u16>,
     /// Accounts of the large state; it has twice as many slots.
     #[arg(long, default_value_t = 1_000_000)]
     pub(crate) accounts: usize,
@@ -172,7 +178,11 @@ fn variable_name(key: &str) -> String {
 impl Options {
     /// Time between blocks.
     pub(crate) fn block_time(&self) -> Duration {
-        Duration::from_millis(self.block_time_ms.unwrap_or(500))
+        Duration::from_millis(self.block_time_ms.unwrap_or(if self.signers.is_some() {
+            200
+        } else {
+            500
+        }))
     }
 
     /// Transactions of each burst of transfers.
@@ -187,7 +197,7 @@ impl Options {
 
     /// Transactions per second of the steady load.
     pub(crate) fn rate(&self) -> u32 {
-        self.rate.unwrap_or(5_000)
+        self.rate.unwrap_or(if self.signers.is_some() { 200 } else { 5_000 })
     }
 
     /// Whether an option selects the transfer benchmark instead of the contract benchmark.

@@ -30,7 +30,7 @@ impl fmt::Display for Subject {
 }
 
 /// The options that select another benchmark, in which --loads and the options below have no effect.
-pub(crate) const OTHER_BENCHMARKS: [&str; 14] = [
+pub(crate) const OTHER_BENCHMARKS: [&str; 15] = [
     "transfers",
     "transfers_only",
     "sustained",
@@ -45,6 +45,7 @@ pub(crate) const OTHER_BENCHMARKS: [&str; 14] = [
     "blobs",
     "serial",
     "fees",
+    "signers",
 ];
 
 /// The options of the default benchmark.
