@@ -69,11 +69,7 @@ impl Genesis {
     /// # Errors
     /// The file is unreadable or too large.
     pub fn text(path: &Path) -> std::io::Result<Zeroizing<String>> {
-        let size = std::fs::metadata(path)?.len();
-        if size > MAX_GENESIS_BYTES as u64 {
-            return Err(std::io::Error::other(format!("the file is too large ({size} bytes)")));
-        }
-        read_text(path)
+        read_limited(path)
     }
 
     /// Returns block 0.
@@ -97,6 +93,15 @@ impl Genesis {
     pub fn takes_unprotected(&self) -> bool {
         matches!(self, Self::Evm(genesis, _) if genesis.takes_unprotected())
     }
+}
+
+/// Reads a file that is or contains a genesis.
+pub(crate) fn read_limited(path: &Path) -> std::io::Result<Zeroizing<String>> {
+    let size = std::fs::metadata(path)?.len();
+    if size > MAX_GENESIS_BYTES as u64 {
+        return Err(std::io::Error::other(format!("the file is too large ({size} bytes)")));
+    }
+    read_text(path)
 }
 
 /// Returns the hash of block 0 of the configured chain.
