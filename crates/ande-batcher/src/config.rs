@@ -131,8 +131,14 @@ impl BatcherConfig {
     /// Whether batches go into blobs, or would if these were cheaper.
     #[must_use]
     pub const fn needs_blobs(&self) -> bool {
+        self.enabled && self.allows_blobs()
+    }
+
+    /// Whether a node that posts with these settings can use blobs.
+    #[must_use]
+    pub const fn allows_blobs(&self) -> bool {
         let largest = self.fixed_place(self.max_data_bytes);
-        self.enabled && !matches!(largest, Some(DaKind::Calldata | DaKind::Celestia))
+        !matches!(largest, Some(DaKind::Calldata | DaKind::Celestia))
     }
 
     /// Whether the largest batch has more blobs than one transaction carries. That counts also for a node that posts

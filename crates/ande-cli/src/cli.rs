@@ -10,9 +10,9 @@ use crate::{
     commands::{
         BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
         EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
-        PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs, SignerCommand,
-        SnapshotCommand, StatusArgs, TransferArgs, TxArgs, ValidatorCommand, VerifyL1Args,
-        WhyStalledArgs,
+        MonitoringCommand, PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs,
+        SignerCommand, SnapshotCommand, StatusArgs, TransferArgs, TxArgs, ValidatorCommand,
+        VerifyL1Args, WhyStalledArgs,
     },
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},
@@ -137,11 +137,22 @@ enum Command {
         #[command(subcommand)]
         command: HaproxyCommand,
     },
+    /// Write the Prometheus, Alertmanager and Grafana files
+    Monitoring {
+        #[command(flatten)]
+        chain: ChainArgs,
+        #[command(subcommand)]
+        command: MonitoringCommand,
+    },
     /// Order and store the payloads of an external sequencer
     Payloads(PayloadsArgs),
     /// Run a local network: L1, contracts, validators, load balancer
     Devnet(DevnetArgs),
-    /// Generate the files for a testnet, a cluster or an RPC node
+    /// Generate the files for a node, a testnet or a cluster
+    ///
+    /// To launch a real chain with its contracts on L1, start with `ande network init`. Its
+    /// operators then run `ande init validator`, `attester` or `follower` with the chain's
+    /// network.json. See docs/tutorials/launch.md.
     #[command(subcommand)]
     Init(InitCommand),
     /// Check that a node is ready and has a recent certified block
@@ -231,6 +242,7 @@ fn run(cli: Cli) -> Result<()> {
             Command::Tx(args) => args.run(output).await,
             Command::Config(command) => command.run(output).await,
             Command::Haproxy { chain, command } => command.run(&chain, output).await,
+            Command::Monitoring { chain, command } => command.run(&chain, output).await,
             Command::Payloads(args) => args.run(output).await,
             Command::Devnet(args) => args.run(output).await,
             Command::Init(command) => command.run(output).await,

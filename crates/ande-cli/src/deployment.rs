@@ -163,8 +163,33 @@ async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Result<De
 /// # Errors
 /// A node with this configuration would not start.
 pub(crate) async fn check_node_starts(config: &NodeConfig) -> Result<()> {
+    match start_problem(config).await? {
+        Some(StartProblem::Fatal(reason)) => {
+            bail!("the node would not start with these contracts: {reason}; run `ande doctor`")
+        }
+        Some(StartProblem::Tolerated(reason)) => {
+            crate::output::note(&format!("{reason}; run `ande doctor`"));
+        }
+        None => {}
+    }
+    Ok(())
+}
+
+/// A failed start-up check of L1, with its reason.
+pub(crate) enum StartProblem {
+    /// The node does not start.
+    Fatal(String),
+    /// The node logs a warning and starts.
+    Tolerated(String),
+}
+
+/// Runs the node's start-up checks of L1, and returns the first problem.
+///
+/// # Errors
+/// The genesis cannot be read.
+pub(crate) async fn start_problem(config: &NodeConfig) -> Result<Option<StartProblem>> {
     let genesis = ande_config::genesis_hash(config)?;
-    let Err(error) = ande_node::check_settlement(config, genesis).await else { return Ok(()) };
+    let Err(error) = ande_node::check_settlement(config, genesis).await else { return Ok(None) };
     let starts = match &error {
         NodeError::UnsafeContract(_)
         | NodeError::Deployment(
@@ -186,9 +211,7 @@ pub(crate) async fn check_node_starts(config: &NodeConfig) -> Result<()> {
         _ => false,
     };
     let reason = with_causes(&error);
-    ensure!(starts, "the node would not start with these contracts: {reason}; run `ande doctor`");
-    crate::output::note(&format!("{reason}; run `ande doctor`"));
-    Ok(())
+    Ok(Some(if starts { StartProblem::Tolerated(reason) } else { StartProblem::Fatal(reason) }))
 }
 
 /// A key that pays and signs.

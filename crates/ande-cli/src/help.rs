@@ -10,7 +10,7 @@ use clap::Command;
 /// Each heading with its subcommands, in the order of the help.
 const GROUPS: &[(&str, &[&str])] = &[
     ("Create a network", &["devnet", "init"]),
-    ("Set up a node", &["keys", "signer", "config", "doctor", "haproxy"]),
+    ("Set up a node", &["keys", "signer", "config", "doctor", "haproxy", "monitoring"]),
     ("Validators", &["validator", "pool", "schedule", "evidence", "cluster"]),
     ("Inspect a chain", &["status", "why-stalled", "healthcheck", "tx", "batches", "fees"]),
     ("Operate running nodes", &["drain", "transfer", "pause", "resume"]),

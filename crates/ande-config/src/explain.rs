@@ -10,7 +10,7 @@ use url::Url;
 use super::{
     ConfigError, Overrides, RawConfig,
     l2_variables::L2Variables,
-    layers::{OLDER_NAMES, layers},
+    layers::{OLDER_NAMES, Origin, layers},
 };
 
 /// Keys whose values are URLs. Everything but the scheme, host and port may be a secret.
@@ -33,8 +33,8 @@ pub struct Setting {
     pub key: String,
     /// The value, or `null` if the key is not set. URLs show only scheme, host and port.
     pub value: Value,
-    /// `default`, `file` or `environment`.
-    pub origin: &'static str,
+    /// `default`, `file`, `environment`, or the path of the network file.
+    pub origin: String,
 }
 
 impl Setting {
@@ -59,11 +59,11 @@ pub fn explain(file: &Path) -> Result<Vec<Setting>, ConfigError> {
     let tree = serde_json::to_value(&raw).unwrap_or_default();
     let mut settings = Vec::new();
     collect("", &tree, &mut |key, value| {
-        let name = layers.find_metadata(key).map(|metadata| metadata.name.to_string());
-        let origin = match name.as_deref() {
-            Some(name) if name.contains("environment") => "environment",
-            Some(name) if name.contains("TOML") => "file",
-            _ => "default",
+        let origin = match Origin::of(&layers, key) {
+            Origin::Default => "default".to_owned(),
+            Origin::File => "file".to_owned(),
+            Origin::Environment => "environment".to_owned(),
+            Origin::Network => raw.network.clone().unwrap_or_default().display().to_string(),
         };
         let is_shown = |name: &str| !is_secret(&file.with_file_name(name));
         let names_file = SECRET_FILES.iter().any(|start| key.starts_with(start));
@@ -117,7 +117,7 @@ mod tests {
         std::fs::write(&file, text).unwrap();
         let settings = explain(&file).unwrap();
         let of = |key: &str| settings.iter().find(|setting| setting.key == key).unwrap();
-        assert_eq!((of("l1.chain_id").origin, &of("l1.chain_id").value), ("file", &7.into()));
+        assert_eq!((&*of("l1.chain_id").origin, &of("l1.chain_id").value), ("file", &7.into()));
         assert_eq!(of("chain.block_time_ms").origin, "default");
         let urls = serde_json::json!(["https://rpc.example:444/(hidden)", "http://plain:1"]);
         assert_eq!(of("l1.rpc_urls").value, urls);

@@ -8,7 +8,7 @@ use ande_execution::{
 };
 use zeroize::Zeroizing;
 
-use crate::{ExecutorConfig, NodeConfig, read_text};
+use crate::{ExecutorConfig, NetworkFile, NodeConfig, read_text};
 
 /// The file that `chain.genesis` names cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -28,6 +28,10 @@ enum GenesisFault {
     Content(#[from] GenesisError),
     #[error("it is for chain {found}, but the configuration says {expected}")]
     Chain { found: u64, expected: u64 },
+    #[error(
+        "its block 0 has the hash {found}, but genesis_hash is {stated}: get the network file again"
+    )]
+    Hash { found: B256, stated: B256 },
 }
 
 /// Block 0 of the configured chain.
@@ -49,8 +53,11 @@ impl Genesis {
             return Ok(Self::None(NoneGenesis::new(config.chain.l2_chain_id)));
         };
         let wrong = |source: GenesisFault| GenesisFileError { path: path.clone(), source };
-        let text = Self::text(path).map_err(|error| wrong(error.into()))?;
+        let (text, stated) = text_and_hash(path).map_err(|error| wrong(error.into()))?;
         let genesis = EvmGenesis::from_json(&text).map_err(|error| wrong(error.into()))?;
+        if let Some(stated) = stated.filter(|stated| *stated != genesis.hash()) {
+            return Err(wrong(GenesisFault::Hash { found: genesis.hash(), stated }));
+        }
         let (found, expected) = (genesis.chain_id(), config.chain.l2_chain_id);
         if found != expected {
             return Err(wrong(GenesisFault::Chain { found, expected }));
@@ -64,12 +71,12 @@ impl Genesis {
         Ok(Self::Evm(Box::new(genesis), kept.clone()))
     }
 
-    /// Reads a genesis file without parsing it.
+    /// Reads a genesis file, or the genesis inside a network file, without validating it.
     ///
     /// # Errors
     /// The file is unreadable or too large.
     pub fn text(path: &Path) -> std::io::Result<Zeroizing<String>> {
-        read_limited(path)
+        Ok(text_and_hash(path)?.0)
     }
 
     /// Returns block 0.
@@ -93,6 +100,15 @@ impl Genesis {
     pub fn takes_unprotected(&self) -> bool {
         matches!(self, Self::Evm(genesis, _) if genesis.takes_unprotected())
     }
+}
+
+/// Returns the text of a genesis and, if `path` is a network file, the hash that the file states.
+fn text_and_hash(path: &Path) -> std::io::Result<(Zeroizing<String>, Option<B256>)> {
+    let text = read_limited(path)?;
+    Ok(match NetworkFile::parse(&text) {
+        Ok(network) => (network.genesis.get().to_owned().into(), Some(network.genesis_hash)),
+        Err(_) => (text, None),
+    })
 }
 
 /// Reads a file that is or contains a genesis.

@@ -13,6 +13,7 @@ use super::{
     ConfigError, RawConfig,
     foreign_variables::is_foreign,
     l2_variables::{self, L2Variables},
+    network_layer,
 };
 
 /// Renamed sections, as (current name, old name). The old name remains a valid alias.
@@ -44,7 +45,27 @@ pub(super) fn layers(
     for (key, value) in overrides.pairs() {
         layers = layers.merge((key, value));
     }
-    Ok(layers)
+    Ok(network_layer::apply(layers, file)?)
+}
+
+/// The layer that set a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Origin {
+    Default,
+    File,
+    Environment,
+    Network,
+}
+
+impl Origin {
+    pub(super) fn of(layers: &Figment, key: &str) -> Self {
+        match layers.find_metadata(key).map(|metadata| metadata.name.as_ref()) {
+            Some(network_layer::LAYER) => Self::Network,
+            Some(name) if name.contains("environment") => Self::Environment,
+            Some(name) if name.contains("TOML") => Self::File,
+            _ => Self::Default,
+        }
+    }
 }
 
 /// Returns whether an environment variable of this name can affect a node.
@@ -59,7 +80,7 @@ fn is_empty(key: &str) -> bool {
     std::env::var_os(format!("ANDE_{key}")).is_some_and(|value| value.is_empty())
 }
 
-/// An environment variable whose value has been converted to the type of its key.
+/// The value of one key, such as an environment variable that was converted to the key's type.
 pub(super) struct Variable {
     pub(super) metadata: Metadata,
     pub(super) key: String,

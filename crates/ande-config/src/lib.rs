@@ -6,6 +6,8 @@
 //!    precedence the layers are: defaults, the TOML file, IPPAN-L2's environment variables
 //!    (`L2_LEADER` and so on), `ANDE_*` variables, and command-line flags ([`Overrides`]). Two
 //!    underscores separate section and key in a variable's name, as in `ANDE_L1__CHAIN_ID`.
+//!    If the key `network` names a [`NetworkFile`], that file supplies the values that all nodes
+//!    share, and a layer that contradicts it is an error.
 //! 2. [`NodeConfig::check`] validates the values and converts each section into the settings type
 //!    of the service that uses it, such as the mempool limits or the batcher's configuration.
 //!
@@ -59,6 +61,7 @@ mod memory;
 mod migration_hints;
 mod mode;
 mod network;
+mod network_layer;
 mod node;
 mod ops;
 mod p2p;

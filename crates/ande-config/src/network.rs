@@ -186,6 +186,14 @@ impl NetworkFile {
         read().map_err(|source| NetworkFileError { path: path.into(), source })
     }
 
+    /// Reads the text of a network file without parsing it.
+    ///
+    /// # Errors
+    /// The file is unreadable or too large.
+    pub fn text(path: &Path) -> io::Result<String> {
+        Ok(std::mem::take(&mut *read_limited(path)?))
+    }
+
     /// Creates or replaces a network file atomically.
     ///
     /// # Errors

@@ -44,8 +44,12 @@ use crate::data_layer::{self, CelestiaConfig};
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RawConfig {
+    /// The chain's `network.json`, which supplies the genesis, the contract addresses and the
+    /// settings that must match on all validators. The node does not start if this file or the
+    /// environment gives one of those keys a different value.
+    pub network: Option<PathBuf>,
     /// Consensus mode, which determines the quorum for a block and how proposers are chosen. This
-    /// key is required.
+    /// key is required, unless `network` supplies it.
     pub mode: Option<Mode>,
     /// Each section lists the nodes that produce the chain from a given height on. The sections
     /// must be the same on all nodes. They are required if no `[l1]` contract defines the validator
@@ -100,6 +104,7 @@ pub struct RawConfig {
 impl Default for RawConfig {
     fn default() -> Self {
         Self {
+            network: None,
             mode: None,
             cluster: Vec::new(),
             data_dir: None,

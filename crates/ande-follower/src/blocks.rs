@@ -4,7 +4,7 @@
 //! serve them. With `?wait=SECONDS` the request waits for a block that does not exist yet. `GET
 //! /genesis.json` returns the genesis file, which clients check against the contracts.
 
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{io, sync::Arc, time::Duration};
 
 use ande_consensus_api::{Application, Heads};
 use ande_primitives::{Canonical as _, Height};
@@ -30,11 +30,14 @@ const CACHED: [&str; 2] = ["public, max-age=31536000, immutable", "public, max-a
 /// catch up.
 const READS: usize = 2;
 
+/// Reads the text of the chain's genesis from disk.
+pub type ReadGenesis = Arc<dyn Fn() -> io::Result<String> + Send + Sync>;
+
 #[derive(Clone)]
 struct Blocks {
     chain: Arc<dyn Application>,
     heads: watch::Receiver<Heads>,
-    genesis: Option<PathBuf>,
+    genesis: Option<ReadGenesis>,
     reads: Arc<Semaphore>,
 }
 
@@ -47,7 +50,7 @@ struct Wait {
 pub fn router(
     chain: Arc<dyn Application>,
     heads: watch::Receiver<Heads>,
-    genesis: Option<PathBuf>,
+    genesis: Option<ReadGenesis>,
 ) -> Router {
     Router::new()
         .route("/blocks/{height}", get(block))
@@ -56,12 +59,12 @@ pub fn router(
 }
 
 async fn genesis_file(State(blocks): State<Blocks>) -> Response {
-    let Some(file) = blocks.genesis else { return StatusCode::NOT_FOUND.into_response() };
+    let Some(read) = blocks.genesis else { return StatusCode::NOT_FOUND.into_response() };
     let _read = blocks.reads.acquire().await;
-    match tokio::fs::read(&file).await {
+    match tokio::task::spawn_blocking(move || read()).await.unwrap_or_else(|it| Err(it.into())) {
         Ok(text) => ([(header::CONTENT_TYPE, "application/json")], text).into_response(),
         Err(error) => {
-            warn!(file = %file.display(), %error, "cannot read the genesis file to serve it");
+            warn!(%error, "cannot read the genesis file to serve it");
             StatusCode::INTERNAL_SERVER_ERROR.into_response()
         }
     }

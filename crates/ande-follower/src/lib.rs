@@ -27,7 +27,7 @@ mod scout;
 mod sources;
 mod state_sync;
 
-pub use blocks::router;
+pub use blocks::{ReadGenesis, router};
 pub use engine::FollowEngine;
 pub use relay::Relay;
 pub use request::{SourceError, certified_block};

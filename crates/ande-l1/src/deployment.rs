@@ -97,7 +97,8 @@ pub(crate) async fn check_deployment(
     let expected = genesis_batch_hash(l2_chain_id, l2_genesis_hash);
     let got = consensus.call(&AndeConsensus::genesisBatchHashCall {}).await?;
     if got != expected {
-        return Err(DeploymentError::GenesisMismatch { expected, got });
+        let got = consensus.call(&AndeConsensus::configCall {}).await?.l2GenesisHash;
+        return Err(DeploymentError::GenesisMismatch { expected: l2_genesis_hash, got });
     }
     read_config(client, config.consensus).await.map_err(DeploymentError::L1)
 }

@@ -184,12 +184,12 @@ pub enum DeploymentError {
     },
     /// The contracts belong to another L2 genesis.
     #[error(
-        "the contracts' batch chain starts at {got}, this node's genesis gives {expected}; the node has another genesis"
+        "the contracts were deployed for the genesis hash {got}, but this node's genesis has the hash {expected}"
     )]
     GenesisMismatch {
-        /// Genesis batch hash of this node.
+        /// Hash of this node's block 0.
         expected: B256,
-        /// Genesis batch hash in the contract.
+        /// Hash of block 0 in the contract.
         got: B256,
     },
     /// Votes would be signed for another contract.

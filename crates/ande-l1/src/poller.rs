@@ -18,7 +18,8 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use crate::{
-    BridgeView, Coordinators, L1Block, L1Client, L1Config, L1Error, L1View, Pace, cached_view,
+    BridgeView, Coordinators, L1Block, L1Client, L1Config, L1Error, L1View, LaunchProgress, Pace,
+    cached_view,
     final_state::{FinalState, PollError},
     read_config, read_tip,
     validators::read_validators,
@@ -224,6 +225,12 @@ impl Poller {
             Err(error) => {
                 warn!(%error, "cannot cache the L1 view for the next start")
             }
+        }
+        if let Some(progress) = LaunchProgress::of(&next)
+            && Some(progress) != LaunchProgress::of(&before)
+            && self.store.latest() == Height(0)
+        {
+            info!("the chain has not launched: {progress}; {}", progress.remedy());
         }
         self.view.send_replace(next);
         Ok(())

@@ -2,6 +2,7 @@
 //!
 //! [`files`] renders the definitions, and `cargo xtask gen` writes the result to `monitoring/`,
 //! `docs/runbooks/` and `docs/metrics.md`. Edit the definitions here, never the generated files.
+//! [`export()`] renders them for an operator's own nodes.
 //!
 //! An [`Alert`] in [`ALERTS`] holds its PromQL condition, its runbook and a test [`Case`]. A
 //! [`Recording`] in [`RECORDINGS`] is a recording rule that several alerts or panels share. A
@@ -23,6 +24,7 @@ mod alerts;
 mod check;
 mod dashboards;
 mod error;
+mod export;
 mod healthy;
 mod names;
 mod prometheus;
@@ -36,6 +38,7 @@ pub use alert::{Alert, Case, Severity};
 pub use alerts::ALERTS;
 pub use dashboards::{DASHBOARDS, Dashboard, Kind, Panel, Row, Target};
 pub use error::MonitoringError;
+pub use export::{ExportedFile, ScrapeTarget, Site, export};
 pub use prometheus::{follower_target, targets_file};
 pub use recording::{RECORDINGS, Recording};
 
@@ -59,7 +62,8 @@ pub fn files() -> Result<BTreeMap<String, String>, MonitoringError> {
     }
     let mut files = BTreeMap::new();
     let mut add = |path: String, text: String| files.insert(path, text);
-    add("monitoring/prometheus.yml".into(), prometheus::prometheus());
+    let labels = [("cluster", "ande-testnet"), ("environment", "testnet")];
+    add("monitoring/prometheus.yml".into(), prometheus::prometheus(&labels));
     add("monitoring/alertmanager.yml".into(), prometheus::alertmanager());
     for (name, text) in prometheus::targets() {
         add(format!("monitoring/targets/{name}"), text);

@@ -4,12 +4,20 @@ use std::fmt::Write as _;
 
 use crate::{Severity, alerts::all, rules::HEADER};
 
-pub(crate) fn prometheus() -> String {
+/// The listeners of Prometheus and Alertmanager. A node occupies the usual port of Prometheus.
+pub(crate) const OWN_LISTENERS: [(&str, &str); 2] =
+    [("prometheus", "127.0.0.1:9093"), ("alertmanager", "127.0.0.1:9095")];
+
+/// Renders `prometheus.yml` with these external labels, whose values are YAML.
+pub(crate) fn prometheus(labels: &[(&str, &str)]) -> String {
+    let labels: Vec<_> =
+        labels.iter().map(|(name, value)| format!("    {name}: {value}\n")).collect();
+    let labels = labels.concat();
     let mut out = format!(
         "{HEADER}# Paths are relative to this file. The targets are in targets/, one file per job, and are\n\
          # read again when they change.\n\
          global:\n  scrape_interval: 5s\n  scrape_timeout: 4s\n  evaluation_interval: 5s\n  \
-         external_labels:\n    cluster: ande-testnet\n    environment: testnet\n\
+         external_labels:\n{labels}\
          rule_files:\n  - rules/*.yml\n\
          alerting:\n  alertmanagers:\n    - file_sd_configs:\n        - files: [targets/alertmanager.yml]\n\
          scrape_configs:\n"
@@ -79,8 +87,8 @@ pub(crate) fn targets() -> Vec<(&'static str, String)> {
             file("Ops listeners of the nodes", &nodes) + &attesters.collect::<String>(),
         ),
         ("haproxy.yml", file("Statistics listener of HAProxy", &[("lb", "127.0.0.1:8404")])),
-        ("prometheus.yml", file("Prometheus itself", &[("prometheus", "127.0.0.1:9093")])),
-        ("alertmanager.yml", file("Alertmanager", &[("alertmanager", "127.0.0.1:9095")])),
+        ("prometheus.yml", file("Prometheus itself", &OWN_LISTENERS[..1])),
+        ("alertmanager.yml", file("Alertmanager", &OWN_LISTENERS[1..])),
     ]
 }
 

@@ -47,6 +47,7 @@ pub use error::{EXIT_CODES, NodeError};
 pub use preflight::{
     check_celestia, check_client, check_client_secret, check_settlement,
     fees::coming_fees,
+    lacks_beacon,
     libraries::check_libraries,
     ops_access, remarks,
     risks::{FORCED_PACE, MIN_PROPOSE_TIMEOUT, REACHABLE_GAS_LIMIT, genesis_risk},

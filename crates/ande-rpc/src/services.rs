@@ -59,6 +59,8 @@ pub struct NodeInfo {
     pub block_time: Duration,
     /// Time after which a block is made although there is nothing to order.
     pub heartbeat: Duration,
+    /// The settings that all validators must share, by configuration key.
+    pub settings: serde_json::Value,
     /// Whether this node cuts and posts batches.
     pub batcher_enabled: bool,
     /// Whether the process took the place of another one, whose clients wait for it.

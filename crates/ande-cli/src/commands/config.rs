@@ -12,7 +12,7 @@ use crate::{
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ConfigCommand {
-    /// Show every value and its source: default, file or environment
+    /// Show every value and its source: default, file, environment or network file
     ///
     /// URLs are cut to scheme, host and port, because the rest may contain a secret.
     #[command(after_help = "Example:\n  ande config show --config node.toml")]
@@ -52,7 +52,7 @@ fn lines(settings: &[Setting]) -> String {
             Value::Null => "-".to_owned(),
             value => value.to_string(),
         };
-        vec![setting.key.clone(), setting.origin.to_owned(), value]
+        vec![setting.key.clone(), setting.origin.clone(), value]
     };
     table(&["KEY", "FROM", "VALUE"], &settings.iter().map(row).collect::<Vec<_>>())
 }

@@ -1,4 +1,4 @@
-//! `ande init`: generates the files for a testnet, a cluster or a follower.
+//! `ande init`: generates the files for a node, a testnet or a cluster.
 
 use std::{path::PathBuf, time::Duration};
 
@@ -11,7 +11,10 @@ use eyre::{Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use super::init_follower::{Follower, FollowerOptions};
+use super::{
+    init_follower::FollowerOptions,
+    join::{AttesterOptions, Joined, ValidatorOptions},
+};
 use crate::output::{Output, note};
 
 /// Default UID and GID of the containers.
@@ -21,6 +24,24 @@ const MIN_BLOCK_TIME: Duration = Duration::from_millis(200);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum InitCommand {
+    /// Generate the keys and the configuration of a validator from a network file
+    ///
+    /// Checks the network file against L1, then writes a copy of it, node.toml, validator.key,
+    /// node.key and poster.key. Keys that are already in the directory are used, and no file is ever
+    /// replaced. The command prints what to fund and how to register.
+    #[command(after_help = "Example:\n  \
+        ande init validator --network https://chain.example/network.json --l1-rpc https://l1.example \
+        --beacon-url https://beacon.example --endpoint http://node.example:8545")]
+    Validator(ValidatorOptions),
+    /// Generate the configuration of a bridge attester from a network file
+    ///
+    /// Uses attester.key in the directory, or generates it. The attesters of a new chain need their
+    /// keys before the network file exists, so they run `ande keys new --attester` first.
+    #[command(after_help = "Example:\n  \
+        ande keys new --attester attester/attester.key\n  \
+        ande init attester --network network.json --l1-rpc https://l1.example \
+        --beacon-url https://beacon.example --endpoint http://attester.example:8545")]
+    Attester(AttesterOptions),
     /// Generate the directory that docker-compose-testnet.yml needs
     ///
     /// Writes the genesis, keys and configuration for four validators and three attesters, the load
@@ -43,7 +64,8 @@ pub(crate) enum InitCommand {
         http://127.0.0.1:8549")]
     Cluster(ClusterOptions),
     /// Generate the configuration for a follower (RPC node), which needs no stake
-    #[command(after_help = "Example:\n  \
+    #[command(after_help = "Examples:\n  \
+        ande init follower --network network.json --l1-rpc https://l1.example\n  \
         ande init follower https://validator.example:8545 --l1-rpc https://l1.example\n  \
         ande-node --config follower/node.toml")]
     Follower(FollowerOptions),
@@ -141,7 +163,9 @@ impl InitCommand {
                 let machines = options.make()?;
                 output.show(&machines, |machines: &Vec<Machine>| lines(machines))
             }
-            Self::Follower(options) => output.show(&options.make().await?, Follower::lines),
+            Self::Validator(options) => output.show(&options.make().await?, Joined::lines),
+            Self::Attester(options) => output.show(&options.make().await?, Joined::lines),
+            Self::Follower(options) => options.run(output).await,
             Self::Contracts { dir, l1_rpc } => {
                 let contracts = ande_devnet::launch_testnet(&dir, l1_rpc.as_str(), &note).await?;
                 output.show(&contracts, |it: &TestnetContracts| {
@@ -193,8 +217,8 @@ impl ClusterOptions {
     fn make(self) -> Result<Vec<Machine>> {
         ensure!(
             self.mode != Mode::Contract,
-            "in mode contract the validator set comes from the L1 contract: see `ande init \
-             testnet` and `ande validator register`"
+            "in mode contract the validator set comes from the L1 contract: launch such a chain \
+             with `ande network init`, or try one with `ande init testnet`"
         );
         ensure!(
             self.block_time >= MIN_BLOCK_TIME,

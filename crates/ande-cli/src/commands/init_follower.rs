@@ -4,13 +4,14 @@ use std::{path::PathBuf, time::Duration};
 
 use ande_config::Overrides;
 use clap::Args;
-use eyre::{Context as _, Result, ensure, eyre};
+use eyre::{Context as _, ContextCompat as _, Result, ensure, eyre};
 use serde::Serialize;
 use url::Url;
 
+use super::join::{Endpoints, Joined, Role, Source, join, urls};
 use crate::{
     nodes::{Settlement, ask_one},
-    output::{note, plain},
+    output::{Output, note, plain},
 };
 
 /// Timeout for downloading the genesis.
@@ -20,11 +21,13 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) struct FollowerOptions {
     /// JSON-RPC endpoint of any node of the chain, which supplies the contract addresses and
     /// genesis
-    #[arg(value_name = "URL")]
-    node: Url,
-    /// L1 JSON-RPC endpoint
-    #[arg(long, value_name = "URL", env = "CONSENSUS_RPC_URL", hide_env_values = true)]
-    l1_rpc: Url,
+    #[arg(value_name = "URL", required_unless_present = "network")]
+    node: Option<Url>,
+    /// The chain's network.json, as a path or a URL, instead of a node
+    #[arg(long, value_name = "FILE_OR_URL", conflicts_with_all = ["node", "finality_depth"])]
+    network: Option<Source>,
+    #[command(flatten)]
+    endpoints: Endpoints,
     /// Output directory; created if missing
     #[arg(long, value_name = "DIR", default_value = "follower")]
     dir: PathBuf,
@@ -36,7 +39,7 @@ pub(crate) struct FollowerOptions {
 
 /// Result of `ande init follower`.
 #[derive(Debug, Serialize)]
-pub(crate) struct Follower {
+struct Follower {
     config: PathBuf,
     l2_chain_id: u64,
     l1_chain_id: u64,
@@ -45,11 +48,21 @@ pub(crate) struct Follower {
 }
 
 impl FollowerOptions {
-    pub(crate) async fn make(self) -> Result<Follower> {
-        let http = ande_http_client::within([&self.node], TIMEOUT).build()?;
-        let status = ask_one(&http, self.node.as_str())
+    pub(crate) async fn run(self, output: Output) -> Result<()> {
+        if let Some(network) = &self.network {
+            let joined = join(network, &Role::Follower, &self.endpoints, &self.dir).await?;
+            return output.show(&joined, Joined::lines);
+        }
+        let node = self.node.as_ref().wrap_err("pass the URL of a node, or --network")?;
+        output.show(&self.copy_from(node).await?, Follower::lines)
+    }
+
+    /// Takes the genesis and the chain's settings from a running node.
+    async fn copy_from(&self, node: &Url) -> Result<Follower> {
+        let http = ande_http_client::within([node], TIMEOUT).build()?;
+        let status = ask_one(&http, node.as_str())
             .await
-            .map_err(|error| eyre!("cannot read the status of {}: {error}", self.node))?;
+            .map_err(|error| eyre!("cannot read the status of {node}: {error}"))?;
         let Some(l1) = status.l1 else {
             return Err(eyre!(
                 "this chain does not settle on an L1. Copy node.toml and genesis.json from one of \
@@ -59,7 +72,7 @@ impl FollowerOptions {
         let Settlement { chain_id, consensus, coordinator, .. } = l1;
         let file = self.dir.join("node.toml");
         ensure!(!file.exists(), "{} already exists", file.display());
-        let genesis = self.node.join("/genesis.json")?;
+        let genesis = node.join("/genesis.json")?;
         let answer = http.get(genesis.clone()).send().await?.error_for_status();
         let genesis =
             answer.wrap_err_with(|| format!("no genesis at {}", plain(genesis.as_str())))?;
@@ -84,20 +97,20 @@ block_time_ms = {}
 heartbeat_ms = {}
 
 [l1]
-rpc_urls = ["{}"]
+rpc_urls = {}
+beacon_urls = {}
 chain_id = {chain_id}
 consensus = "{consensus}"
 coordinator = "{coordinator}"
 {finality}"#,
-            chain.l2_chain_id, chain.block_time_ms, chain.heartbeat_ms, self.l1_rpc,
+            chain.l2_chain_id,
+            chain.block_time_ms,
+            chain.heartbeat_ms,
+            urls(&self.endpoints.l1_rpc),
+            urls(&self.endpoints.beacon_url),
         );
         std::fs::write(&file, text).wrap_err_with(unwritable)?;
-        if ande_keys::without_secrets(self.l1_rpc.as_str()) != self.l1_rpc.as_str() {
-            note(&format!(
-                "{} contains the L1 endpoint's API key: restrict who can read it",
-                file.display()
-            ));
-        }
+        self.endpoints.note_secrets(&file);
         ande_config::load(&file, &Overrides::default())
             .wrap_err("the node's responses do not give a valid configuration")?;
         note("compare these contract addresses with the ones that the chain's operators publish");
@@ -112,7 +125,7 @@ coordinator = "{coordinator}"
 }
 
 impl Follower {
-    pub(crate) fn lines(&self) -> String {
+    fn lines(&self) -> String {
         format!(
             "chain        {}\n\
              L1 chain     {}\n\

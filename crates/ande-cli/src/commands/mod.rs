@@ -13,9 +13,11 @@ mod haproxy;
 mod healthcheck;
 mod init;
 mod init_follower;
+mod join;
 mod keys;
 mod leadership_transfer;
 mod man;
+mod monitoring;
 mod pause;
 mod payloads;
 mod pool;
@@ -29,6 +31,7 @@ mod validator;
 mod verify_l1;
 mod why_stalled;
 
+pub(crate) use self::monitoring::MonitoringCommand;
 pub(crate) use self::{
     batches::BatchesArgs, bridge::BridgeArgs, cluster::ClusterCommand, config::ConfigCommand,
     devnet::DevnetArgs, doctor::DoctorArgs, drain::DrainArgs, evidence::EvidenceArgs,

@@ -8,7 +8,7 @@ use eyre::Result;
 
 use crate::{
     deployment::ChainArgs,
-    diagnosis::diagnose,
+    diagnosis::{Diagnosis, examine},
     nodes::NodeArgs,
     output::{BadNews, Output},
 };
@@ -31,10 +31,9 @@ pub(crate) struct WhyStalledArgs {
 
 impl WhyStalledArgs {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
-        let nodes = self.nodes.ask(chain).await?;
         let patience = u64::try_from(self.after.as_millis()).unwrap_or(u64::MAX);
-        let diagnosis = diagnose(&nodes, patience);
-        output.show(&diagnosis, |it| format!("{}\n", it.reason))?;
+        let (_, diagnosis) = examine(&self.nodes, chain, patience).await?;
+        output.show(&diagnosis, Diagnosis::lines)?;
         if diagnosis.stalled { Err(BadNews.into()) } else { Ok(()) }
     }
 }

@@ -14,6 +14,8 @@ pub(crate) enum Cause {
     NoAnswer,
     /// The settlement chain cannot be read and the next set is needed.
     SettlementDown,
+    /// The chain has no first validator set yet.
+    NotLaunched,
     /// The next set is not final.
     WaitingForSet,
     /// The contract takes no batches, and freezes no set without them.

@@ -4,19 +4,23 @@ mod cause;
 mod clocks;
 mod facts;
 mod format;
+mod launch;
 mod missing;
 mod posters;
+mod settings;
 mod stalled;
 #[cfg(test)]
 mod tests;
 
 use std::{collections::BTreeMap, fmt::Write as _};
 
+use eyre::Result;
 use serde::Serialize;
 
 pub(crate) use clocks::CLOCK_SKEW_MS;
 pub(crate) use format::{named, time};
 pub(crate) use missing::silent;
+pub(crate) use settings::differences;
 
 pub(crate) use self::cause::Cause;
 use self::{
@@ -25,7 +29,10 @@ use self::{
     missing::missing,
     stalled::{why_paused, why_stalled},
 };
-use crate::nodes::{Asked, NodeStatus, Phase};
+use crate::{
+    deployment::ChainArgs,
+    nodes::{Asked, NodeArgs, NodeStatus, Phase},
+};
 
 /// Maximum delay between the requests to the first and the last node, in milliseconds.
 const QUERY_SPREAD_MS: u64 = 1_000;
@@ -43,6 +50,49 @@ pub(crate) struct Diagnosis {
     pub(crate) missing: BTreeMap<u32, String>,
     /// One-line explanation.
     pub(crate) reason: String,
+    /// The settings in which the validators differ, although they must not.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) differences: Vec<String>,
+}
+
+impl Diagnosis {
+    /// A stall without any known block or validator set.
+    const fn before_blocks(cause: Cause, reason: String) -> Self {
+        let (missing, differences) = (BTreeMap::new(), Vec::new());
+        Self { stalled: true, cause, height: 0, round: 0, missing, reason, differences }
+    }
+
+    /// Returns the reason, followed by one line for each setting that differs.
+    pub(crate) fn lines(&self) -> String {
+        let mut text = format!("{}\n", self.reason);
+        for difference in &self.differences {
+            let _ = writeln!(text, "settings differ: {difference}");
+        }
+        text
+    }
+}
+
+/// Queries the nodes and diagnoses the chain. If no node responds, the contract still shows
+/// whether the chain is waiting for its launch.
+///
+/// # Errors
+/// Neither flags nor configuration identify any node.
+pub(crate) async fn examine(
+    nodes: &NodeArgs,
+    chain: &ChainArgs,
+    patience_ms: u64,
+) -> Result<(Vec<Asked>, Diagnosis)> {
+    let asked = nodes.ask(chain).await;
+    let is_silent = !asked.iter().flatten().any(|asked| asked.answer.is_ok());
+    if is_silent
+        && !nodes.are_named()
+        && let Ok(Some(progress)) = launch::read_progress(chain).await
+    {
+        return Ok((asked.unwrap_or_default(), launch::not_launched(progress)));
+    }
+    let asked = asked?;
+    let diagnosis = diagnose(&asked, patience_ms);
+    Ok((asked, diagnosis))
 }
 
 /// Diagnoses the chain from simultaneous status responses. A block may be `patience_ms` late before
@@ -54,6 +104,12 @@ pub(crate) fn diagnose(nodes: &[Asked], patience_ms: u64) -> Diagnosis {
         return no_answer(nodes);
     };
     let latest = answers.iter().map(|node| node.chain.latest).max().unwrap_or(0);
+    let differences = differences(&answers);
+    if let Some(progress) =
+        best.l1.as_ref().filter(|l1| l1.up && latest == 0).and_then(|l1| l1.launch)
+    {
+        return Diagnosis { differences, ..launch::not_launched(progress) };
+    }
     let due = if best.queue.pending > 0 {
         best.chain.block_time_ms
     } else {
@@ -83,6 +139,7 @@ pub(crate) fn diagnose(nodes: &[Asked], patience_ms: u64) -> Diagnosis {
         round: best.consensus.round,
         missing: facts.missing.iter().map(|it| (it.validator.id, it.why.clone())).collect(),
         reason,
+        differences,
     }
 }
 
@@ -93,14 +150,7 @@ fn no_answer(nodes: &[Asked]) -> Diagnosis {
             let _ = write!(reason, "; {}: {error}", asked.url);
         }
     }
-    Diagnosis {
-        stalled: true,
-        cause: Cause::NoAnswer,
-        height: 0,
-        round: 0,
-        missing: BTreeMap::new(),
-        reason,
-    }
+    Diagnosis::before_blocks(Cause::NoAnswer, reason)
 }
 
 /// Describes a chain that produces blocks, and any problems it has nevertheless.

@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{
     config_file::{local_url, present_with_members},
-    deployment::ChainArgs,
+    deployment::{ChainArgs, Deployment},
     output::{note, plain},
     validators,
 };
@@ -100,11 +100,7 @@ impl NodeArgs {
             .open()
             .await
             .wrap_err("no --node given, and cannot read the validators from the contract")?;
-        let validators = validators::list(&deployment).await?.into_iter();
-        let there = validators.filter(|it| !matches!(it.status, "tombstoned" | "exited"));
-        let stakes: Vec<_> = there.map(|it| (it.endpoint, it.stake_wei)).collect();
-        ensure!(!stakes.is_empty(), "the contract knows no validators");
-        Registered::all(stakes).ask(self.timeout).await
+        ask_registered(&deployment, self.timeout).await
     }
 
     /// Like [`Self::ask`], but with `--node` it adds the other validators that respond.
@@ -132,6 +128,21 @@ impl NodeArgs {
         let config = chain.node()?.wrap_err("no nodes given: pass --node or --config")?;
         Ok(vec![OpsEndpoint::of(&config)?])
     }
+}
+
+/// Queries the validators that the contract lists.
+///
+/// # Errors
+/// The contract cannot be read, or has no validators.
+pub(crate) async fn ask_registered(
+    deployment: &Deployment,
+    timeout: Duration,
+) -> Result<Vec<Asked>> {
+    let validators = validators::list(deployment).await?.into_iter();
+    let there = validators.filter(|it| !matches!(it.status, "tombstoned" | "exited"));
+    let stakes: Vec<_> = there.map(|it| (it.endpoint, it.stake_wei)).collect();
+    ensure!(!stakes.is_empty(), "the contract knows no validators");
+    Registered::all(stakes).ask(timeout).await
 }
 
 /// Turns responses from another chain into errors. On a tie, the chain of the first response wins.

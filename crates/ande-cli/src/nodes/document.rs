@@ -1,8 +1,11 @@
 //! The parts of a node's status document that are read here. What else is in it is passed on as it
 //! is.
 
+use std::collections::BTreeMap;
+
 use alloy::primitives::Address;
 use ande_forks::ForkOutlook;
+use ande_l1::LaunchProgress;
 use ande_primitives::{NodeId, QuorumFraction};
 use ande_rpc::Poster;
 use serde::Deserialize;
@@ -20,6 +23,8 @@ pub(crate) struct NodeStatus {
     pub(crate) node: NodeName,
     pub(crate) fault_tolerance: Option<u64>,
     pub(crate) chain: Chain,
+    /// The settings that all validators must share, by configuration key.
+    pub(crate) settings: BTreeMap<String, serde_json::Value>,
     pub(crate) forks: ForkOutlook,
     pub(crate) consensus: Consensus,
     pub(crate) validators: Option<Vec<Validator>>,
@@ -172,6 +177,8 @@ pub(crate) struct Settlement {
     pub(crate) coordinator: Address,
     pub(crate) era: u32,
     pub(crate) launched: bool,
+    /// Set until the chain launches.
+    pub(crate) launch: Option<LaunchProgress>,
     pub(crate) last_frozen_epoch: Option<u64>,
     pub(crate) tip: Option<Tip>,
 }

@@ -9,7 +9,7 @@ mod registered;
 #[cfg(test)]
 pub(crate) mod test_support;
 
-pub(crate) use ask::{Asked, NodeArgs, ask_all, ask_one, call_node, direct_client};
+pub(crate) use ask::{Asked, NodeArgs, ask_all, ask_one, ask_registered, call_node, direct_client};
 pub(crate) use document::{NodeStatus, Phase, Settlement, Validator};
 pub(crate) use fees::ask_fees;
 pub(crate) use fitness::{Fitness, Role, ask_peers, patiently};

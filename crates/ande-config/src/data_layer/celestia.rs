@@ -68,6 +68,11 @@ fn namespace_of(domain: &Domain) -> BlobNamespace {
     BlobNamespace::of_chain(keccak256(name))
 }
 
+/// Returns the effective namespace as text.
+pub(crate) fn namespace(config: &CelestiaConfig) -> String {
+    config.options.namespace.to_string()
+}
+
 /// Reads the auth token of the Celestia node, if a token file is configured.
 ///
 /// # Errors

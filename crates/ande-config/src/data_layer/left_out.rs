@@ -24,6 +24,11 @@ pub(crate) fn check(checker: &mut Checker, _: RawCelestia, _: &Domain) -> Option
     None
 }
 
+/// Is never called, because this build has no value of the type.
+pub(crate) const fn namespace(_: &CelestiaConfig) -> String {
+    String::new()
+}
+
 /// Returns `None`, because this build has no Celestia node to authenticate to.
 ///
 /// # Errors

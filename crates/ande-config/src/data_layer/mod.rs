@@ -9,13 +9,13 @@ mod celestia;
 mod left_out;
 
 #[cfg(feature = "celestia")]
-pub(crate) use celestia::check;
-#[cfg(feature = "celestia")]
 pub use celestia::{CelestiaConfig, open, token};
-#[cfg(not(feature = "celestia"))]
-pub(crate) use left_out::check;
+#[cfg(feature = "celestia")]
+pub(crate) use celestia::{check, namespace};
 #[cfg(not(feature = "celestia"))]
 pub use left_out::{CelestiaConfig, open, token};
+#[cfg(not(feature = "celestia"))]
+pub(crate) use left_out::{check, namespace};
 
 /// The client for the configured Celestia node cannot be created.
 #[derive(Debug, thiserror::Error)]

@@ -1,8 +1,8 @@
 //! Starts the servers of a node: JSON-RPC, the peer API, and metrics and status.
 
-use std::{path::PathBuf, sync::Arc};
+use std::sync::Arc;
 
-use ande_config::{ExecutorConfig, Mode, NodeConfig};
+use ande_config::{ExecutorConfig, Genesis, Mode, NodeConfig};
 use ande_consensus_api::View;
 use ande_forks::ForkSchedule;
 use ande_peer::{Hello, PeerAuth};
@@ -101,11 +101,9 @@ fn restart_on_request(stop: &CancellationToken, services: &mut Services) -> Canc
     restart
 }
 
-fn genesis_file(config: &NodeConfig) -> Option<PathBuf> {
-    match &config.chain.executor {
-        ExecutorConfig::Evm { genesis, .. } => Some(genesis.clone()),
-        ExecutorConfig::None => None,
-    }
+fn genesis_file(config: &NodeConfig) -> Option<ande_follower::ReadGenesis> {
+    let ExecutorConfig::Evm { genesis, .. } = config.chain.executor.clone() else { return None };
+    Some(Arc::new(move || Ok(std::mem::take(&mut *Genesis::text(&genesis)?))))
 }
 
 fn node_info(node: &Node) -> NodeInfo {
@@ -128,6 +126,7 @@ fn node_info(node: &Node) -> NodeInfo {
         genesis: node.block_zero.header.clone(),
         block_time: config.chain.block_time,
         heartbeat: config.chain.heartbeat,
+        settings: config.shared_settings(),
         batcher_enabled: config.batcher.enabled,
         is_successor: false,
         kept_blocks: match config.chain.executor {

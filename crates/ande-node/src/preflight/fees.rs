@@ -10,7 +10,7 @@ use ande_l1::{L1Client, L1Error};
 use super::risks::is_public_validator;
 
 /// The chain ID of anvil. The Docker testnet settles on it, and its nodes advertise container names.
-const ANVIL_CHAIN_ID: u64 = 31_337;
+pub(super) const ANVIL_CHAIN_ID: u64 = 31_337;
 /// The highest `batchGas` per byte of `batcher.max_data_bytes` at which a full batch has paid its
 /// cost (invariant J3).
 const MAX_BATCH_GAS_PER_BYTE: u64 = 20;

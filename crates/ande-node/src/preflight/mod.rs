@@ -35,6 +35,13 @@ pub fn remarks(config: &NodeConfig) -> Vec<String> {
             genesis.display()
         ));
     }
+    if lacks_beacon(config) {
+        remarks.push(
+            "l1.beacon_urls is empty although batches can use blobs, so this node cannot read a \
+             batch that it did not cut itself, and `ande restore` fails: add a beacon node"
+                .to_owned(),
+        );
+    }
     if let Some(file) = missing_admin_token(config) {
         remarks.push(format!(
             "{} does not exist, so the node rejects all admin_* calls: copy the token file from \
@@ -43,6 +50,16 @@ pub fn remarks(config: &NodeConfig) -> Vec<String> {
         ));
     }
     remarks.iter().map(|remark| without_secrets(remark)).collect()
+}
+
+/// Returns whether a validator or attester has no source for the blobs that batches can use. Only
+/// anvil serves blobs over JSON-RPC.
+#[must_use]
+pub fn lacks_beacon(config: &NodeConfig) -> bool {
+    (config.keys.validator.is_some() || config.attester.is_some())
+        && config.contracts().is_some_and(|l1| l1.chain_id != fees::ANVIL_CHAIN_ID)
+        && config.batcher.allows_blobs()
+        && config.beacon_urls.is_empty()
 }
 
 /// Runs a node's start-up checks of L1 once: the chain id, the contracts and the timing.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use ande_clock::now_ms;
 use ande_consensus_api::EnginePhase;
 use ande_execution::ClientHealth;
+use ande_l1::LaunchProgress;
 use ande_primitives::{EpochSet, Member};
 use ande_signing::Role;
 use serde::Serialize;
@@ -154,6 +155,14 @@ impl Readiness {
     }
 }
 
+impl Context {
+    /// Returns how far the chain is from its launch, or `None` once it has launched.
+    pub(crate) fn launch(&self) -> Option<LaunchProgress> {
+        let has_blocks = self.heads().latest.0 > 0;
+        LaunchProgress::of(&self.services.l1.borrow()).filter(|_| !has_blocks)
+    }
+}
+
 /// Returns why the engine makes the node not ready, if it does, and adds the engine's warnings.
 fn engine_fault(
     context: &Context,
@@ -162,6 +171,11 @@ fn engine_fault(
     warnings: &mut Vec<String>,
 ) -> Option<Reason> {
     let (what, remedy) = match phase {
+        EnginePhase::Starting | EnginePhase::WaitingForSet
+            if let Some(progress) = context.launch() =>
+        {
+            (format!("the chain has not launched: {progress}"), progress.remedy())
+        }
         // A process that replaced its predecessor has the same data, and keeps serving.
         EnginePhase::Starting if context.services.info.is_successor => return None,
         EnginePhase::Starting => (

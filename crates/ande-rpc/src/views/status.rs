@@ -65,6 +65,7 @@ pub(crate) async fn status(context: &Context) -> Value {
         },
         "mode": mode,
         "executor": info.executor,
+        "settings": info.settings,
         "forks": forks,
         "execution_client": execution_client(context),
         "remote_signer": remote_signer(context),
@@ -295,6 +296,7 @@ fn l1(context: &Context) -> Value {
     if !info.settles {
         return Value::Null;
     }
+    let launch = context.launch();
     let l1 = context.services.l1.borrow();
     json!({
         "chain_id": info.l1_chain_id,
@@ -309,6 +311,7 @@ fn l1(context: &Context) -> Value {
         "final": l1.final_block,
         "era": l1.era,
         "launched": l1.launched,
+        "launch": launch,
         "last_frozen_epoch": l1.last_frozen_epoch,
         "tip": l1.tip,
         "final_tip": l1.final_tip,

@@ -476,6 +476,7 @@ impl Node {
                 genesis: rlp(&genesis),
                 block_time: Duration::from_secs(2),
                 heartbeat: Duration::from_secs(10),
+                settings: serde_json::json!({ "chain.block_time_ms": 2_000 }),
                 batcher_enabled: true,
                 is_successor: false,
                 kept_blocks: None,

@@ -15,6 +15,7 @@ mod machine;
 mod members;
 mod network;
 mod readiness;
+mod settings;
 mod signer;
 
 use std::{path::Path, time::Duration};
@@ -119,6 +120,7 @@ impl DoctorArgs {
         network::services(&direct, config, findings).await;
         network::beacons(&client_for(&config.beacon_urls), config, findings).await;
         if !config.settles() {
+            self.compare_settings(config, &keys, findings).await;
             return members(&direct, config, &keys, findings).await;
         }
         let balance = alloy::primitives::U256::from(self.min_balance)
@@ -127,11 +129,23 @@ impl DoctorArgs {
             && chain::settlement(&client_for(&config.l1.rpc_urls), config, genesis, findings).await
         {
             chain::validator(&direct, config, &keys, running, findings).await;
+            self.compare_settings(config, &keys, findings).await;
             signer::funds(config, findings).await;
             chain::poster(config, &keys, balance, findings).await;
             l1_endpoints::check(config, keys.poster, findings).await;
             known_faults::consensus(config, findings).await;
             bridge::check(&direct, config, keys.attester, findings).await;
+        }
+    }
+
+    async fn compare_settings(
+        &self,
+        config: &NodeConfig,
+        keys: &files::Identities,
+        findings: &mut Findings,
+    ) {
+        if let Some(signer) = keys.validator {
+            settings::check(config, signer, self.timeout, findings).await;
         }
     }
 }
@@ -152,7 +166,7 @@ fn load(file: &Path, findings: &mut Findings) -> Option<NodeConfig> {
         Err(error @ (ConfigError::Missing(_) | ConfigError::Read { .. })) => findings.fault(
             "config-missing",
             whole(&error),
-            "pass the file with --config, or generate one with `ande init testnet`",
+            "pass the file with --config, or generate one with `ande init`",
         ),
         Err(ConfigError::Parse(error)) => findings.fault(
             "config-unreadable",

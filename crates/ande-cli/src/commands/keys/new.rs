@@ -25,13 +25,9 @@ pub(crate) struct NewKeys {
     /// Generate a posting key (`keys.poster`) in this file instead
     #[arg(long, value_name = "FILE")]
     poster: Option<PathBuf>,
-}
-
-/// Public part of a new posting key.
-#[derive(Debug, Serialize)]
-struct PostingKey {
-    poster: Address,
-    file: PathBuf,
+    /// Generate an attester's key (`attester.key`) in this file instead
+    #[arg(long, value_name = "FILE")]
+    attester: Option<PathBuf>,
 }
 
 /// Public parts of a pair of keys.
@@ -46,10 +42,10 @@ pub(super) struct Made {
 impl NewKeys {
     pub(crate) fn run(self, password: &Password, output: Output) -> Result<()> {
         if let Some(file) = self.poster {
-            let key =
-                PostingKey { poster: ande_keys::create_validator_key(&file)?.address(), file };
-            return output
-                .show(&key, |it| format!("poster     {}  {}\n", it.poster, it.file.display()));
+            return single("poster", &file, output);
+        }
+        if let Some(file) = self.attester {
+            return single("attester", &file, output);
         }
         let Some(file) = self.keystore else {
             return output.show(&make(&self.dir.unwrap_or_default())?, Made::lines);
@@ -72,6 +68,17 @@ impl Made {
             self.node_key.display()
         )
     }
+}
+
+/// Generates one secp256k1 key, and shows its address under the name of its `role`.
+fn single(role: &str, file: &Path, output: Output) -> Result<()> {
+    if let Some(dir) = file.parent() {
+        std::fs::create_dir_all(dir)
+            .wrap_err_with(|| format!("cannot create {}", dir.display()))?;
+    }
+    let address = ande_keys::create_validator_key(file)?.address();
+    let key = serde_json::json!({ role: address, "file": file.to_string_lossy() });
+    output.show(&key, |_| format!("{role:<10} {address}  {}\n", file.display()))
 }
 
 /// Generates a validator key and a node key in `dir`.

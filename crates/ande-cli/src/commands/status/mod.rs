@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use self::screen::screen;
 use crate::{
     deployment::ChainArgs,
-    diagnosis::diagnose,
+    diagnosis::{Diagnosis, examine},
     nodes::{Asked, NodeArgs},
     output::Output,
 };
@@ -46,19 +46,18 @@ pub(crate) struct StatusArgs {
 impl StatusArgs {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         loop {
-            let nodes = self.nodes.ask(chain).await?;
-            if !output.offer(&self.text(&nodes, output.json))? || !self.watch {
+            let (nodes, diagnosis) = examine(&self.nodes, chain, STALL_THRESHOLD_MS).await?;
+            if !output.offer(&self.text(&nodes, &diagnosis, output.json))? || !self.watch {
                 return Ok(());
             }
             tokio::time::sleep(self.interval).await;
         }
     }
 
-    fn text(&self, nodes: &[Asked], json: bool) -> String {
-        let diagnosis = diagnose(nodes, STALL_THRESHOLD_MS);
+    fn text(&self, nodes: &[Asked], diagnosis: &Diagnosis, json: bool) -> String {
         if !json {
             let clear = if self.watch && std::io::stdout().is_terminal() { CLEAR } else { "" };
-            return format!("{clear}{}", screen(nodes, &diagnosis));
+            return format!("{clear}{}", screen(nodes, diagnosis));
         }
         let documents: Vec<Value> = nodes
             .iter()

@@ -16,8 +16,7 @@ pub(super) fn screen(nodes: &[Asked], diagnosis: &Diagnosis) -> String {
     let best = answers.max_by_key(|node| (node.chain.latest, node.consensus.round));
     let mut text = best.map_or_else(String::new, chain);
     text.push_str(&rows(nodes, best));
-    let _ = writeln!(text, "{}", diagnosis.reason);
-    text
+    text + &diagnosis.lines()
 }
 
 fn chain(best: &NodeStatus) -> String {

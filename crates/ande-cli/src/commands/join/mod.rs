@@ -1,0 +1,166 @@
+//! `ande init validator | follower | attester --network`: sets up a node from a network file.
+
+mod node_toml;
+mod options;
+mod report;
+mod source;
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+use alloy::primitives::Address;
+use ande_config::{NetworkFile, NodeConfig, Overrides, RawData};
+use ande_devnet::{NODE_KEY_FILE, VALIDATOR_KEY_FILE};
+use eyre::{Context as _, Result, bail, ensure};
+
+use self::{node_toml::node_toml, report::Keys};
+pub(crate) use self::{
+    node_toml::urls,
+    options::{AttesterOptions, Endpoints, Role, ValidatorOptions},
+    report::Joined,
+    source::Source,
+};
+use crate::{
+    deployment::{StartProblem, start_problem},
+    output::note,
+};
+
+const CONFIG_FILE: &str = "node.toml";
+const POSTER_KEY_FILE: &str = "poster.key";
+const ATTESTER_KEY_FILE: &str = "attester.key";
+
+/// Writes the directory of a node: a copy of the network file, the keys and `node.toml`.
+///
+/// `node.toml` appears last, and no file is ever replaced. A run that failed can therefore be
+/// repeated, and a repeated run only prints the result again.
+pub(crate) async fn join(
+    source: &Source,
+    role: &Role,
+    endpoints: &Endpoints,
+    dir: &Path,
+) -> Result<Joined> {
+    let text = source.read().await?;
+    let network = NetworkFile::parse(&text).wrap_err_with(|| format!("cannot use {source}"))?;
+    ensure!(
+        network.settings.batch_data != RawData::Celestia || endpoints.celestia_url.is_some(),
+        "this network publishes its batches on Celestia: pass --celestia-url"
+    );
+    let file = dir.join(CONFIG_FILE);
+    let config_text = node_toml(&network, role, endpoints)?;
+    let copy = dir.join(NetworkFile::NAME);
+    ensure_absent_or_equal(&file, &config_text)?;
+    ensure_absent_or_equal(&copy, &text)?;
+
+    let mut draft = Draft::default();
+    draft.create_dir(dir)?;
+    if !copy.exists() {
+        draft.write(copy, &text)?;
+    }
+    let unchecked = file.with_extension("toml.new");
+    draft.write(unchecked.clone(), &config_text)?;
+    let config = ande_config::load(&unchecked, &Overrides::default())?;
+    check(&config).await?;
+    let joined = Joined::new(&network, &config, role, keys(role, dir)?, file.clone()).await?;
+    fs::rename(&unchecked, &file).wrap_err_with(|| format!("cannot write {}", file.display()))?;
+    draft.keep();
+
+    ande_node::remarks(&config).iter().for_each(|remark| note(remark));
+    endpoints.note_secrets(&file);
+    Ok(joined)
+}
+
+fn ensure_absent_or_equal(file: &Path, text: &str) -> Result<()> {
+    ensure!(
+        !file.exists() || ande_config::read_text(file).is_ok_and(|old| *old == text),
+        "{} already exists with other content: remove it, or choose another --dir",
+        file.display()
+    );
+    Ok(())
+}
+
+/// Checks that a node could start with this network file and these endpoints.
+async fn check(config: &NodeConfig) -> Result<()> {
+    note("checking the network file against L1");
+    match start_problem(config).await? {
+        Some(StartProblem::Fatal(reason)) => {
+            bail!("a node would not start with this network file and --l1-rpc: {reason}")
+        }
+        Some(StartProblem::Tolerated(reason)) => note(&reason),
+        None => {}
+    }
+    ensure!(
+        !ande_node::lacks_beacon(config),
+        "this network can post batches as blobs, which only an L1 beacon node serves: pass \
+         --beacon-url"
+    );
+    Ok(())
+}
+
+/// Generates the keys of a role. Keys that are already in `dir` are used as they are.
+fn keys(role: &Role, dir: &Path) -> Result<Keys> {
+    let account = |name: &str| -> Result<Address> {
+        let file = dir.join(name);
+        if !file.exists() {
+            return Ok(ande_keys::create_validator_key(&file)?.address());
+        }
+        note(&format!("using the existing key {}", file.display()));
+        Ok(ande_keys::read_validator_key(&file)?.address())
+    };
+    Ok(match role {
+        Role::Follower => Keys::default(),
+        Role::Attester { .. } => {
+            Keys { attester: Some(account(ATTESTER_KEY_FILE)?), ..Keys::default() }
+        }
+        Role::Validator(_) => {
+            let file = dir.join(NODE_KEY_FILE);
+            let node = match file.exists() {
+                true => ande_keys::read_node_key(&file)?,
+                false => ande_keys::create_node_key(&file)?,
+            };
+            Keys {
+                validator: Some(account(VALIDATOR_KEY_FILE)?),
+                poster: Some(account(POSTER_KEY_FILE)?),
+                node: Some(node.id()),
+                attester: None,
+            }
+        }
+    })
+}
+
+/// The files that this run has created. They are removed if the run fails, so that a wrong network
+/// file does not stand in the way of the right one.
+#[derive(Default)]
+struct Draft {
+    dir: Option<PathBuf>,
+    files: Vec<PathBuf>,
+}
+
+impl Draft {
+    fn create_dir(&mut self, dir: &Path) -> Result<()> {
+        self.dir = (!dir.exists()).then(|| dir.to_owned());
+        fs::create_dir_all(dir).wrap_err_with(|| format!("cannot create {}", dir.display()))
+    }
+
+    fn write(&mut self, file: PathBuf, text: &str) -> Result<()> {
+        self.files.push(file.clone());
+        fs::write(&file, text).wrap_err_with(|| format!("cannot write {}", file.display()))
+    }
+
+    fn keep(&mut self) {
+        self.files.clear();
+        self.dir = None;
+    }
+}
+
+impl Drop for Draft {
+    fn drop(&mut self) {
+        // The error that ended the run matters more than a failed cleanup.
+        for file in &self.files {
+            let _ = fs::remove_file(file);
+        }
+        // This fails, as it should, if the directory already has keys.
+        let _ = self.dir.as_ref().map(fs::remove_dir);
+    }
+}

@@ -1,0 +1,167 @@
+//! What an operator learns from setting up a node: the addresses, and the next steps.
+
+use std::{fmt::Write as _, path::PathBuf};
+
+use alloy::{
+    eips::BlockId,
+    primitives::{Address, B256, U256},
+};
+use ande_config::{NetworkFile, NodeConfig};
+use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus};
+use ande_l1::L1Client;
+use ande_primitives::NodeId;
+use eyre::{ContextCompat as _, Result};
+use serde::Serialize;
+use url::Url;
+
+use super::Role;
+use crate::{
+    amount::format_tokens,
+    output::{note, plain},
+    send::quoted,
+};
+
+/// The public parts of a node's keys.
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Keys {
+    pub(super) validator: Option<Address>,
+    pub(super) node: Option<NodeId>,
+    pub(super) poster: Option<Address>,
+    pub(super) attester: Option<Address>,
+}
+
+/// Result of setting up a node from a network file.
+#[derive(Debug, Serialize)]
+pub(crate) struct Joined {
+    config: PathBuf,
+    network: String,
+    l2_chain_id: u64,
+    l1_chain_id: u64,
+    genesis_hash: B256,
+    consensus: Address,
+    coordinator: Address,
+    #[serde(flatten)]
+    keys: Keys,
+    next: Vec<NextStep>,
+}
+
+#[derive(Debug, Serialize)]
+struct NextStep {
+    what: String,
+    command: Option<String>,
+}
+
+impl Joined {
+    /// Reads from L1 what the next steps need. `file` is the final path of `config`.
+    pub(super) async fn new(
+        network: &NetworkFile,
+        config: &NodeConfig,
+        role: &Role,
+        keys: Keys,
+        file: PathBuf,
+    ) -> Result<Self> {
+        let l1 = &config.l1;
+        let client = L1Client::new(&l1.rpc_urls, l1.chain_id, l1.timeout)?;
+        let flag = format!("--config {}", quoted(&file.to_string_lossy()));
+        let mut next = Vec::new();
+        if let (Role::Validator(validator), Some(poster)) = (role, keys.poster) {
+            next = registration(&client, l1.consensus, poster, &flag, &validator.endpoint).await?;
+        }
+        if let Some(attester) = keys.attester {
+            check_committee(&client, network, attester).await?;
+        }
+        next.push(NextStep {
+            what: "Start the node:".into(),
+            command: Some(format!("ande-node {flag}")),
+        });
+        Ok(Self {
+            config: file,
+            network: network.name.clone(),
+            l2_chain_id: network.l2_chain_id,
+            l1_chain_id: network.l1_chain_id,
+            genesis_hash: network.genesis_hash,
+            consensus: l1.consensus,
+            coordinator: l1.coordinator,
+            keys,
+            next,
+        })
+    }
+
+    pub(crate) fn lines(&self) -> String {
+        let mut text = format!(
+            "network    {}, chain {} on L1 chain {}\nconsensus  {}\n",
+            plain(&self.network),
+            self.l2_chain_id,
+            self.l1_chain_id,
+            self.consensus
+        );
+        let Keys { validator, node, poster, attester } = &self.keys;
+        for (name, key) in [("validator", validator), ("poster", poster), ("attester", attester)] {
+            text.extend(key.map(|key| format!("{name:<10} {key}\n")));
+        }
+        text.extend(node.map(|node| format!("node       {node}\n")));
+        text.push('\n');
+        for NextStep { what, command } in &self.next {
+            let _ = writeln!(text, "{what}");
+            text.extend(command.iter().map(|command| format!("  {command}\n")));
+        }
+        text
+    }
+}
+
+/// Returns the steps that fund and register a validator.
+async fn registration(
+    client: &L1Client,
+    consensus: Address,
+    poster: Address,
+    config_flag: &str,
+    endpoint: &Url,
+) -> Result<Vec<NextStep>> {
+    let at = BlockId::latest();
+    let contract = client.call(consensus, &AndeConsensus::configCall {}, at).await?;
+    let token = client.call(consensus, &AndeConsensus::stakeTokenCall {}, at).await?;
+    let stake = format_tokens(U256::from(contract.minStake));
+    let owner = match contract.permissioned {
+        true => "the account that the chain's owner has allowed",
+        false => "an account of yours",
+    };
+    let endpoint = quoted(endpoint.as_str().trim_end_matches('/'));
+    Ok(vec![
+        NextStep {
+            what: format!("Send ether on L1 to {poster}, which pays for posting batches."),
+            command: None,
+        },
+        NextStep {
+            what: format!(
+                "Register with the keystore of {owner}. That account owns the stake, and needs \
+                 ether and at least {stake} tokens of {token}:"
+            ),
+            command: Some(format!(
+                "ande validator register {config_flag} --endpoint {endpoint} --stake {stake} \
+                 --keystore owner.json"
+            )),
+        },
+    ])
+}
+
+/// Warns if the bridge would ignore the signatures of `attester`.
+async fn check_committee(
+    client: &L1Client,
+    network: &NetworkFile,
+    attester: Address,
+) -> Result<()> {
+    let at = BlockId::latest();
+    let bridge = network
+        .contracts
+        .bridge
+        .wrap_err("this network has no bridge, so it needs no attesters")?;
+    let verifier = client.call(bridge, &AndeBridge::verifierCall {}, at).await?;
+    let committee = client.call(verifier, &AndeAttesters::committeeCall {}, at).await?;
+    if !committee.keys.contains(&attester) {
+        note(&format!(
+            "{attester} is not in the bridge's committee: ask the chain's owner to add it, or \
+             replace attester.key with the key that the committee lists"
+        ));
+    }
+    Ok(())
+}
