@@ -8,6 +8,7 @@ mod haproxy;
 mod init;
 mod keys;
 mod migration;
+mod monitoring;
 mod offline;
 mod pool;
 mod safe;

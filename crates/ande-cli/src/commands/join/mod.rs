@@ -12,7 +12,7 @@ use std::{
 
 use alloy::primitives::Address;
 use ande_config::{NetworkFile, NodeConfig, Overrides, RawData};
-use ande_devnet::{NODE_KEY_FILE, VALIDATOR_KEY_FILE};
+use ande_devnet::{ATTESTER_KEY_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE};
 use eyre::{Context as _, Result, bail, ensure};
 
 use self::{node_toml::node_toml, report::Keys};
@@ -29,7 +29,6 @@ use crate::{
 
 const CONFIG_FILE: &str = "node.toml";
 const POSTER_KEY_FILE: &str = "poster.key";
-const ATTESTER_KEY_FILE: &str = "attester.key";
 
 /// Writes the directory of a node: a copy of the network file, the keys and `node.toml`.
 ///

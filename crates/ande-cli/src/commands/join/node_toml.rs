@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use ande_config::NetworkFile;
-use ande_devnet::{NODE_KEY_FILE, VALIDATOR_KEY_FILE, is_loopback};
+use ande_devnet::{ATTESTER_KEY_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE, is_loopback};
 use ande_node::MIN_PROPOSE_TIMEOUT;
 use eyre::{ContextCompat as _, Result};
 use toml_edit::{Array, DocumentMut, Item, table, value};
 use url::Url;
 
-use super::{ATTESTER_KEY_FILE, Endpoints, POSTER_KEY_FILE, Role, options::Validator};
+use super::{Endpoints, POSTER_KEY_FILE, Role, options::Validator};
 
 const HEADER: &str = "# The network file supplies the genesis, the contracts and the settings that all nodes share.\n\
     # `ande config show --config node.toml` lists every value with its source.\n";

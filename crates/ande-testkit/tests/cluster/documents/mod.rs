@@ -2,6 +2,7 @@
 
 mod amsterdam;
 mod guide;
+mod launch;
 mod pages;
 mod seed_plan;
 

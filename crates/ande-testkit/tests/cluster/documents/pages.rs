@@ -32,6 +32,8 @@ const ELSEWHERE: &[&str] = &[
     "docs/validators/rewards.md",
     // `bridge::exit`
     "docs/tutorials/bridge-exit.md",
+    // `documents::launch`
+    "docs/tutorials/launch.md",
     // `documents::guide`
     "docs/tutorials/validator.md",
     "docs/validators/slashing-protection.md",
