@@ -29,6 +29,7 @@
 //! | `deployment`, `config_file` | selection of the chain and node from flags and configuration |
 //! | `validators`, `events` | reads of the L1 contracts |
 //! | `send`, `pending_transaction` | sending calls, or writing them as `cast` commands or a Safe batch |
+//! | `predeploys` | the standard contracts of a new genesis, copied from L1 |
 //! | `consent` | the voting key's proof of consent for a registration or a rotation |
 //! | `nodes`, `diagnosis` | status queries, and the stall diagnosis derived from them |
 //! | `output`, `address`, `amount`, `password` | terminal input and output |
@@ -52,6 +53,7 @@ mod nodes;
 mod output;
 mod password;
 mod pending_transaction;
+mod predeploys;
 mod reference;
 mod send;
 mod validators;
