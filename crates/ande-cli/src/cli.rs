@@ -10,9 +10,9 @@ use crate::{
     commands::{
         BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
         EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
-        PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs, SignerCommand,
-        SnapshotCommand, StatusArgs, TransferArgs, TxArgs, ValidatorCommand, VerifyL1Args,
-        WhyStalledArgs,
+        NetworkCommand, PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs,
+        SignerCommand, SnapshotCommand, StatusArgs, TransferArgs, TxArgs, ValidatorCommand,
+        VerifyL1Args, WhyStalledArgs,
     },
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},
@@ -144,6 +144,9 @@ enum Command {
     /// Generate the files for a testnet, a cluster or an RPC node
     #[command(subcommand)]
     Init(InitCommand),
+    /// Plan, deploy and verify a network on a public L1
+    #[command(subcommand)]
+    Network(NetworkCommand),
     /// Check that a node is ready and has a recent certified block
     Healthcheck(HealthcheckArgs),
     /// Take a node out of the load balancer gracefully
@@ -234,6 +237,7 @@ fn run(cli: Cli) -> Result<()> {
             Command::Payloads(args) => args.run(output).await,
             Command::Devnet(args) => args.run(output).await,
             Command::Init(command) => command.run(output).await,
+            Command::Network(command) => command.run(output).await,
             Command::Healthcheck(args) => args.run(output).await,
             Command::Drain(args) => args.run(output).await,
             Command::Transfer(args) => args.run(output).await,

@@ -9,7 +9,7 @@ use clap::Command;
 
 /// Each heading with its subcommands, in the order of the help.
 const GROUPS: &[(&str, &[&str])] = &[
-    ("Create a network", &["devnet", "init"]),
+    ("Create a network", &["devnet", "network", "init"]),
     ("Set up a node", &["keys", "signer", "config", "doctor", "haproxy"]),
     ("Validators", &["validator", "pool", "schedule", "evidence", "cluster"]),
     ("Inspect a chain", &["status", "why-stalled", "healthcheck", "tx", "batches", "fees"]),

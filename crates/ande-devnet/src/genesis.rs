@@ -168,24 +168,36 @@ fn write(dir: &Path, genesis: &Value) -> Result<B256> {
 
 fn genesis(fork: Fork, l2_chain_id: u64, gas_limit: u64) -> Result<Value> {
     let balance = format!("{:#x}", parse_ether(ACCOUNT_ETHER)?);
-    let mut alloc = Map::new();
+    let mut genesis = empty_genesis(fork, l2_chain_id, gas_limit);
+    let alloc = &mut genesis["alloc"];
     for index in 0..FUNDED_ACCOUNTS {
         let address: Address = account_key(index)?.address();
-        alloc.insert(address.to_string(), json!({ "balance": balance }));
+        alloc[address.to_string()] = json!({ "balance": balance });
     }
     for address in TEST_ACCOUNTS {
-        alloc.insert(address.to_string(), json!({ "balance": balance }));
+        alloc[address.to_string()] = json!({ "balance": balance });
     }
-    // Include the system contracts of later forks, which cannot be added to a genesis afterwards.
-    let system = system_contracts().map(|(address, code)| (address, code.to_string()));
     let helpers = [
         (CREATE2_FACTORY, CREATE2_FACTORY_CODE.to_owned()),
         (MULTICALL3_ADDRESS, IMulticall3::BYTECODE.slice(MULTICALL3_CONSTRUCTOR..).to_string()),
     ];
-    for (address, code) in system.into_iter().chain(helpers) {
-        let account = json!({ "balance": "0x0", "nonce": "0x1", "code": code });
-        alloc.insert(address.to_string(), account);
+    for (address, code) in helpers {
+        alloc[address.to_string()] = contract(&code);
     }
+    Ok(genesis)
+}
+
+fn contract(code: &str) -> Value {
+    json!({ "balance": "0x0", "nonce": "0x1", "code": code })
+}
+
+/// Returns a genesis that starts with the rules of `fork`, and has only Ethereum's system contracts.
+#[must_use]
+pub fn empty_genesis(fork: Fork, l2_chain_id: u64, gas_limit: u64) -> Value {
+    // Include the system contracts of later forks, which cannot be added to a genesis afterwards.
+    let system = system_contracts()
+        .map(|(address, code)| (address.to_string(), contract(&code.to_string())));
+    let alloc: Map<String, Value> = system.into_iter().collect();
     let mut genesis = json!({
         "config": {
             "chainId": l2_chain_id,
@@ -216,7 +228,7 @@ fn genesis(fork: Fork, l2_chain_id: u64, gas_limit: u64) -> Result<Value> {
     for begun in Fork::TIMED.into_iter().filter(|timed| *timed <= fork) {
         genesis["config"][format!("{begun}Time")] = 0.into();
     }
-    Ok(genesis)
+    genesis
 }
 
 #[cfg(test)]

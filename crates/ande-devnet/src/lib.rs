@@ -73,7 +73,7 @@ pub use deployment::{Deployment, Registered};
 pub use fees::Fees;
 pub use genesis::{
     CREATE2_FACTORY, CREATE2_FACTORY_CODE, Executor, FUNDED_ACCOUNTS, L2_CHAIN_ID, LOCAL_GAS_LIMIT,
-    account_key, add_accounts, genesis_file, write_genesis,
+    account_key, add_accounts, empty_genesis, genesis_file, write_genesis,
 };
 pub use interrupts::Interrupts;
 pub use keys::{ATTESTER_KEY_FILE, NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE};

@@ -7,7 +7,7 @@
 //! compiler is the one of `tools/solc`, so nothing is downloaded.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fmt::Write as _,
     fs,
     path::{Path, PathBuf},
@@ -30,6 +30,7 @@ use crate::{gas, layout, root};
 
 /// Where the generated files live, from the repository root.
 const ABI_DIR: &str = "crates/ande-contracts/abi";
+const CODE_DIR: &str = "crates/ande-contracts/code";
 const LAYOUT_DIR: &str = "contracts/snapshots/storage";
 const GAS_PAGE: &str = "contracts/GAS.md";
 const PROFILE_DIR: &str = "contracts/snapshots/abi";
@@ -69,6 +70,15 @@ const EXTENSIONS: [(&str, &str, &str); 3] = [
 /// Another profile of a contract: the same storage and functions, made by another constructor.
 const PROFILES: [(&str, &str, &str); 1] =
     [("AndeConsensus", "AndeConsensusMainnet", "consensus/AndeConsensusMainnet.sol")];
+
+/// The contracts of which `ande network` needs only the creation code.
+const CREATION_CODE: [(&str, &str); 5] = [
+    ("AndeTimelock", "governance/AndeTimelock.sol"),
+    ("AndeStakeToken", "token/AndeStakeToken.sol"),
+    ("AndeConsensusMainnet", "consensus/AndeConsensusMainnet.sol"),
+    ("ConsensusExtension", "consensus/ConsensusExtension.sol"),
+    ("ConsensusDuties", "consensus/ConsensusDuties.sol"),
+];
 
 /// "Transient storage can break composability": every reentrancy guard of OpenZeppelin triggers it;
 /// forge ignores it too.
@@ -189,7 +199,9 @@ fn compile(root: &Path) -> Result<BTreeMap<String, String>> {
         .build(SolcCompiler::Specific(solc))?;
     let files = CONTRACTS.into_iter().map(|(_, file)| file);
     let files = files.chain(PROFILES.into_iter().map(|(_, _, file)| file));
-    let output = project.compile_files(files.map(|file| src.join(file)).collect::<Vec<_>>())?;
+    let files = files.chain(CREATION_CODE.into_iter().map(|(_, file)| file));
+    let output =
+        project.compile_files(files.map(|file| src.join(file)).collect::<BTreeSet<_>>())?;
     if output.has_compiler_errors() || output.has_compiler_warnings() {
         bail!("the contracts do not compile cleanly:\n{output}");
     }
@@ -221,6 +233,11 @@ fn compile(root: &Path) -> Result<BTreeMap<String, String>> {
             texts.insert(format!("{PROFILE_DIR}/{profile}.json"), text);
         }
         texts.insert(format!("{LAYOUT_DIR}/{name}.txt"), layout);
+    }
+    for (name, file) in CREATION_CODE {
+        let artifact = find(name, file)?;
+        let code = linked(name, artifact.bytecode.as_ref().map(|code| &code.object))?;
+        texts.insert(format!("{CODE_DIR}/{name}.hex"), format!("{code}\n"));
     }
     Ok(texts)
 }

@@ -16,6 +16,7 @@ mod init_follower;
 mod keys;
 mod leadership_transfer;
 mod man;
+mod network;
 mod pause;
 mod payloads;
 mod pool;
@@ -33,8 +34,8 @@ pub(crate) use self::{
     batches::BatchesArgs, bridge::BridgeArgs, cluster::ClusterCommand, config::ConfigCommand,
     devnet::DevnetArgs, doctor::DoctorArgs, drain::DrainArgs, evidence::EvidenceArgs,
     fees::FeesArgs, haproxy::HaproxyCommand, healthcheck::HealthcheckArgs, init::InitCommand,
-    keys::KeysCommand, leadership_transfer::TransferArgs, man::ManArgs, pause::PauseArgs,
-    payloads::PayloadsArgs, pool::PoolCommand, restore::RestoreArgs, schedule::ScheduleArgs,
-    signer::SignerCommand, snapshot::SnapshotCommand, status::StatusArgs, tx::TxArgs,
-    validator::ValidatorCommand, verify_l1::VerifyL1Args, why_stalled::WhyStalledArgs,
+    keys::KeysCommand, leadership_transfer::TransferArgs, man::ManArgs, network::NetworkCommand,
+    pause::PauseArgs, payloads::PayloadsArgs, pool::PoolCommand, restore::RestoreArgs,
+    schedule::ScheduleArgs, signer::SignerCommand, snapshot::SnapshotCommand, status::StatusArgs,
+    tx::TxArgs, validator::ValidatorCommand, verify_l1::VerifyL1Args, why_stalled::WhyStalledArgs,
 };

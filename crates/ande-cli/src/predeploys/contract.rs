@@ -14,7 +14,12 @@ pub(super) struct Contract {
 impl Contract {
     /// Returns the genesis account with this code.
     pub(super) fn account(&self, code: &Bytes, _l2_chain_id: u64) -> Result<GenesisAccount> {
-        ensure!(keccak256(code) == self.code_hash, "the code at {} is not {}", self.address, self.name);
+        ensure!(
+            keccak256(code) == self.code_hash,
+            "the code at {} is not {}",
+            self.address,
+            self.name
+        );
         Ok(GenesisAccount::default().with_nonce(Some(1)).with_code(Some(code.clone())))
     }
 }

@@ -1,0 +1,63 @@
+//! Builds the genesis of a network from `network.toml` and the predeploys.
+
+use alloy::primitives::B256;
+use ande_devnet::{Fees, Fork, empty_genesis, with_gate};
+use ande_execution::{BridgeLink, EvmGenesis};
+use eyre::{Context as _, Result};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{spec::Spec, steps::Addresses};
+use crate::predeploys::{self, Accounts};
+
+/// The name of the genesis file beside `network.toml`.
+pub(super) const GENESIS_FILE: &str = "genesis.json";
+
+/// A network's genesis.
+#[derive(Debug)]
+pub(super) struct Genesis {
+    /// The file in geth's format.
+    pub(super) text: String,
+    /// The hash of block 0.
+    pub(super) hash: B256,
+    /// Names of the predeploys in the genesis.
+    pub(super) predeploys: Vec<&'static str>,
+    /// Names of the predeploys that the genesis lacks, because L1 lacked them.
+    pub(super) missing: Vec<&'static str>,
+}
+
+impl Genesis {
+    /// Builds a genesis with the bridge's gate and the fee fund. It funds no account, because the
+    /// holder could withdraw what others deposit.
+    pub(super) fn new(spec: &Spec, at: &Addresses, predeploys: &Accounts) -> Result<Self> {
+        let mut genesis = empty_genesis(Fork::LATEST, spec.chain_id, spec.gas_limit);
+        genesis["config"]["forkContractAddress"] = json!(at.forks);
+        for (address, account) in predeploys {
+            genesis["alloc"][address.to_string()] = serde_json::to_value(account)?;
+        }
+        let link = BridgeLink { l1_chain_id: spec.l1_chain_id, bridge: at.bridge };
+        let mut fees = Value::Object(spec.fees.clone());
+        (fees["time"], fees["surplusTo"]) = (json!(0), json!(at.surplus));
+        let text = Fees::L1.apply(&with_gate(&genesis.to_string(), link)?, &json!([fees]))?;
+        let hash = EvmGenesis::of_new_chain(&text)?.hash();
+        let checked = predeploys::check(predeploys, spec.chain_id);
+        Ok(Self { text, hash, predeploys: checked.present, missing: checked.missing })
+    }
+}
+
+/// Returns the accounts of a genesis file that are predeploys with their pinned code.
+///
+/// Anyone can deploy a missing predeploy on L1 later, so L1 does not tell which predeploys an
+/// existing genesis should have.
+pub(super) fn predeploys_in(text: &str, chain_id: u64) -> Result<Accounts> {
+    #[derive(Deserialize)]
+    struct File {
+        alloc: Accounts,
+    }
+    let File { mut alloc } = serde_json::from_str(text).wrap_err("the genesis is invalid")?;
+    alloc.retain(|address, account| {
+        let alone = Accounts::from([(*address, account.clone())]);
+        !predeploys::check(&alone, chain_id).present.is_empty()
+    });
+    Ok(alloc)
+}

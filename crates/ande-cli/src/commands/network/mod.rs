@@ -1,0 +1,115 @@
+//! `ande network`: creates a network on a public L1 from one file, `network.toml`.
+//!
+//! The file determines every transaction. The deployer is an unused account, and each transaction
+//! has a fixed nonce, so all addresses are known before the genesis is built, the deployer's nonce
+//! is the progress, and no transaction can take effect twice.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `source`, `spec` | reading and validating `network.toml` |
+//! | `genesis`, `steps`, `contracts` | the genesis and the transactions that follow from the file |
+//! | `rehearsal`, `launch` | executing those transactions in a local EVM, for their gas and code |
+//! | `l1`, `history` | the file's checks against L1, and the transactions that L1 already has |
+//! | `init`, `plan`, `trust`, `apply`, `verify`, `explorer` | the commands |
+
+mod apply;
+mod contracts;
+mod explorer;
+mod genesis;
+mod history;
+mod init;
+mod l1;
+mod launch;
+mod plan;
+mod rehearsal;
+mod source;
+mod spec;
+mod steps;
+mod trust;
+mod verify;
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use eyre::{Context as _, Result};
+use url::Url;
+
+use self::{apply::ApplyArgs, init::InitArgs, verify::VerifyArgs};
+use crate::output::Output;
+
+/// The usual name of the file that describes a network.
+const SPEC_FILE: &str = "network.toml";
+/// The deployer's key file, which `init` writes beside [`SPEC_FILE`].
+const KEY_FILE: &str = "deployer.key";
+
+/// The subcommands of `ande network`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum NetworkCommand {
+    /// Write network.toml with production defaults, and generate the deployer's key
+    #[command(after_help = "Examples:\n  \
+        ande network init\n  \
+        ande network init --dir my-network --deployer 0x7099...")]
+    Init(InitArgs),
+    /// Check network.toml against L1, and show the transactions, the cost and whom users trust
+    ///
+    /// The command sends nothing and needs no key.
+    #[command(after_help = "Examples:\n  ande network plan --l1-rpc https://l1.example")]
+    Plan(Target),
+    /// Deploy the contracts, and write genesis.json and network.json
+    ///
+    /// After an interruption, run the command again: it continues with the next transaction. The
+    /// last transaction ends the deployer's power and lets the validators register.
+    #[command(after_help = "Examples:\n  \
+        ande network apply --l1-rpc https://l1.example\n  \
+        ande network apply --l1-rpc https://l1.example --keystore deployer.json")]
+    Apply(ApplyArgs),
+    /// Check that the contracts on L1 and network.json are those of network.toml
+    ///
+    /// The command compares the deployment transactions, code, parameters, roles and genesis. It
+    /// needs no key, names each difference, and exits with 3 if it finds one.
+    #[command(after_help = "Examples:\n  \
+        ande network verify --l1-rpc https://l1.example\n  \
+        ande network verify --l1-rpc https://l1.example --explorer explorer")]
+    Verify(VerifyArgs),
+}
+
+/// A network's description and an endpoint of its L1.
+#[derive(Debug, Args)]
+pub(crate) struct Target {
+    /// The network's description. The network's other files are in the same directory
+    #[arg(long, value_name = "FILE", default_value = SPEC_FILE)]
+    file: PathBuf,
+    /// L1 JSON-RPC endpoint. It is not written to any file
+    #[arg(long, value_name = "URL", env = "CONSENSUS_RPC_URL", hide_env_values = true)]
+    l1_rpc: Url,
+}
+
+impl Target {
+    /// Returns the path of a file in the network's directory.
+    fn beside(&self, name: &str) -> PathBuf {
+        self.file.with_file_name(name)
+    }
+}
+
+impl NetworkCommand {
+    pub(crate) async fn run(self, output: Output) -> Result<()> {
+        match self {
+            Self::Init(args) => args.run(output),
+            Self::Plan(target) => Box::pin(plan::run(&target, output)).await,
+            Self::Apply(args) => Box::pin(args.run(output)).await,
+            Self::Verify(args) => Box::pin(args.run(output)).await,
+        }
+    }
+}
+
+/// Writes a file so that a crash leaves either its old or its new content.
+fn write_durably(path: &Path, text: &str) -> Result<()> {
+    let write = || {
+        let draft = path.with_extension("new");
+        std::fs::write(&draft, text)?;
+        std::fs::File::open(&draft)?.sync_all()?;
+        std::fs::rename(&draft, path)?;
+        ande_disk::sync_parent(path)
+    };
+    write().wrap_err_with(|| format!("cannot write {}", path.display()))
+}

@@ -1,0 +1,223 @@
+//! The deployer's transactions, and the addresses that follow from their nonces.
+
+use alloy::{
+    primitives::{Address, B256, Bytes, U256, aliases::U96},
+    sol_types::{SolCall as _, SolValue as _},
+};
+use ande_contracts::{
+    AndeBridge, AndeConsensus, AndeConsensus::ConsensusConfig, AndeExit, AndeForks,
+    AndePoolFactory, AndeRewards, AndeSequencerCoordinator, AndeSurplus, AndeTokenFactory,
+};
+use ande_devnet::CREATE2_FACTORY;
+use eyre::Result;
+
+use super::{
+    contracts::{AndeTimelock, CONSENSUS, DUTIES, EXTENSION, STAKE_TOKEN, TIMELOCK},
+    spec::{DAY, Spec, Token},
+};
+
+/// `ConfigLib.mainnetFloors()`, with which the consensus contract looks for its extension.
+const MAINNET_FLOORS: (u64, u64) = (7 * DAY, 7 * DAY);
+
+/// The addresses of a network's own contracts. The rehearsal checks them against the steps.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Addresses {
+    pub(super) token: Address,
+    pub(super) timelock: Address,
+    pub(super) consensus: Address,
+    pub(super) coordinator: Address,
+    pub(super) bridge: Address,
+    pub(super) attesters: Address,
+    pub(super) token_factory: Address,
+    pub(super) rewards: Address,
+    pub(super) surplus: Address,
+    pub(super) forks: Address,
+}
+
+impl Addresses {
+    pub(super) fn of(spec: &Spec) -> Self {
+        let (token, first) = match spec.token {
+            Token::Existing(address) => (address, 0),
+            Token::New { .. } => (spec.deployer.create(0), 1),
+        };
+        let at = |step: u64| spec.deployer.create(first + step);
+        Self {
+            token,
+            timelock: at(0),
+            consensus: at(2),
+            coordinator: at(5),
+            bridge: at(8),
+            attesters: at(8).create(1),
+            token_factory: at(9),
+            rewards: at(10),
+            surplus: at(11),
+            forks: at(12),
+        }
+    }
+}
+
+/// A contract with the arguments of its constructor.
+#[derive(Clone, Debug)]
+pub(super) struct Contract {
+    /// The name in Solidity.
+    pub(super) name: &'static str,
+    pub(super) address: Address,
+    pub(super) arguments: Bytes,
+}
+
+/// One transaction. Its nonce is its position among all steps.
+#[derive(Debug)]
+pub(super) struct Step {
+    pub(super) title: String,
+    /// `None` creates a contract.
+    pub(super) to: Option<Address>,
+    pub(super) input: Bytes,
+    /// The contract that the step deploys, followed by those that its constructor creates.
+    pub(super) contracts: Vec<Contract>,
+}
+
+impl Step {
+    /// Returns the address of the step's contract if anyone can deploy it there. The deterministic
+    /// deployer derives that address from the creation code, so the sender makes no difference.
+    pub(super) fn shared(&self) -> Option<Address> {
+        self.contracts.first().filter(|_| self.to == Some(CREATE2_FACTORY)).map(|it| it.address)
+    }
+
+    fn create(name: &'static str, address: Address, code: &[u8], arguments: Vec<u8>) -> Self {
+        Self {
+            title: format!("deploy {name}"),
+            to: None,
+            input: [code, &arguments].concat().into(),
+            contracts: vec![Contract { name, address, arguments: arguments.into() }],
+        }
+    }
+
+    /// Deploys a contract through the deterministic deployer. Under Amsterdam's gas rules, a part
+    /// of a large contract does not fit into the transaction of that contract.
+    fn create_shared(name: &'static str, code: &[u8], arguments: Vec<u8>) -> Self {
+        let address = CREATE2_FACTORY.create2_from_code(B256::ZERO, [code, &arguments].concat());
+        let step = Self::create(name, address, code, arguments);
+        let input = [B256::ZERO.as_slice(), &step.input].concat().into();
+        Self { to: Some(CREATE2_FACTORY), input, ..step }
+    }
+
+    /// Names the first contract that the step's constructor creates.
+    fn with_inner(mut self, name: &'static str, arguments: Vec<u8>) -> Self {
+        let address = self.contracts[0].address.create(1);
+        self.contracts.push(Contract { name, address, arguments: arguments.into() });
+        self
+    }
+
+    /// Calls the consensus contract as its owner, during the timelock's set-up phase.
+    fn set_up(title: &str, at: &Addresses, calls: Vec<Vec<u8>>, is_last: bool) -> Self {
+        let calls = calls.into_iter().map(Bytes::from).collect();
+        let call = AndeTimelock::runSetUpCall { target: at.consensus, calls, isLast: is_last };
+        let input = call.abi_encode().into();
+        Self { title: title.to_owned(), to: Some(at.timelock), input, contracts: Vec::new() }
+    }
+}
+
+/// Returns the accounts with the timelock's executor role. The zero address stands for anyone.
+pub(super) fn executors(spec: &Spec) -> Vec<Address> {
+    let listed = &spec.owner.executors;
+    if listed.is_empty() { vec![Address::ZERO] } else { listed.clone() }
+}
+
+/// Returns the steps up to the consensus contract, whose profile the later steps need.
+pub(super) fn up_to_consensus(spec: &Spec, at: &Addresses) -> Result<Vec<Step>> {
+    let mut steps = Vec::new();
+    if let Token::New { name, symbol, grants } = &spec.token {
+        let arguments = (name.clone(), symbol.clone(), grants.clone()).abi_encode_params();
+        steps.push(Step::create(STAKE_TOKEN.name, at.token, &STAKE_TOKEN.bytes()?, arguments));
+    }
+    let roles = (spec.owner.delay, spec.owner.proposers.clone(), executors(spec));
+    let token_and_owner = (at.token, at.timelock).abi_encode_params();
+    steps.extend([
+        Step::create(TIMELOCK.name, at.timelock, &TIMELOCK.bytes()?, roles.abi_encode_params()),
+        Step::create_shared(EXTENSION.name, &EXTENSION.bytes()?, MAINNET_FLOORS.abi_encode()),
+        Step::create(CONSENSUS.name, at.consensus, &CONSENSUS.bytes()?, token_and_owner)
+            .with_inner("EcdsaQuorumVerifier", Vec::new()),
+    ]);
+    Ok(steps)
+}
+
+/// Returns the parameters of the consensus contract: those of the file on top of its `profile`.
+pub(super) fn config(spec: &Spec, profile: ConsensusConfig, genesis_hash: B256) -> ConsensusConfig {
+    let (validators, listed) = (&spec.validators, spec.validators.owners.len() as u16);
+    ConsensusConfig {
+        l2ChainId: spec.chain_id,
+        l2GenesisHash: genesis_hash,
+        rotationInterval: spec.rotation_interval,
+        windowsPerEpoch: spec.windows_per_epoch,
+        // The last listed validator launches the chain, so all of them are in the first set.
+        minValidators: listed,
+        autoLaunch: true,
+        maxValidators: validators.max.unwrap_or(profile.maxValidators.max(listed)),
+        minStake: U96::saturating_from(validators.min_stake),
+        slashSink: validators.slash_sink.unwrap_or(profile.slashSink),
+        ..profile
+    }
+}
+
+/// Returns the steps that follow [`up_to_consensus`].
+pub(super) fn after_consensus(
+    spec: &Spec,
+    at: &Addresses,
+    config: &ConsensusConfig,
+) -> Result<Vec<Step>> {
+    let configure = AndeConsensus::configureCall { config_: config.clone() }.abi_encode();
+    let bind = AndeConsensus::setCoordinatorCall { coordinator_: at.coordinator }.abi_encode();
+    let committee = spec.bridge.committee.clone();
+    let bridge = (
+        at.consensus,
+        spec.bridge.delay,
+        spec.wei_per_token(),
+        committee.clone(),
+        at.token_factory,
+    );
+    // Nobody can register or pause before the last step, which also ends the deployer's power.
+    let mut open = vec![AndeConsensus::setGuardianCall::new((spec.owner.guardian,)).abi_encode()];
+    let owners = spec.validators.owners.iter();
+    open.extend(owners.map(|it| AndeConsensus::setAllowedCall::new((*it, true)).abi_encode()));
+    let consensus = || at.consensus.abi_encode();
+    Ok(vec![
+        Step::set_up("set the parameters and the genesis hash", at, vec![configure], false),
+        Step::create_shared(DUTIES.name, &DUTIES.bytes()?, Vec::new())
+            .with_inner("ConsensusGovernance", Vec::new()),
+        Step::create(
+            "AndeSequencerCoordinator",
+            at.coordinator,
+            &AndeSequencerCoordinator::BYTECODE,
+            consensus(),
+        ),
+        Step::set_up("bind the coordinator", at, vec![bind], false),
+        Step::create_shared(
+            "AndeExit",
+            &AndeExit::BYTECODE,
+            (at.bridge, at.consensus).abi_encode_params(),
+        ),
+        Step::create("AndeBridge", at.bridge, &AndeBridge::BYTECODE, bridge.abi_encode_params())
+            .with_inner("AndeAttesters", (committee,).abi_encode_params()),
+        Step::create(
+            "AndeTokenFactory",
+            at.token_factory,
+            &AndeTokenFactory::BYTECODE,
+            at.bridge.abi_encode(),
+        ),
+        Step::create("AndeRewards", at.rewards, &AndeRewards::BYTECODE, consensus()),
+        Step::create(
+            "AndeSurplus",
+            at.surplus,
+            &AndeSurplus::BYTECODE,
+            (at.consensus, at.rewards).abi_encode_params(),
+        ),
+        Step::create(
+            "AndeForks",
+            at.forks,
+            &AndeForks::BYTECODE,
+            (at.consensus, spec.owner.fork_notice).abi_encode_params(),
+        ),
+        Step::create_shared("AndePoolFactory", &AndePoolFactory::BYTECODE, Vec::new()),
+        Step::set_up("set the guardian, allow the validators, end the set-up", at, open, true),
+    ])
+}

@@ -1,0 +1,90 @@
+//! Says in plain words whom the users of a network trust.
+
+use alloy::primitives::Address;
+use ande_config::RawData;
+
+use super::{
+    launch::Launch,
+    spec::{DAY, HOUR, Token},
+};
+use crate::amount::format_tokens;
+
+/// Returns one paragraph for each party. `docs/explanation/threat-model.md` has the details.
+pub(super) fn statements(launch: &Launch) -> Vec<String> {
+    let (spec, committee) = (&launch.spec, &launch.spec.bridge.committee);
+    let (owner, listed) = (&spec.owner, spec.validators.owners.len());
+    let (attesters, threshold) = (committee.keys.len(), committee.threshold.to::<usize>());
+    let (delay, stake) = (duration(spec.bridge.delay), format_tokens(spec.validators.min_stake));
+    let mut statements = vec![
+        format!(
+            "Validators: the chain launches when all {listed} listed validators have registered, \
+             each with at least {stake} tokens. Those with more than two thirds of the stake decide \
+             the order of transactions, and those with a third can stall the chain. While fewer \
+             than {listed} are registered, new withdrawals wait until the owner admits another or \
+             lowers minValidators."
+        ),
+        format!(
+            "Attesters: {threshold} of {attesters} must sign each withdrawal root. Together with a \
+             quorum of the validators they can forge withdrawals, unless the guardian strikes the \
+             root within {delay}. If {} of them stop, withdrawals stop, and after 30 days users \
+             exit with proofs of their balances.",
+            attesters - threshold + 1
+        ),
+        format!(
+            "Guardian: {} can strike withdrawal roots, pause the bridge for 7 days, and pause \
+             batches and registrations for 3 days. It cannot move funds. It must notice a forged \
+             root within {delay}.",
+            owner.guardian
+        ),
+        format!(
+            "Owner: {} can, after a public delay of {}, change parameters, choose who may register, \
+             replace the guardian, announce forks and shorten that delay. With 60 more days of \
+             notice the owner can replace the attesters, or move all funds of the bridge to another \
+             contract. Users who disagree must withdraw in that time.",
+            any_of(&owner.proposers),
+            duration(owner.delay)
+        ),
+        format!(
+            "Deposits: the bridge accepts {} ether at the minimum stake, and more as the stake \
+             grows. It pays out a tenth of its ether a day, or 10 ether if that is more.",
+            format_tokens(spec.bridge.cap)
+        ),
+    ];
+    statements.push(match &spec.token {
+        Token::Existing(address) => format!(
+            "Stake token: whoever can mint, freeze or upgrade {address} can change the validators' \
+             voting power."
+        ),
+        Token::New { grants, .. } => format!(
+            "Stake token: the supply is fixed at {} tokens, and nobody can mint or freeze them. \
+             Their holders are the only source of stake for further validators.",
+            format_tokens(grants.iter().map(|(_, amount)| *amount).sum())
+        ),
+    });
+    statements.push(match spec.settings.batch_data {
+        RawData::Calldata => "Data: anyone can rebuild the chain from L1 calldata.".to_owned(),
+        RawData::Auto | RawData::Blobs => "Data: anyone can rebuild the chain from L1. Beacon \
+            nodes keep blobs for about 18 days, and older batches need a blob archive."
+            .to_owned(),
+        RawData::Celestia => "Data: batches are on Celestia. L1 does not check that they are \
+            available, so users also trust the validators and Celestia for that."
+            .to_owned(),
+    });
+    statements.push(format!(
+        "Deployer: {} has no power after its last transaction, which `ande network verify` checks.",
+        spec.deployer
+    ));
+    statements
+}
+
+fn any_of(accounts: &[Address]) -> String {
+    accounts.iter().map(Address::to_string).collect::<Vec<_>>().join(" or ")
+}
+
+/// Formats seconds in the largest unit that divides them.
+fn duration(seconds: u64) -> String {
+    let units = [(DAY, "day"), (HOUR, "hour"), (60, "minute")];
+    let found = units.into_iter().find(|(length, _)| seconds.is_multiple_of(*length));
+    let (length, unit) = found.unwrap_or((1, "second"));
+    format!("{} {unit}{}", seconds / length, if seconds == length { "" } else { "s" })
+}
