@@ -8,6 +8,7 @@ mod haproxy;
 mod init;
 mod keys;
 mod migration;
+mod network;
 mod offline;
 mod pool;
 mod safe;

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::amount::format_tokens;
 
-/// Returns one paragraph for each party. `docs/explanation/threat-model.md` has the details.
+/// Returns one paragraph for each party. `docs/explanation/bridge.md` has the details.
 pub(super) fn statements(launch: &Launch) -> Vec<String> {
     let (spec, committee) = (&launch.spec, &launch.spec.bridge.committee);
     let (owner, listed) = (&spec.owner, spec.validators.owners.len());
@@ -25,15 +25,15 @@ pub(super) fn statements(launch: &Launch) -> Vec<String> {
         ),
         format!(
             "Attesters: {threshold} of {attesters} must sign each withdrawal root. Together with a \
-             quorum of the validators they can forge withdrawals, unless the guardian strikes the \
-             root within {delay}. If {} of them stop, withdrawals stop, and after 30 days users \
-             exit with proofs of their balances.",
+             quorum of the validators, or with the owner, they can take the bridge's funds, unless \
+             the guardian strikes each forged root within {delay}. If {} of them stop, \
+             withdrawals stop, and after 30 days users exit with proofs of their balances.",
             attesters - threshold + 1
         ),
         format!(
             "Guardian: {} can strike withdrawal roots, pause the bridge for 7 days, and pause \
-             batches and registrations for 3 days. It cannot move funds. It must notice a forged \
-             root within {delay}.",
+             batches and registrations for 3 days. It cannot take funds, but by striking every \
+             root it can end the bridge after 30 days.",
             owner.guardian
         ),
         format!(

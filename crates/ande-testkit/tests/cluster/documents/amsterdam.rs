@@ -180,6 +180,54 @@ async fn contracts_a_validator_and_a_batch_get_onto_a_chain_with_amsterdams_rule
     check_report(&network, genesis, &newcomer.join("data")).await
 }
 
+#[tokio::test]
+async fn a_network_is_planned_deployed_and_verified_under_amsterdams_rules() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let ande = async |arguments: &str| -> Result<Value> {
+        let environment = BTreeMap::from([("PATH".to_owned(), path()?)]);
+        let command = format!("ande network {arguments} --json > result.json");
+        run(&command, &environment, dir.path()).await?;
+        Ok(serde_json::from_slice(&fs::read(dir.path().join("result.json"))?)?)
+    };
+    let deployer: Address = serde_json::from_value(ande("init").await?["deployer"].take())?;
+    let (_chain, l1) = settlement_chain(dir.path(), deployer).await?;
+
+    let account = |number: u8| Address::repeat_byte(number);
+    let attesters = (1..=8).map(|number| {
+        format!(
+            "{{ address = '{}', url = 'https://rpc.attester-{number}.example' }}",
+            account(number)
+        )
+    });
+    let mut text = fs::read_to_string(dir.path().join("network.toml"))?;
+    for (key, old, new) in [
+        ("chain_id", "11155111", L1_CHAIN_ID.to_string()),
+        ("id", "0", L2_CHAIN_ID.to_string()),
+        // Any contract passes as the multisig.
+        ("proposers", "[]", json!([CREATE2_FACTORY]).to_string()),
+        ("guardian", "\"\"", json!(account(20)).to_string()),
+        ("owners", "[]", json!([21, 22, 23, 24].map(account)).to_string()),
+        ("attesters", "[]", format!("[{}]", attesters.collect::<Vec<_>>().join(", "))),
+    ] {
+        text = text.replace(&format!("\n{key} = {old}"), &format!("\n{key} = {new}"));
+    }
+    fs::write(dir.path().join("network.toml"), text)?;
+
+    let gas = async || -> Result<u64> {
+        let plan = ande(&format!("plan --l1-rpc {l1}")).await?;
+        let transactions = plan["transactions"].as_array().wrap_err("no transactions")?;
+        Ok(transactions.iter().filter_map(|it| it["gas"].as_u64()).sum())
+    };
+    let planned = gas().await?;
+    ande(&format!("apply --l1-rpc {l1}")).await?;
+    ande(&format!("verify --l1-rpc {l1}")).await?;
+    let used = gas().await?;
+    println!("the plan had {planned} gas, and the deployment used {used}");
+    ensure!(used > 100_000_000, "L1 does not follow Amsterdam's rules");
+    ensure!(planned.abs_diff(used) < used / 20, "the plan does not follow Amsterdam's rules");
+    Ok(())
+}
+
 /// Reads the report of one batch's L1 block with the data directory of the stopped validator.
 async fn check_report(network: &Network, genesis_hash: B256, data: &Path) -> Result<()> {
     let Network { l1_chain_id, consensus, coordinator, .. } = *network;

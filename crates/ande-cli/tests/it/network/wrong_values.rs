@@ -1,0 +1,121 @@
+//! Wrong values are rejected together, with line and remedy, before anything is sent.
+
+use std::fs;
+
+use ande_devnet::wei;
+use serde_json::json;
+
+use super::{ATTESTER, GUARDIAN, L1, MULTISIG, Team, assert_contains, validators};
+
+/// Requires exactly these problems. Each has a text that identifies its line, and its beginning.
+#[track_caller]
+fn assert_problems(team: &Team, error: &str, problems: &[(&str, &str)]) {
+    let file = team.read("network.toml");
+    for (place, problem) in problems {
+        let line = 1 + file.lines().position(|line| line.starts_with(place)).expect(place);
+        assert_contains(error, &[&format!("network.toml:{line}: {problem}")]);
+    }
+    assert_eq!(error.matches("  network.toml:").count(), problems.len(), "{error}");
+}
+
+#[tokio::test]
+async fn wrong_values_are_reported_together_and_nothing_is_sent() {
+    let l1 = L1::start().await;
+    let team = Team::init();
+    assert_contains(&team.run(&["init"]).err, &["network.toml exists"]);
+    let unfilled = [
+        ("id =", "chain.id must be a whole number from 1"),
+        ("proposers", "owner.proposers must be a list of 1 to 16"),
+        ("guardian", "owner.guardian must be an address"),
+        ("owners", "validators.owners must be a list of 4 to 256"),
+        ("attesters", "bridge.attesters must be a list of 1 to 32"),
+    ];
+    assert_problems(&team, &team.error("plan", &l1), &unfilled);
+
+    let team = Team::ready();
+    l1.set_balance(team.deployer, wei(10)).await;
+    let (valid, [one, two, ..]) = (team.read("network.toml"), validators());
+    let mistyped = "0x70997970c51812dc3A010C7d01b50e0d17dc79C8";
+    let attesters = format!(
+        "[\n{{ address = '{GUARDIAN}', url = 'a:1' }},\n{{ url = 'https://a/?key=1', address = '{one}' }}]"
+    );
+    for (key, value) in [
+        ("chain.id", "31337"),
+        ("chain.block_time", "2"),
+        ("chain.gas_limit", "'plenty'"),
+        ("owner.timelock_hours", "24"),
+        ("owner.executors", &json!([alloy::primitives::Address::ZERO]).to_string()),
+        ("validators.owners", &json!([one, two, two, team.deployer, mistyped]).to_string()),
+        ("validators.slash_sink", &json!(team.deployer.create(0)).to_string()),
+        ("validators.max", "4"),
+        ("stake_token.per_validator", "999"),
+        ("bridge.attesters", &attesters),
+        ("bridge.threshold", "1"),
+        ("bridge.withdrawal_delay_seconds", "604801"),
+        ("batches.data", "'ipfs'"),
+        ("fees.minFee", "0"),
+        ("fees.surplusTo", &json!(one).to_string()),
+    ] {
+        team.set(key, value);
+    }
+    let wrong = [
+        ("id =", "chain.id must differ from l1.chain_id"),
+        ("block_time =", "chain.block_time is unknown"),
+        ("gas_limit", "chain.gas_limit must be a whole number from 20000000"),
+        ("timelock_hours", "owner.timelock_hours must be a whole number from 48 to 336"),
+        ("executors", "owner.executors[0] must not be the zero address"),
+        ("owners", "validators.owners[2] repeats validators.owners[1]"),
+        ("owners", "validators.owners[3] must not be the deployer"),
+        ("owners", "validators.owners[4] is invalid: the address checksum"),
+        ("slash_sink", "validators.slash_sink must not be one of the network's own contracts"),
+        ("max =", "validators.max must be a whole number from 5 to 256"),
+        ("per_validator", "stake_token.per_validator must be at least validators.min_stake"),
+        ("{ address", "bridge.attesters[0].address is also owner.guardian"),
+        ("{ address", "bridge.attesters[0].url must be a URL"),
+        ("{ url", "bridge.attesters[1].address is also validators.owners[0]"),
+        ("{ url", "bridge.attesters[1].url becomes public"),
+        ("threshold", "bridge.threshold must be a whole number from 2 to 2"),
+        ("withdrawal_delay", "bridge.withdrawal_delay_seconds must be a whole number from 1 to"),
+        ("data", "batches.data must be \"auto\""),
+        ("minFee", "fees.minFee is invalid"),
+        ("surplusTo", "fees.surplusTo is unknown"),
+    ];
+    assert_problems(&team, &team.error("apply", &l1), &wrong);
+
+    // These values are wrong only on this L1.
+    fs::write(team.path("network.toml"), &valid).unwrap();
+    team.set("l1.chain_id", "1");
+    let other_l1 = [("chain_id", "l1.chain_id differs from chain 31337")];
+    assert_problems(&team, &team.error("apply", &l1), &other_l1);
+    team.set("l1.chain_id", "31337");
+    team.set("owner.proposers", &json!([one]).to_string());
+    team.set("bridge.attesters", &format!("[{{ address = '{MULTISIG}', url = 'http://a:1' }}]"));
+    team.set("chain.rotation_interval", "2");
+    team.set("chain.windows_per_epoch", "2");
+    team.edit(|file| file["stake_token"].as_table_mut().unwrap().clear());
+    team.set("stake_token.address", &json!(ATTESTER).to_string());
+    let unfit = [
+        ("proposers", "owner.proposers[0] is not a contract on L1"),
+        ("attesters", "bridge.attesters[0].address is a contract"),
+        ("windows_per_epoch", "chain.windows_per_epoch is too low"),
+        ("address", "stake_token.address is not a contract on L1"),
+    ];
+    assert_problems(&team, &team.error("apply", &l1), &unfit);
+    // This code returns 6 for every call.
+    l1.rpc("anvil_setCode", json!([ATTESTER, "0x60065f5260205ff3"])).await;
+    assert_contains(&team.error("apply", &l1), &["has 6 decimals"]);
+    assert_eq!(l1.nonce(team.deployer).await, 0);
+
+    let as_notepad_saves = format!("\u{feff}{}", valid.replace('\n', "\r\n"));
+    fs::write(team.path("network.toml"), as_notepad_saves).unwrap();
+    let plan = team.run(&["plan", "--l1-rpc", &l1.url()]);
+    let shown = ["deploy AndeBridge", "cost ", "Attesters: 1 of 1", "accepts 1000 ether"];
+    assert_contains(&format!("{}{}", plan.out, plan.err), &shown);
+
+    fs::write(team.path("genesis.json"), "the team's own").unwrap();
+    assert_contains(&team.error("apply", &l1), &["genesis.json is not from this deployment"]);
+    fs::remove_file(team.path("genesis.json")).unwrap();
+    l1.send(team.deployer, one, Vec::new()).await;
+    assert_contains(&team.error("apply", &l1), &["transaction 1", "unused deployer"]);
+    assert_eq!(l1.nonce(team.deployer).await, 1);
+}
