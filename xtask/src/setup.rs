@@ -60,6 +60,8 @@ pub(crate) fn network() -> Result<()> {
 /// Prepares every check.
 pub(crate) fn checks() -> Result<()> {
     install(&[&COMPILERS[..], &NETWORK, &CHECKS].concat())?;
+    let predeploys = root().join("tools/predeploy-contracts");
+    node_modules(&predeploys, "install the contracts of a public L1 (npm)")?;
     benchmarks()
 }
 

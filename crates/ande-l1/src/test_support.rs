@@ -5,6 +5,7 @@
 
 mod beacon;
 mod liar;
+mod predeploys;
 
 use std::{
     path::{Path, PathBuf},
@@ -25,6 +26,7 @@ use url::Url;
 pub use self::{
     beacon::TestBeacon,
     liar::{Liar, Lie},
+    predeploys::install_predeploys,
 };
 use crate::{Finality, L1Client, L1Config};
 
