@@ -5,14 +5,16 @@
 
 mod contract;
 mod pins;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 
 use alloy::{primitives::Address, providers::Provider};
 use alloy_genesis::GenesisAccount;
-use eyre::{Context as _, Result};
+use eyre::{Context as _, Result, ensure};
 
-use self::pins::CONTRACTS;
+use self::{contract::Contract, pins::CONTRACTS};
 
 /// Accounts in the format of a genesis file's `alloc`.
 pub(crate) type Accounts = BTreeMap<Address, GenesisAccount>;
@@ -44,15 +46,40 @@ pub(crate) struct Checked {
 pub(crate) async fn read(l1: &impl Provider, l2_chain_id: u64) -> Result<Predeploys> {
     let mut found = Predeploys::default();
     for contract in CONTRACTS {
-        let code = l1.get_code_at(contract.address).await;
-        let code = code.wrap_err_with(|| format!("cannot read {} from L1", contract.name))?;
-        if code.is_empty() {
-            found.missing.push(contract.name);
-        } else {
-            found.accounts.insert(contract.address, contract.account(&code, l2_chain_id)?);
+        match read_one(l1, contract, l2_chain_id).await? {
+            Some(account) => found.accounts.extend([(contract.address, account)]),
+            None => found.missing.push(contract.name),
         }
     }
     Ok(found)
+}
+
+async fn read_one(
+    l1: &impl Provider,
+    contract: &Contract,
+    l2_chain_id: u64,
+) -> Result<Option<GenesisAccount>> {
+    let Contract { name, address, l1_addresses, .. } = *contract;
+    let code_at = async |address| {
+        l1.get_code_at(address).await.wrap_err_with(|| format!("cannot read {name} from L1"))
+    };
+    if l1_addresses.is_empty() {
+        let code = code_at(address).await?;
+        let account = contract.account(&code, l2_chain_id);
+        ensure!(
+            account.is_some() || code.is_empty(),
+            "the code at {address} on L1 is not {name}; check that the L1 endpoint serves the \
+             intended chain, or use another endpoint"
+        );
+        return Ok(account);
+    }
+    // Each of these addresses belongs to one L1. On other chains it may hold any contract.
+    for &address in l1_addresses {
+        if let Some(account) = contract.account(&code_at(address).await?, l2_chain_id) {
+            return Ok(Some(account));
+        }
+    }
+    Ok(None)
 }
 
 /// Compares the accounts of a genesis with the pinned contracts. Ignores all other addresses.
@@ -64,11 +91,14 @@ pub(crate) fn check(accounts: &Accounts, l2_chain_id: u64) -> Checked {
             continue;
         };
         let code = account.code.clone().unwrap_or_default();
-        if contract.account(&code, l2_chain_id).is_ok_and(|expected| expected == *account) {
+        if contract.account(&code, l2_chain_id).as_ref() == Some(account) {
             checked.present.push(contract.name);
         } else {
             let (name, address) = (contract.name, contract.address);
-            checked.problems.push(format!("the genesis account {address} is not {name}"));
+            checked.problems.push(format!(
+                "the genesis account {address} differs from {name} in its code, storage, nonce or \
+                 balance"
+            ));
         }
     }
     checked
