@@ -10,7 +10,11 @@ use crate::{
     commands::{
         BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
         EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
+<<<<<<< HEAD
         NetworkCommand, PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs,
+=======
+        MonitoringCommand, PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs,
+>>>>>>> owner
         SignerCommand, SnapshotCommand, StatusArgs, TransferArgs, TxArgs, ValidatorCommand,
         VerifyL1Args, WhyStalledArgs,
     },
@@ -137,11 +141,22 @@ enum Command {
         #[command(subcommand)]
         command: HaproxyCommand,
     },
+    /// Write the Prometheus, Alertmanager and Grafana files
+    Monitoring {
+        #[command(flatten)]
+        chain: ChainArgs,
+        #[command(subcommand)]
+        command: MonitoringCommand,
+    },
     /// Order and store the payloads of an external sequencer
     Payloads(PayloadsArgs),
     /// Run a local network: L1, contracts, validators, load balancer
     Devnet(DevnetArgs),
-    /// Generate the files for a testnet, a cluster or an RPC node
+    /// Generate the files for a node, a testnet or a cluster
+    ///
+    /// To launch a real chain with its contracts on L1, start with `ande network init`. Its
+    /// operators then run `ande init validator`, `attester` or `follower` with the chain's
+    /// network.json. See docs/tutorials/launch.md.
     #[command(subcommand)]
     Init(InitCommand),
     /// Plan, deploy and verify a network on a public L1
@@ -234,6 +249,7 @@ fn run(cli: Cli) -> Result<()> {
             Command::Tx(args) => args.run(output).await,
             Command::Config(command) => command.run(output).await,
             Command::Haproxy { chain, command } => command.run(&chain, output).await,
+            Command::Monitoring { chain, command } => command.run(&chain, output).await,
             Command::Payloads(args) => args.run(output).await,
             Command::Devnet(args) => args.run(output).await,
             Command::Init(command) => command.run(output).await,

@@ -13,10 +13,15 @@ mod haproxy;
 mod healthcheck;
 mod init;
 mod init_follower;
+mod join;
 mod keys;
 mod leadership_transfer;
 mod man;
+<<<<<<< HEAD
 mod network;
+=======
+mod monitoring;
+>>>>>>> owner
 mod pause;
 mod payloads;
 mod pool;
@@ -30,6 +35,7 @@ mod validator;
 mod verify_l1;
 mod why_stalled;
 
+pub(crate) use self::monitoring::MonitoringCommand;
 pub(crate) use self::{
     batches::BatchesArgs, bridge::BridgeArgs, cluster::ClusterCommand, config::ConfigCommand,
     devnet::DevnetArgs, doctor::DoctorArgs, drain::DrainArgs, evidence::EvidenceArgs,
