@@ -10,7 +10,11 @@ use crate::{
     commands::{
         BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
         EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
+<<<<<<< HEAD
+        NetworkCommand, PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs,
+=======
         MonitoringCommand, PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs,
+>>>>>>> owner
         SignerCommand, SnapshotCommand, StatusArgs, TransferArgs, TxArgs, ValidatorCommand,
         VerifyL1Args, WhyStalledArgs,
     },
@@ -155,6 +159,9 @@ enum Command {
     /// network.json. See docs/tutorials/launch.md.
     #[command(subcommand)]
     Init(InitCommand),
+    /// Plan, deploy and verify a network on a public L1
+    #[command(subcommand)]
+    Network(NetworkCommand),
     /// Check that a node is ready and has a recent certified block
     Healthcheck(HealthcheckArgs),
     /// Take a node out of the load balancer gracefully
@@ -246,6 +253,7 @@ fn run(cli: Cli) -> Result<()> {
             Command::Payloads(args) => args.run(output).await,
             Command::Devnet(args) => args.run(output).await,
             Command::Init(command) => command.run(output).await,
+            Command::Network(command) => command.run(output).await,
             Command::Healthcheck(args) => args.run(output).await,
             Command::Drain(args) => args.run(output).await,
             Command::Transfer(args) => args.run(output).await,

@@ -9,6 +9,7 @@ mod init;
 mod keys;
 mod migration;
 mod monitoring;
+mod network;
 mod offline;
 mod pool;
 mod safe;
