@@ -1,7 +1,7 @@
 //! The deployer's transactions, and the addresses that follow from their nonces.
 
 use alloy::{
-    primitives::{Address, B256, Bytes, U256, aliases::U96},
+    primitives::{Address, B256, Bytes, aliases::U96},
     sol_types::{SolCall as _, SolValue as _},
 };
 use ande_contracts::{

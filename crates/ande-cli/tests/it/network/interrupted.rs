@@ -9,7 +9,7 @@ use alloy::{
     primitives::{Bytes, U256},
 };
 use ande_devnet::{CREATE2_FACTORY, wei};
-use ande_l1::test_support::eventually;
+use ande_l1::test_support::{eventually, install_predeploys};
 use axum::{Json, Router, routing::post};
 use serde_json::{Value, json};
 use tokio::{
@@ -139,12 +139,16 @@ async fn apply_continues_after_every_interruption_with_the_same_result() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stranger_who_deploys_the_shared_contracts_first_changes_nothing() {
+async fn a_stranger_who_deploys_contracts_during_the_launch_changes_nothing() {
     let (team, l1) = (Team::ready(), L1::start().await);
     l1.set_balance(team.deployer, wei(100)).await;
     let mut gate = Gate::start(&l1).await;
+    let before = team.json(&["plan", "--l1-rpc", &l1.url()]);
+    assert_contains(&before["missing_predeploys"].to_string(), &["Multicall3", "Permit2"]);
+    l1.rpc("eth_sendRawTransactionSync", json!([gate.signed(&team, 0).await])).await;
+    install_predeploys(&l1.url()).await;
     let (mut apply, mut front_run) = (gate.apply(&team), 0);
-    for nonce in 0..STEPS {
+    for nonce in 1..STEPS {
         let (raw, release) = gate.next(nonce).await;
         let transaction = decode(&raw);
         if transaction.to() == Some(CREATE2_FACTORY) {
@@ -154,10 +158,11 @@ async fn a_stranger_who_deploys_the_shared_contracts_first_changes_nothing() {
         release.send(()).unwrap();
     }
     assert!(eventually("apply ends", async || apply.try_wait().unwrap()).await.success());
-    assert_eq!(front_run, 4);
-    team.json(&["verify", "--l1-rpc", &l1.url()]);
+    assert_eq!((front_run, &team.network()["genesis_hash"]), (4, &before["genesis_hash"]));
+    let verified = team.json(&["verify", "--l1-rpc", &l1.url()]);
+    assert_contains(&verified["notes"].to_string(), &["not in the genesis", "Permit2"]);
 
-    // A second network finds three of them, and stakes the token of the first.
+    // A second network finds three shared contracts and the predeploys, and stakes the token of the first.
     let second = Team::ready();
     second.edit(|file| file["stake_token"].as_table_mut().unwrap().clear());
     second.set("stake_token.address", &team.network()["contracts"]["stake_token"].to_string());
@@ -168,5 +173,6 @@ async fn a_stranger_who_deploys_the_shared_contracts_first_changes_nothing() {
     let planned = plan["transactions"].as_array().unwrap();
     assert_eq!(planned.iter().filter(|it| it["status"] == "exists").count(), 3);
     assert_eq!(l1.nonce(second.deployer).await, STEPS - 1);
-    second.json(&["verify", "--l1-rpc", &l1.url()]);
+    assert_eq!(plan["missing_predeploys"], json!([]));
+    assert_eq!(second.json(&["verify", "--l1-rpc", &l1.url()])["notes"], json!([]));
 }
