@@ -26,7 +26,7 @@ pub(super) fn statements(launch: &Launch) -> Vec<String> {
         format!(
             "Attesters: {threshold} of {attesters} must sign each withdrawal root. Together with a \
              quorum of the validators, or with the owner, they can take the bridge's funds, unless \
-             the guardian strikes each forged root within {delay}. If {} of them stop, \
+             the guardian strikes each forged root within {delay}. Without {} of them, \
              withdrawals stop, and after 30 days users exit with proofs of their balances.",
             attesters - threshold + 1
         ),
@@ -57,8 +57,14 @@ pub(super) fn statements(launch: &Launch) -> Vec<String> {
         ),
         Token::New { grants, .. } => format!(
             "Stake token: the supply is fixed at {} tokens, and nobody can mint or freeze them. \
-             Their holders are the only source of stake for further validators.",
-            format_tokens(grants.iter().map(|(_, amount)| *amount).sum())
+             {}",
+            format_tokens(grants.iter().map(|(_, amount)| *amount).sum()),
+            if grants.len() > listed {
+                "Their holders are the only source of stake for further validators."
+            } else {
+                "The listed validators get all of them: add stake_token.recipients now if further \
+                 validators should be able to join."
+            }
         ),
     });
     statements.push(match spec.settings.batch_data {

@@ -5,11 +5,11 @@ use std::{collections::BTreeSet, fmt::Debug};
 use alloy::{
     primitives::{Address, B256, U256, keccak256},
     rpc::types::{Filter, Log},
-    sol_types::SolEvent as _,
+    sol_types::SolEvent,
 };
 use ande_contracts::{
     AndeAttesters, AndeBridge,
-    AndeConsensus::{self, AllowedSet, ConsensusConfig, ParamUpdated},
+    AndeConsensus::{self, AllowedSet, ConsensusConfig, ParamUpdated, ParamsEffective},
 };
 use ande_l1::LogSpan;
 use eyre::Result;
@@ -46,7 +46,7 @@ impl Findings {
     }
 }
 
-/// Returns the events that name accounts and operations, which the contracts cannot list.
+/// Returns the events that name accounts, operations and pending changes, which the contracts cannot list.
 async fn logs(l1: &L1, launch: &Launch, first_block: u64) -> Result<Vec<Log>> {
     let filter = Filter::new().address(vec![launch.at.timelock, launch.at.consensus]);
     let filter = filter.event_signature(vec![
@@ -54,6 +54,7 @@ async fn logs(l1: &L1, launch: &Launch, first_block: u64) -> Result<Vec<Log>> {
         CallScheduled::SIGNATURE_HASH,
         AllowedSet::SIGNATURE_HASH,
         ParamUpdated::SIGNATURE_HASH,
+        ParamsEffective::SIGNATURE_HASH,
     ]);
     let (mut span, mut logs) = (LogSpan::down_to(first_block), Vec::new());
     let mut end = Some(l1.client.latest_number().await?);
@@ -63,7 +64,7 @@ async fn logs(l1: &L1, launch: &Launch, first_block: u64) -> Result<Vec<Log>> {
     Ok(logs)
 }
 
-fn events<E: alloy::sol_types::SolEvent>(logs: &[Log]) -> Vec<E> {
+fn events<E: SolEvent>(logs: &[Log]) -> Vec<E> {
     logs.iter().filter_map(|log| Some(log.log_decode::<E>().ok()?.inner.data)).collect()
 }
 
@@ -119,8 +120,8 @@ async fn consensus(l1: &L1, launch: &Launch, logs: &[Log], findings: &mut Findin
         findings.expect(&format!("the {what}"), &found, &expected.unwrap_or_default());
     }
     parameters(&contract.config().call().await?, &launch.config, findings);
-    let frozen = contract.lastFrozenEpoch().call().await?;
-    for change in events::<ParamUpdated>(logs).iter().filter(|it| it.fromEpoch > frozen) {
+    let applied = events::<ParamsEffective>(logs).iter().map(|it| it.epoch).max();
+    for change in events::<ParamUpdated>(logs).iter().filter(|it| Some(it.fromEpoch) > applied) {
         let name = plain(String::from_utf8_lossy(change.key.as_slice()).trim_end_matches('\0'));
         let (value, epoch) = (change.newValue, change.fromEpoch);
         findings.differences.push(format!("the parameter {name} becomes {value} in epoch {epoch}"));
