@@ -196,7 +196,7 @@ fn a_cluster_is_made_and_its_members_are_looked_for() {
     let made: Value = serde_json::from_str(&out).unwrap();
     assert_eq!(made.as_array().unwrap().len(), 3);
     let (ok, _, err) = make("contract");
-    assert!(!ok && err.contains("ande validator register"), "{err}");
+    assert!(!ok && err.contains("ande network init"), "{err}");
 
     let config = root.path().join("node-1/node.toml");
     let (ok, out, err) = ande(&["haproxy", "render", "--config", config.to_str().unwrap()]);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use alloy::primitives::Address;
 use ande_config::NodeConfig;
 use ande_contracts::AndeConsensus;
-use eyre::{ContextCompat as _, Result};
+use eyre::Result;
 
 use super::finding::Findings;
 use crate::{
@@ -45,7 +45,14 @@ async fn ask_validators(config: &NodeConfig, timeout: Duration) -> Result<Vec<As
         let members = cluster.members.iter().map(|member| member.endpoint.to_string());
         return Ok(ask_all(&direct_client(timeout)?, members).await);
     }
-    let url = config.l1.rpc_urls.first().wrap_err("no L1 endpoint")?.clone();
-    let consensus = AndeConsensus::new(config.l1.consensus, provider(&url)?);
-    ask_registered(&Deployment { url, consensus }, timeout).await
+    for url in &config.l1.rpc_urls {
+        let consensus = AndeConsensus::new(config.l1.consensus, provider(url)?);
+        let deployment = Deployment { url: url.clone(), consensus };
+        // L1 and the validators each get the timeout.
+        let asked = tokio::time::timeout(timeout * 2, ask_registered(&deployment, timeout));
+        if let Ok(Ok(asked)) = asked.await {
+            return Ok(asked);
+        }
+    }
+    Ok(Vec::new())
 }

@@ -123,6 +123,8 @@ impl Machine {
         let mut said = String::new();
         for command in block.lines() {
             ensure!(!command.contains([';', '&', '|', '(']), "{command} is several commands");
+            let only_runs_ande = command.starts_with("ande") && !command.contains('>');
+            ensure!(only_runs_ande, "{command} needs another tool, or edits a file");
             self.followed += 1;
             if command.starts_with("ande-node ") {
                 self.node = Some(self.spawn(&format!("exec {command}"), "node.log")?);

@@ -54,6 +54,13 @@ pub(super) async fn after_launch(machine: &Machine, init: &str) -> Result<()> {
     machine.fails(&format!("{} --name other", init.trim()), "already exists").await?;
     ensure!(files() == before && before.iter().all(Option::is_some));
 
+    let settings = machine.json(&format!("ande config show {CONFIG}")).await?;
+    let mut shared = settings.as_array().into_iter().flatten();
+    ensure!(shared.any(|it| it["key"] == "l1.consensus" && it["origin"] == "network.json"));
+    let config = before[0].clone().unwrap_or_default();
+    let repeated = ["0x", "mode", "[chain]", "chain_id", "[batcher]"];
+    ensure!(!repeated.iter().any(|it| config.contains(it)), "{config}");
+
     let node = format!("ANDE_BATCHER__INTERVAL_MS=5000 ande-node {CONFIG} --check-config");
     let words = "batcher.interval_ms is 5000 in the environment, but 4000 in the network file";
     machine.fails(&node, words).await?;
@@ -73,7 +80,6 @@ pub(super) async fn after_launch(machine: &Machine, init: &str) -> Result<()> {
     ensure!(said.contains(words), "{said}");
     let said = machine.run("ande config check --config edited/node.toml").await?;
     ensure!(!said.contains("l1.beacon_urls"), "{said}");
-    let config = fs::read_to_string(copy.join("node.toml"))?;
     fs::write(copy.join("node.toml"), config.replace("beacon_urls", "# beacon_urls"))?;
     let said = machine.run("ande config check --config edited/node.toml").await?;
     ensure!(said.contains("l1.beacon_urls is empty"), "{said}");
