@@ -45,8 +45,8 @@ impl Source {
 
     /// Records a problem. The text continues a sentence that starts with the key.
     pub(super) fn problem(&self, key: &str, text: impl Display) {
-        let spans = self.descend(key).into_iter().filter_map(|(_, item)| item.span());
-        let start = spans.last().map_or(0, |span| span.start);
+        let span = self.descend(key).into_iter().rev().find_map(|(_, item)| item.span());
+        let start = span.map_or(0, |span| span.start);
         let line = 1 + self.document.raw().bytes().take(start).filter(|it| *it == b'\n').count();
         self.problems.borrow_mut().insert((line, format!("{} {text}", plain(key))));
     }

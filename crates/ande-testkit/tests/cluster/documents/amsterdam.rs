@@ -191,6 +191,9 @@ async fn a_network_is_planned_deployed_and_verified_under_amsterdams_rules() -> 
     };
     let deployer: Address = serde_json::from_value(ande("init").await?["deployer"].take())?;
     let (_chain, l1) = settlement_chain(dir.path(), deployer).await?;
+    let client = L1Client::new(&[l1.parse()?], L1_CHAIN_ID, LIMIT)?;
+    let has_blocks = async || Ok((client.latest_number().await? > 2).then_some(()));
+    wait_until("L1 has a final block and a fee history", LIMIT, has_blocks).await?;
 
     let account = |number: u8| Address::repeat_byte(number);
     let attesters = (1..=8).map(|number| {
