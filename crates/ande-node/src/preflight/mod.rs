@@ -35,7 +35,9 @@ pub fn remarks(config: &NodeConfig) -> Vec<String> {
             genesis.display()
         ));
     }
-    if lacks_beacon(config) {
+    // A local network runs on anvil, whatever its chain ID.
+    let is_local = config.keys.validator.is_some() && !risks::is_public_validator(config);
+    if lacks_beacon(config) && !is_local {
         remarks.push(
             "l1.beacon_urls is empty although batches can use blobs, so this node cannot read a \
              batch that it did not cut itself, and `ande restore` fails: add a beacon node"

@@ -78,10 +78,11 @@ pub(super) async fn after_launch(machine: &Machine, init: &str) -> Result<()> {
     let words =
         "batcher.interval_ms is 4000 on operator-2, operator-3, operator-4, but 5000 on this";
     ensure!(said.contains(words), "{said}");
-    let said = machine.run("ande config check --config edited/node.toml").await?;
+    let check = "ANDE_P2P__ADVERTISE=node.example:1 ande config check --config edited/node.toml";
+    let said = machine.run(check).await?;
     ensure!(!said.contains("l1.beacon_urls"), "{said}");
     fs::write(copy.join("node.toml"), config.replace("beacon_urls", "# beacon_urls"))?;
-    let said = machine.run("ande config check --config edited/node.toml").await?;
+    let said = machine.run(check).await?;
     ensure!(said.contains("l1.beacon_urls is empty"), "{said}");
     Ok(())
 }
