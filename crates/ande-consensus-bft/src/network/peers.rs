@@ -20,6 +20,7 @@ use tracing::warn;
 use super::{
     bans::Bans,
     key_proofs::KeyProofs,
+    redials::Redials,
     roster::Roster,
     swarm::{Swarm, multiaddr},
 };
@@ -27,6 +28,9 @@ use crate::address::{AddressError, host_and_port, peer_id};
 
 /// Time between two dials of a peer, and between two ticks of [`KeyProofs`].
 const DIAL_INTERVAL: Duration = Duration::from_secs(1);
+/// Time after its start at which a node dials once more. A peer that was still connected to this
+/// node's previous process has closed the first connection: see [`Redials`].
+const SECOND_DIAL: Duration = Duration::from_millis(250);
 
 /// The next task that is due.
 pub(super) enum Due {
@@ -54,6 +58,7 @@ pub(super) struct Peers {
     looked_up: HashSet<PeerId>,
     ticks: Interval,
     pub key_proofs: KeyProofs,
+    pub redials: Redials,
     pub roster: Roster,
     pub bans: Bans,
 }
@@ -64,7 +69,7 @@ impl Peers {
         endpoints: EndpointPolicy,
         swarm: &mut Swarm,
     ) -> Self {
-        let mut ticks = tokio::time::interval_at(Instant::now() + DIAL_INTERVAL, DIAL_INTERVAL);
+        let mut ticks = tokio::time::interval_at(Instant::now() + SECOND_DIAL, DIAL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut peers = Self {
             list,
@@ -74,6 +79,7 @@ impl Peers {
             looked_up: HashSet::new(),
             ticks,
             key_proofs: KeyProofs::default(),
+            redials: Redials::default(),
             roster: Roster::default(),
             bans: Bans::default(),
         };
@@ -151,6 +157,7 @@ impl Peers {
             match self.listed.get(&peer) {
                 None => _ = swarm.behaviour_mut().listed.disallow_peer(peer),
                 Some(new) if (&new.host, new.port) == (&old.host, old.port) => {}
+                Some(_) if self.redials.has_just_dialled(&peer, Instant::now().into_std()) => {}
                 // Otherwise the node would wait for a dial or a dead connection to the old address.
                 Some(_) => _ = swarm.disconnect_peer_id(peer),
             }

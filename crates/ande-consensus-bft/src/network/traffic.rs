@@ -33,7 +33,6 @@ use super::{
     inbound::{Inbound, Policy},
     peer_metrics::{METRICS_PREFIX, PeerMetrics},
     peers::{Due, Peers},
-    redials::Redials,
     roster::parse_agent,
     status_pace::StatusPace,
     swarm::{self, Swarm},
@@ -66,7 +65,6 @@ pub(super) fn start(
         answers: HashMap::new(),
         held: HeldParts::new(forwarding_delay),
         status_pace: StatusPace::default(),
-        redials: Redials::default(),
         inbound: Inbound::new(policy),
     };
     traffic.ask_for_statuses();
@@ -85,7 +83,6 @@ pub(super) struct Traffic {
     answers: HashMap<InboundRequestId, (ResponseChannel, bool)>,
     pub held: HeldParts,
     status_pace: StatusPace,
-    redials: Redials,
     pub inbound: Inbound,
 }
 
@@ -179,8 +176,11 @@ impl Traffic {
             SwarmEvent::Behaviour(event) => return self.on_protocol(event),
             SwarmEvent::NewListenAddr { address, .. } => return Some(Event::Listening(address)),
             SwarmEvent::ConnectionEstablished { peer_id, num_established, endpoint, .. } => {
-                let is_redial =
-                    self.redials.on_connection(peer_id, endpoint.is_listener(), Instant::now());
+                let is_redial = self.peers.redials.on_connection(
+                    peer_id,
+                    endpoint.is_listener(),
+                    Instant::now(),
+                );
                 match num_established.get() {
                     1 => self.peers.key_proofs.expect(peer_id),
                     _ if is_redial => self.disconnect(peer_id, "a new process has taken its place"),
@@ -193,7 +193,7 @@ impl Traffic {
                 }
                 if num_established == 0 {
                     self.peers.key_proofs.forget(&peer_id);
-                    self.redials.on_disconnect(&peer_id);
+                    self.peers.redials.on_disconnect(&peer_id);
                     self.peers.roster.on_disconnect(&peer_id);
                     if self.swarm.behaviour_mut().gossip.take_flooder(&peer_id) {
                         self.ban(peer_id, Rejection::Rate);

@@ -43,7 +43,9 @@ impl Service {
         let result = loop {
             // Peers skip an offline proposer at once, but wait for a timeout if the proposer leaves
             // during its turn. So this node finishes its turn first.
-            if shutdown.is_cancelled() && !self.state.is_proposing(self.shared.address) {
+            let has_turn =
+                || self.state.is_proposing(self.shared.address) && self.shared.signer.is_active();
+            if shutdown.is_cancelled() && !has_turn() {
                 break Ok(());
             }
             let step = tokio::select! {

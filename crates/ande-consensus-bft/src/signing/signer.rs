@@ -51,6 +51,11 @@ impl EngineSigner {
         Self { earlier, ..self }
     }
 
+    /// Whether this node can sign now. A node that has lost its remote signer cannot.
+    pub(crate) fn is_active(&self) -> bool {
+        self.signer.is_active()
+    }
+
     fn on_error(&self, error: &SignError) {
         match error {
             SignError::Refused { .. } => {

@@ -12,7 +12,7 @@ use eyre::{Result, ensure};
 
 use super::{
     contract::{FACTORY_SALT, factory_address},
-    session::{Done, Payment, approve, send},
+    session::{Done, send},
 };
 use crate::{
     amount::{format_tokens, parse_tokens, parse_units},
@@ -64,8 +64,8 @@ impl CreateArgs {
             format_tokens(min_stake),
             format_tokens(min_bond)
         );
-        let bond = Payment { token: consensus.stakeToken().call().await?, amount: self.bond };
-        approve(&operator, (operator.address, factory), bond).await?;
+        let token = consensus.stakeToken().call().await?;
+        operator.allow((operator.address, factory), token, self.bond).await?;
         let created = if consensus.provider().get_code_at(factory).await?.is_empty() {
             deploy_factory(&operator).await?;
             U256::ZERO

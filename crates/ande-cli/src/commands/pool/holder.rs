@@ -11,7 +11,7 @@ use eyre::{ContextCompat as _, Result, bail, ensure};
 
 use super::{
     contract::Stage,
-    session::{Payment, Session, Target, approve},
+    session::{Payment, Session, Target},
 };
 use crate::{
     address::parse_address, amount::format_tokens, commands::validator::checks::Checks,
@@ -62,8 +62,7 @@ impl Session {
             "the bond backs only {} more tokens; deposit less, or choose another pool",
             format_tokens(pool.capacity)
         );
-        let payment = Payment { token: pool.token, amount };
-        approve(&self.owner, (self.account, pool.address()), payment).await?;
+        self.owner.allow((self.account, pool.address()), pool.token, amount).await?;
         self.send(&AndePool::depositCall { amount }).await?;
         Ok(self)
     }

@@ -5,9 +5,8 @@ use alloy::{
     rpc::types::TransactionReceipt,
     sol_types::SolCall,
 };
-use ande_contracts::AndeToken;
 use clap::Args;
-use eyre::{Result, ensure};
+use eyre::Result;
 use serde::Serialize;
 
 use super::contract::Pool;
@@ -138,24 +137,4 @@ impl Done {
 /// Passes a call of any L1 contract to the owner's sender.
 pub(super) async fn send(owner: &Owner, call: Call) -> Result<Option<TransactionReceipt>> {
     owner.sender.send(&owner.deployment.url, call).await
-}
-
-/// Lets `spender` take a payment from `account`, unless its allowance is already sufficient.
-pub(super) async fn approve(
-    owner: &Owner,
-    (account, spender): (Address, Address),
-    Payment { token, amount }: Payment,
-) -> Result<()> {
-    let erc20 = AndeToken::new(token, owner.deployment.consensus.provider());
-    let balance = erc20.balanceOf(account).call().await?;
-    ensure!(
-        balance >= amount,
-        "{account} has {} tokens of {token}, but needs {}; send it the difference",
-        format_tokens(balance),
-        format_tokens(amount)
-    );
-    if erc20.allowance(account, spender).call().await? < amount {
-        send(owner, Call::new(token, &AndeToken::approveCall { spender, value: amount })).await?;
-    }
-    Ok(())
 }

@@ -219,22 +219,29 @@ impl Owner {
     async fn approve(&self, stake: U256) -> Result<()> {
         let consensus = &self.deployment.consensus;
         let token = consensus.stakeToken().call().await.map_err(refused)?;
-        let token = AndeToken::new(token, consensus.provider());
-        let balance = token.balanceOf(self.address).call().await.map_err(refused)?;
+        self.allow((self.address, *consensus.address()), token, stake).await
+    }
+
+    /// Lets `spender` take `amount` of a token from `account`, unless its allowance is sufficient.
+    pub(crate) async fn allow(
+        &self,
+        (account, spender): (Address, Address),
+        token: Address,
+        amount: U256,
+    ) -> Result<()> {
+        let erc20 = AndeToken::new(token, self.deployment.consensus.provider());
+        let balance = erc20.balanceOf(account).call().await.map_err(refused)?;
         ensure!(
-            balance >= stake,
-            "{} has {} tokens of {}, but the stake is {}",
-            self.address,
+            balance >= amount,
+            "{account} has {} tokens of {token}, but the stake is {}; send it the difference",
             format_tokens(balance),
-            token.address(),
-            format_tokens(stake)
+            format_tokens(amount)
         );
-        let allowed = token.allowance(self.address, *consensus.address()).call().await;
-        if allowed.map_err(refused)? >= stake {
+        if erc20.allowance(account, spender).call().await.map_err(refused)? >= amount {
             return Ok(());
         }
-        let call = AndeToken::approveCall { spender: *consensus.address(), value: stake };
-        self.sender.send(&self.deployment.url, Call::new(*token.address(), &call)).await.map(drop)
+        let call = AndeToken::approveCall { spender, value: amount };
+        self.sender.send(&self.deployment.url, Call::new(token, &call)).await.map(drop)
     }
 
     /// Returns the ID of the account's validator, if it owns one.

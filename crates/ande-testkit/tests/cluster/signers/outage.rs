@@ -30,8 +30,11 @@ async fn scenario(cluster: &mut TestCluster) -> Result<()> {
     };
 
     signer.process()?.kill().await?;
-    let state = wait_role(cluster, NODE, "unavailable").await?;
-    ensure!(state["error"].to_string().contains("no connection to the signer"), "{state}");
+    wait_until("the node reports that it has no connection", LIMIT, async || {
+        let state = wait_role(cluster, NODE, "unavailable").await?;
+        Ok(state["error"].to_string().contains("no connection to the signer").then_some(()))
+    })
+    .await?;
     // A node also starts without its signer.
     cluster.stop(NODE).await?;
     cluster.restart(NODE)?;

@@ -92,6 +92,7 @@ async fn start(stakes: [u64; 4]) -> Result<TestCluster> {
 
 async fn run(cluster: &mut TestCluster, plan: &[(Victim, Fault)]) -> Result<()> {
     let mut pair = Pair::set_up(cluster).await?;
+    pair.wait_settled(cluster).await?;
     let (validator, chain) = (cluster.node(PAIR[0])?.address(), cluster.chain(OTHERS[0])?);
     let load = Load::start(LoadPlan {
         wallets: cluster.cluster().wallets(4).await?,
