@@ -1,0 +1,3 @@
+{{- with include "ande.problems" . }}
+{{- fail (print "the values are invalid:" (replace "\n" "\n  - " .)) }}
+{{- end }}
