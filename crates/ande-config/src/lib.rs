@@ -6,6 +6,8 @@
 //!    precedence the layers are: defaults, the TOML file, IPPAN-L2's environment variables
 //!    (`L2_LEADER` and so on), `ANDE_*` variables, and command-line flags ([`Overrides`]). Two
 //!    underscores separate section and key in a variable's name, as in `ANDE_L1__CHAIN_ID`.
+//!    If the key `network` names a [`NetworkFile`], that file supplies the values that all nodes
+//!    share, and a layer that contradicts it is an error.
 //! 2. [`NodeConfig::check`] validates the values and converts each section into the settings type
 //!    of the service that uses it, such as the mempool limits or the batcher's configuration.
 //!
@@ -58,6 +60,8 @@ mod log;
 mod memory;
 mod migration_hints;
 mod mode;
+mod network;
+mod network_layer;
 mod node;
 mod ops;
 mod p2p;
@@ -73,6 +77,7 @@ use std::path::{Path, PathBuf};
 
 pub use ande_keys::{KeyConfig, read_text, replace_text};
 pub use attester::AttesterConfig;
+pub use batcher::RawData;
 pub use chain::{ChainConfig, ExecutorConfig};
 pub use checker::{ConfigProblems, has_wrong_checksum};
 pub use cluster::{ClusterConfig, ClusterMember, Fallback, RawCluster};
@@ -88,6 +93,7 @@ pub use l2_variables::remarks;
 pub use layers::{Overrides, is_variable};
 pub use migration_hints::{flag_hints, ignored_variables};
 pub use mode::{Mode, ModeRules};
+pub use network::{NetworkContracts, NetworkFault, NetworkFile, NetworkFileError, NetworkSettings};
 pub use node::{NodeConfig, RawConfig};
 pub use p2p::P2pConfig;
 pub use reference::reference;
