@@ -60,7 +60,8 @@ pub(crate) fn network() -> Result<()> {
 /// Prepares every check.
 pub(crate) fn checks() -> Result<()> {
     install(&[&COMPILERS[..], &NETWORK, &CHECKS].concat())?;
-    benchmarks()
+    benchmarks()?;
+    node_modules(&root().join("tools/grafana-schema"), "install Grafana's schema (npm)")
 }
 
 /// Whether cargo-nextest is there; without it the tests run with `cargo test`.

@@ -118,18 +118,18 @@ fn render(dashboard: &Dashboard) -> Value {
         "annotations": {"list": []},
         "links": [{
             "type": "dashboards", "title": "ANDE", "tags": ["ande"], "asDropdown": true,
-            "includeVars": true, "keepTime": true,
+            "includeVars": true, "keepTime": true, "targetBlank": false, "icon": "external link",
+            "tooltip": "",
         }],
         "templating": {"list": [
             {
                 "name": "datasource", "label": "Prometheus", "type": "datasource",
-                "query": "prometheus", "current": {}, "hide": 0,
+                "query": "prometheus", "hide": 0,
             },
             {
                 "name": "instance", "label": "Node", "type": "query",
                 "datasource": {"type": "prometheus", "uid": DATASOURCE},
                 "query": {"query": "label_values(up{job=\"sequencer\"}, instance)", "refId": "instance"},
-                "definition": "label_values(up{job=\"sequencer\"}, instance)",
                 "refresh": 2, "sort": 3, "multi": true, "includeAll": true, "allValue": ".*",
                 "current": {"text": ["All"], "value": ["$__all"]}, "hide": 0,
             },
@@ -162,7 +162,8 @@ fn render_panel(panel: &Panel, id: usize, grid: &Value) -> Value {
             json!({}),
             json!({
                 "colorMode": "value", "graphMode": "none", "justifyMode": "auto",
-                "orientation": "auto", "textMode": "auto",
+                "orientation": "auto", "textMode": "auto", "wideLayout": true,
+                "showPercentChange": false, "percentChangeColorMode": "standard",
                 "reduceOptions": {"calcs": ["lastNotNull"], "fields": "", "values": false},
             }),
         ),
@@ -170,7 +171,7 @@ fn render_panel(panel: &Panel, id: usize, grid: &Value) -> Value {
             "timeseries",
             json!({"drawStyle": "line", "lineWidth": 1, "fillOpacity": 5, "showPoints": "never"}),
             json!({
-                "legend": {"displayMode": "list", "placement": "bottom", "showLegend": true},
+                "legend": legend(true),
                 "tooltip": {"mode": "multi", "sort": "desc"},
             }),
         ),
@@ -179,11 +180,15 @@ fn render_panel(panel: &Panel, id: usize, grid: &Value) -> Value {
             json!({"fillOpacity": 70, "lineWidth": 0}),
             json!({
                 "mergeValues": true, "showValue": "auto", "alignValue": "left", "rowHeight": 0.8,
-                "legend": {"displayMode": "list", "placement": "bottom", "showLegend": false},
+                "legend": legend(false),
                 "tooltip": {"mode": "single", "sort": "none"},
             }),
         ),
-        Kind::Table => ("table", json!({}), json!({"showHeader": true, "cellHeight": "sm"})),
+        Kind::Table => (
+            "table",
+            json!({"align": "auto", "cellOptions": {"type": "auto"}, "inspect": false}),
+            json!({"showHeader": true, "cellHeight": "sm", "frameIndex": 0}),
+        ),
     };
     json!({
         "id": id,
@@ -199,6 +204,10 @@ fn render_panel(panel: &Panel, id: usize, grid: &Value) -> Value {
         "options": options,
         "targets": targets,
     })
+}
+
+fn legend(is_shown: bool) -> Value {
+    json!({"calcs": [], "displayMode": "list", "placement": "bottom", "showLegend": is_shown})
 }
 
 /// What the table says of the metrics shown.
