@@ -246,13 +246,18 @@ services:
   haproxy:
     <<: *common
     image: ${HAPROXY_IMAGE:-haproxy:3.2.9-alpine}
-    user: "99:99"
+    user: "${ANDE_UID:-10001}:${ANDE_GID:-10001}"
     entrypoint: ["haproxy", "-W", "-db", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]
     stop_signal: SIGUSR1
     volumes:
       - ${ANDE_TESTNET_DIR:-./testnet}/haproxy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro
+    secrets:
+      - source: tls
+        target: tls.pem
     ports:
       - "${ANDE_BIND:-127.0.0.1}:${ANDE_HTTP_PORT:-80}:8545"
+      # compose.env sets 443. A testnet of an earlier release has no HTTPS, and leaves that port free.
+      - "${ANDE_BIND:-127.0.0.1}:${ANDE_HTTPS_PORT:-}:8443"
       - "127.0.0.1:8404:8404"
     # Passes only when a node takes requests.
     healthcheck:
@@ -374,8 +379,10 @@ secrets:
     file: ${ANDE_TESTNET_DIR:-./testnet}/secrets/attester-2/attester.key
   attester-3:
     file: ${ANDE_TESTNET_DIR:-./testnet}/secrets/attester-3/attester.key
-  # A testnet of an earlier release has no token.
+  # A testnet of an earlier release has neither token nor certificate.
   admin-token:
     file: ${ANDE_ADMIN_TOKEN_FILE:-/dev/null}
+  tls:
+    file: ${ANDE_TLS_FILE:-/dev/null}
   grafana-password:
     file: ${ANDE_TESTNET_DIR:-./testnet}/secrets/grafana-password

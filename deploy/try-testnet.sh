@@ -146,6 +146,10 @@ try_all stop follower >"$work/stop.log" 2>&1 || fail "stop: $(cat "$work/stop.lo
 until_true 30 "validators serve when the follower does not" higher_than 0
 try_all start follower >"$work/start.log" 2>&1 || fail "start: $(cat "$work/start.log")"
 echo "the load balancer reads from the follower, and from validators without it"
+curl -sSf --noproxy '*' --cacert "$work/testnet/certificate.pem" -H 'content-type: application/json' \
+    -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}' https://127.0.0.1 | jq -e .result >/dev/null ||
+    fail "the load balancer does not serve HTTPS on port 443"
+echo "the load balancer serves HTTPS on port 443"
 seen() {
     [ "$(curl -sfG 127.0.0.1:9093/api/v1/query --data-urlencode 'query=count(up{job="sequencer"} == 1)' |
         jq -r '.data.result[0].value[1]')" = 8 ]

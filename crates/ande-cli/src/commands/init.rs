@@ -45,8 +45,9 @@ pub(crate) enum InitCommand {
     /// Generate the directory that docker-compose-testnet.yml needs
     ///
     /// Writes the genesis, keys and configuration for four validators and three attesters, the load
-    /// balancer configuration, Prometheus targets and a random Grafana password. A second run
-    /// rewrites the configuration and keeps the keys, the genesis and the password.
+    /// balancer configuration with a self-signed TLS certificate, Prometheus targets and a random
+    /// Grafana password. A second run rewrites the configuration and keeps the keys, the genesis,
+    /// the certificate and the password.
     #[command(after_help = "Example:\n  \
         ande init testnet --dir testnet\n  \
         docker compose --env-file testnet/compose.env -f docker-compose-testnet.yml up --wait")]

@@ -18,7 +18,7 @@ use ande_monitoring::{follower_target, targets_file};
 use ande_node::{FORCED_PACE, MIN_PROPOSE_TIMEOUT};
 use eyre::{Context as _, Result, ensure};
 
-use super::{Testnet, TestnetAttester, TestnetOptions, TestnetValidator, endpoint, names};
+use super::{Testnet, TestnetAttester, TestnetOptions, TestnetValidator, endpoint, https, names};
 use crate::{
     anvil::L1_CHAIN_ID,
     bridge::{ATTESTERS, add_gate, local_surplus},
@@ -97,6 +97,7 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
             "slow forced transactions can hold up the posting of batches: choose a block time of at most {FORCED_PACE:?}"
         );
     }
+    https::create_certificate(dir)?;
     let owner = give_secrets(&secrets, &testnet, owner)?;
     testnet.save(dir)?;
     write_configuration(dir, &testnet, options.follower, token.exists())?;
@@ -112,6 +113,7 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
     if !testnet.attesters.is_empty() {
         env += "ANDE_ATTESTER_REPLICAS=1\n";
     }
+    env += &https::variables(dir)?;
     write_public(&dir.join(ENV_FILE), &env)?;
     Ok((testnet, owner))
 }
@@ -190,7 +192,8 @@ fn write_configuration(
     }
     make_public(&dir.join("haproxy"))?;
     let followers = if follower { vec![testnet_follower()] } else { Vec::new() };
-    let balancer = LoadBalancer { followers, ..ande_haproxy::testnet() };
+    let balancer =
+        LoadBalancer { followers, tls: Some(https::listener()), ..ande_haproxy::testnet() };
     let text = format!("# {HEADER}\n{}", balancer.render()?);
     write_public(&dir.join("haproxy/haproxy.cfg"), &text)?;
     let targets = dir.join("prometheus/targets");
@@ -220,7 +223,7 @@ fn write_configuration(
 
 /// Makes the containers' user the owner and only reader of the secrets.
 fn give_secrets(secrets: &Path, testnet: &Testnet, owner: Owner) -> Result<Owner> {
-    let mut files = vec![secrets.join(GRAFANA_PASSWORD_FILE)];
+    let mut files = vec![secrets.join(GRAFANA_PASSWORD_FILE), secrets.join(https::KEY_FILE)];
     files.extend(Some(secrets.join(ADMIN_TOKEN_FILE)).filter(|file| file.exists()));
     let mut dirs = vec![secrets.to_path_buf()];
     for name in names() {
@@ -252,7 +255,7 @@ fn make_public(dir: &Path) -> Result<()> {
 }
 
 /// Writes a world-readable file, regardless of the umask.
-fn write_public(path: &Path, text: &str) -> Result<()> {
+pub(super) fn write_public(path: &Path, text: &str) -> Result<()> {
     fs::write(path, text).wrap_err_with(|| format!("cannot write {}", path.display()))?;
     set_mode(path, 0o644)
 }

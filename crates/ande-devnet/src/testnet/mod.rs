@@ -1,7 +1,9 @@
 //! The files and contracts of `docker-compose-testnet.yml`.
 
+mod certificate;
 mod contracts;
 mod files;
+mod https;
 
 use std::{fs, path::Path, time::Duration};
 
