@@ -5,7 +5,7 @@ use std::{fs, process::Command, thread::available_parallelism, time::Instant};
 use eyre::Result;
 
 use crate::{
-    dist, docs, floors, generate, links, rules, setup,
+    dist, docs, floors, generate, kubernetes, links, rules, setup,
     soak::CAMPAIGNS,
     steps::{
         self, both, cargo, forge, patient, root, seconds, step, step_beside, target_dir, timed,
@@ -26,6 +26,7 @@ pub(crate) const FEATURES: [&str; 2] = ["--features", "ande-node/failpoints,ande
 pub(crate) fn run() -> Result<()> {
     let start = Instant::now();
     setup::checks()?;
+    let skipped = kubernetes::prepare()?;
     step("format (Rust)", cargo().args(["fmt", "--all", "--check"]))?;
     step("format (contracts)", forge().args(["fmt", "--check"]))?;
     timed("crates use what is on floors below them", floors::check)?;
@@ -37,6 +38,10 @@ pub(crate) fn run() -> Result<()> {
     step(
         "monitoring and load balancer are current",
         &mut generate::command(&["operations", "--check"]),
+    )?;
+    step(
+        "dashboards match Grafana's schema",
+        Command::new("node").arg("tools/grafana-schema/check.mjs").current_dir(root()),
     )?;
     docs::build(true)?;
     // The Solidity and Rust compilers both leave cores idle at times.
@@ -77,7 +82,7 @@ pub(crate) fn run() -> Result<()> {
         || {
             testnet::check()?;
             dist::check()?;
-            tests()
+            tests(skipped)
         },
     )?;
     let times = steps::times();
@@ -128,16 +133,14 @@ fn build() -> Result<()> {
     step("lint and build", &mut build)
 }
 
-fn tests() -> Result<()> {
-    let campaigns = CAMPAIGNS.into_iter().flat_map(|name| ["--skip", name]);
+fn tests(skipped: Option<&str>) -> Result<()> {
+    let skips = CAMPAIGNS.iter().copied().chain(skipped).flat_map(|name| ["--skip", name]);
     if setup::has_nextest() {
         let mut nextest = linting(cargo());
         nextest.args(["nextest", "run", "--locked"]).args(PRODUCT).args(FEATURES);
         // Most tests wait more than they compute.
         let threads = available_parallelism()?.get() + 2;
-        nextest
-            .args(["--no-fail-fast", "--test-threads", &threads.to_string(), "--"])
-            .args(campaigns);
+        nextest.args(["--no-fail-fast", "--test-threads", &threads.to_string(), "--"]).args(skips);
         return step("test (unit, component, cluster)", &mut nextest);
     }
     println!("    cargo-nextest is not installed: the same tests run with cargo test, more slowly");
@@ -156,6 +159,6 @@ fn tests() -> Result<()> {
             .args(PRODUCT)
             .args(FEATURES)
             .args(["--", "--test-threads", "1"])
-            .args(campaigns),
+            .args(skips),
     )
 }

@@ -9,6 +9,7 @@ mod docs;
 mod floors;
 mod fuzz;
 mod generate;
+mod kubernetes;
 mod links;
 mod mutants;
 mod prove;

@@ -11,7 +11,7 @@ image:
 network:
   # A ConfigMap with the key network.json. It holds at most 1 MiB.
   configMap: ""
-  # Files that each node downloads to its volume: network.json, and the state file of an imported chain.
+  # Files that each node downloads to its volume: network.json, and genesis.state for an imported chain.
   #   - {name: network.json, url: "https://example.org/network.json", sha256: "9f86..."}
   download: []
   # An image with sh, curl and sha256sum.

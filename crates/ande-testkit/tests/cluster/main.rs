@@ -19,6 +19,7 @@ mod forced;
 mod forks;
 mod index;
 mod invalid_config;
+mod kubernetes;
 mod membership;
 mod modes;
 mod monitoring;

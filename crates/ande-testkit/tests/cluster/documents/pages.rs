@@ -44,6 +44,8 @@ const ELSEWHERE: &[&str] = &[
     "docs/validators/safe.md",
     // `signers::moves`
     "docs/validators/remote-signer.md",
+    // `kubernetes`
+    "docs/operators/kubernetes.md",
     // `pools`
     "docs/validators/pools.md",
     // `way_up`

@@ -105,7 +105,7 @@ async fn wait_role(cluster: &TestCluster, index: usize, role: &str) -> Result<Va
 
 /// Waits for a certificate with a vote that `validator` casts from now on. Votes for the next two
 /// heights may be on their way already.
-async fn wait_vote(chain: &ChainApi, validator: Address) -> Result<()> {
+pub(crate) async fn wait_vote(chain: &ChainApi, validator: Address) -> Result<()> {
     let mut next = chain.rpc().height().await? + 3;
     wait_until("a certificate has the validator's vote", LIMIT, async || {
         while let Some(block) = chain.block(next).await? {
