@@ -13,8 +13,8 @@ use ring::{
 };
 
 const DAY: Duration = Duration::from_secs(86_400);
-/// Apple's clients reject a certificate that is valid for longer.
-const VALID_DAYS: u32 = 825;
+/// Apple's clients reject a certificate that is valid for more than 825 days.
+const VALID_DAYS: u32 = 800;
 
 // DER tags.
 const BOOLEAN: u8 = 0x01;
