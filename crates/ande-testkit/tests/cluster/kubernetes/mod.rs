@@ -167,15 +167,21 @@ impl Cluster {
     }
 
     async fn serves_clients(&mut self, haproxy: &str) -> Result<ChainApi> {
-        let http = self.target("ande-haproxy", 80, haproxy).await?;
-        let chain = ChainApi::new(Rpc::new(format!("http://{http}"), LIMIT)?);
+        let alpha = self.target("ande-validator-alpha", 8545, &pod_of("alpha")).await?;
+        let chain = ChainApi::new(Rpc::new(format!("http://{alpha}"), LIMIT)?);
         for key in &self.keys {
             wait_vote(&chain, *key).await?;
         }
         let transfer = Wallet::new(account_key(0)?, L2_CHAIN_ID, 0).next_transfer()?;
-        let hash = chain.rpc().send_raw(&transfer.raw).await?;
+        let http = self.target("ande-haproxy", 80, haproxy).await?;
+        let client = Rpc::new(format!("http://{http}"), LIMIT)?;
+        // HAProxy needs a few health checks to see that the nodes are ready.
+        let hash = wait_until("HAProxy has a node for the transfer", LIMIT, async || {
+            Ok(client.send_raw(&transfer.raw).await.ok())
+        })
+        .await?;
         let height = wait_until("the transfer is in a block", LIMIT, async || {
-            Ok(chain.rpc().transaction_height(hash).await?)
+            Ok(client.transaction_height(hash).await.ok().flatten())
         })
         .await?;
         eprintln!("all validators vote, and block {height} has a transfer through HAProxy");
@@ -185,8 +191,8 @@ impl Cluster {
             https://rpc.invalid --json '{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"eth_chainId\"}'";
         wait_until("the follower serves clients over HTTPS", LIMIT, async || {
             let said = self.shell.run(request, &[("AT", &https)]).await?;
-            ensure!(said.contains(&format!("\"{L2_CHAIN_ID:#x}\"")), "{said}");
-            Ok(said.contains("x-ande-node: ande-follower-0").then_some(()))
+            let has_result = said.contains(&format!("\"{L2_CHAIN_ID:#x}\""));
+            Ok((has_result && said.contains("x-ande-node: ande-follower-0")).then_some(()))
         })
         .await?;
 
