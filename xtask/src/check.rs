@@ -26,6 +26,7 @@ pub(crate) const FEATURES: [&str; 2] = ["--features", "ande-node/failpoints,ande
 pub(crate) fn run() -> Result<()> {
     let start = Instant::now();
     setup::checks()?;
+    setup::dashboards()?;
     let skipped = kubernetes::prepare()?;
     step("format (Rust)", cargo().args(["fmt", "--all", "--check"]))?;
     step("format (contracts)", forge().args(["fmt", "--check"]))?;

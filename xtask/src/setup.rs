@@ -51,6 +51,11 @@ pub(crate) fn benchmarks() -> Result<()> {
     node_modules(&root().join("tools/bench-contracts"), "install the benchmark's contracts (npm)")
 }
 
+/// Prepares the check of the dashboards.
+pub(crate) fn dashboards() -> Result<()> {
+    node_modules(&root().join("tools/grafana-schema"), "install Grafana's schema (npm)")
+}
+
 /// Prepares a local network.
 pub(crate) fn network() -> Result<()> {
     install(&[&COMPILERS[..], &NETWORK].concat())?;
@@ -60,8 +65,7 @@ pub(crate) fn network() -> Result<()> {
 /// Prepares every check.
 pub(crate) fn checks() -> Result<()> {
     install(&[&COMPILERS[..], &NETWORK, &CHECKS].concat())?;
-    benchmarks()?;
-    node_modules(&root().join("tools/grafana-schema"), "install Grafana's schema (npm)")
+    benchmarks()
 }
 
 /// Whether cargo-nextest is there; without it the tests run with `cargo test`.
