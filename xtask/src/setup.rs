@@ -51,6 +51,11 @@ pub(crate) fn benchmarks() -> Result<()> {
     node_modules(&root().join("tools/bench-contracts"), "install the benchmark's contracts (npm)")
 }
 
+/// Prepares the check of the dashboards.
+pub(crate) fn dashboards() -> Result<()> {
+    node_modules(&root().join("tools/grafana-schema"), "install Grafana's schema (npm)")
+}
+
 /// Prepares a local network.
 pub(crate) fn network() -> Result<()> {
     install(&[&COMPILERS[..], &NETWORK].concat())?;
