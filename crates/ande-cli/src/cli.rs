@@ -10,9 +10,9 @@ use crate::{
     commands::{
         BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
         EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
-        MonitoringCommand, PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs,
-        SignerCommand, SnapshotCommand, StatusArgs, TransferArgs, TxArgs, ValidatorCommand,
-        VerifyL1Args, WhyStalledArgs,
+        MonitoringCommand, OwnerCommand, PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs,
+        ScheduleArgs, SignerCommand, SnapshotCommand, StatusArgs, TransferArgs, TxArgs,
+        ValidatorCommand, VerifyL1Args, WhyStalledArgs,
     },
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},
@@ -66,6 +66,16 @@ enum Command {
         chain: ChainArgs,
         #[command(subcommand)]
         command: PoolCommand,
+    },
+    /// Change parameters, validators and forks as the chain's owner
+    ///
+    /// If the owner is a timelock, a subcommand schedules an operation, and `execute` runs it after
+    /// the delay. Each subcommand simulates its calls as the owner first, and does nothing twice.
+    Owner {
+        #[command(flatten)]
+        chain: ChainArgs,
+        #[command(subcommand)]
+        command: OwnerCommand,
     },
     /// Show the proposer schedule
     Schedule {
@@ -227,6 +237,7 @@ fn run(cli: Cli) -> Result<()> {
             Command::Keys(command) => command.run(output),
             Command::Validator { chain, command } => command.run(&chain, output).await,
             Command::Pool { chain, command } => command.run(&chain, output).await,
+            Command::Owner { chain, command } => Box::pin(command.run(&chain, output)).await,
             Command::Schedule { chain, args } => args.run(&chain, output).await,
             Command::Batches { chain, args } => args.run(&chain, output).await,
             Command::VerifyL1 { chain, args } => args.run(&chain, output).await,

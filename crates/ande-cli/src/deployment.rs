@@ -7,8 +7,9 @@ use alloy::{
     providers::{DynProvider, Provider as _, ProviderBuilder},
     signers::local::PrivateKeySigner,
 };
-use ande_config::{NodeConfig, Overrides};
+use ande_config::{Genesis, NetworkFile, NodeConfig, Overrides};
 use ande_contracts::AndeConsensus::{self, AndeConsensusInstance};
+use ande_execution::EvmGenesis;
 use ande_l1::{DeploymentError, Timing, check_timing};
 use ande_node::NodeError;
 use ande_primitives::{Domain, ValidatorKey, with_causes};
@@ -17,7 +18,8 @@ use url::Url;
 
 use crate::send::refused;
 
-/// Selects a chain by a node's configuration, or by an L1 endpoint and a contract address.
+/// Selects a chain by a node's configuration, or by an L1 endpoint with a network file or a contract
+/// address.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct ChainArgs {
     /// Configuration file of a node, which supplies the L1 endpoints, contract addresses and keys
@@ -30,6 +32,9 @@ pub(crate) struct ChainArgs {
         global = true
     )]
     config: Option<PathBuf>,
+    /// The chain's network.json, which supplies the contract addresses. Needs --l1-rpc or --config
+    #[arg(long, value_name = "FILE", global = true)]
+    network: Option<PathBuf>,
     /// L1 JSON-RPC endpoint
     #[arg(
         long,
@@ -67,7 +72,40 @@ impl ChainArgs {
     /// The node's configuration, where one is given.
     pub(crate) fn node(&self) -> Result<Option<NodeConfig>> {
         let load = |file: &PathBuf| ande_config::load(file, &Overrides::default());
-        Ok(self.config.as_ref().map(load).transpose()?)
+        let node = self.config.as_ref().map(load).transpose()?;
+        if let Some(node) = &node
+            && let Some(network) = self.network()?
+        {
+            let of_node = node.contracts().map(|l1| (l1.chain_id, l1.consensus));
+            ensure!(
+                of_node == Some((network.l1_chain_id, network.contracts.consensus)),
+                "--network names another chain than --config or ANDE_CONFIG"
+            );
+        }
+        Ok(node)
+    }
+
+    /// The network file, where one is given.
+    fn network(&self) -> Result<Option<NetworkFile>> {
+        let Some(file) = &self.network else { return Ok(None) };
+        let network = NetworkFile::read(file)?;
+        ensure!(
+            self.consensus.is_none_or(|given| given == network.contracts.consensus),
+            "--consensus differs from the contract in {}",
+            file.display()
+        );
+        Ok(Some(network))
+    }
+
+    /// Returns the genesis of the network file, or else that of the configuration of an EVM chain.
+    pub(crate) fn genesis(&self) -> Result<Option<EvmGenesis>> {
+        if let Some(network) = self.network()? {
+            return Ok(Some(EvmGenesis::from_json(network.genesis.get())?));
+        }
+        Ok(match self.node()?.as_ref().map(Genesis::read).transpose()? {
+            Some(Genesis::Evm(genesis, _)) => Some(*genesis),
+            _ => None,
+        })
     }
 
     /// Like [`Self::node`], with `--l1-rpc` in place of the configured endpoints.
@@ -123,11 +161,16 @@ impl ChainArgs {
             None => None,
         };
         let url = self.l1_url(node.as_ref())?;
+        let (chain_id, consensus) = match l1 {
+            Some(l1) => Some((l1.chain_id, l1.consensus)),
+            None => self.network()?.map(|it| (it.l1_chain_id, it.contracts.consensus)),
+        }
+        .unzip();
         let address = self
             .consensus
-            .or(l1.map(|l1| l1.consensus))
-            .wrap_err("no contract address: pass --config or --consensus")?;
-        connect(url, address, l1.map(|l1| l1.chain_id)).await
+            .or(consensus)
+            .wrap_err("no contract address: pass --config or --consensus, or --network")?;
+        connect(url, address, chain_id).await
     }
 }
 

@@ -34,9 +34,14 @@ impl Newest {
         (found as u64) < self.last
     }
 
+    /// Returns a search for all results from an L1 block on.
+    pub(crate) const fn since(from_block: u64) -> Self {
+        Self { last: u32::MAX as u64, from_block }
+    }
+
     /// Returns the same search without a limit on the number of results.
     pub(crate) const fn all(&self) -> Self {
-        Self { last: u32::MAX as u64, from_block: self.from_block }
+        Self::since(self.from_block)
     }
 
     /// Maps the logs that match `filter` with `take`, searching back no further than the

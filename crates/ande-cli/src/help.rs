@@ -12,6 +12,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Create a network", &["devnet", "init"]),
     ("Set up a node", &["keys", "signer", "config", "doctor", "haproxy", "monitoring"]),
     ("Validators", &["validator", "pool", "schedule", "evidence", "cluster"]),
+    ("Govern a chain", &["owner"]),
     ("Inspect a chain", &["status", "why-stalled", "healthcheck", "tx", "batches", "fees"]),
     ("Operate running nodes", &["drain", "transfer", "pause", "resume"]),
     ("State sync and recovery", &["snapshot", "restore", "verify-l1"]),

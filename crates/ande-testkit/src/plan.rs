@@ -36,6 +36,8 @@ pub struct Plan {
     /// `config.fees` of a new chain with a bridge. With it, the genesis gets the fund's code and a
     /// gas limit of 100,000,000.
     pub fees: Option<serde_json::Value>,
+    /// Further accounts in the genesis of a new chain, in the format of its `alloc`.
+    pub accounts: Option<serde_json::Value>,
     /// Batches up to this size use calldata, and larger ones use blobs. `None` chooses by price.
     pub max_calldata_bytes: Option<usize>,
     /// Time between blocks.
@@ -77,6 +79,7 @@ impl Default for Plan {
             bridge: false,
             attesters: 1,
             fees: None,
+            accounts: None,
             max_calldata_bytes: NodeSettings::local().max_calldata_bytes,
             block_time: Duration::from_millis(200),
             heartbeat: Duration::from_secs(2),
@@ -129,7 +132,7 @@ impl Plan {
             gas_limit: if self.fees.is_some() { REACHABLE_GAS_LIMIT } else { LOCAL_GAS_LIMIT },
             fees: self.fees.is_some().then_some(Fees::L1),
             fee_schedule: self.fees,
-            accounts: None,
+            accounts: self.accounts,
             block_time: self.block_time,
             rotation: self.rotation,
             windows_per_epoch: self.windows_per_epoch,

@@ -18,6 +18,7 @@ mod keys;
 mod leadership_transfer;
 mod man;
 mod monitoring;
+mod owner;
 mod pause;
 mod payloads;
 mod pool;
@@ -32,6 +33,7 @@ mod verify_l1;
 mod why_stalled;
 
 pub(crate) use self::monitoring::MonitoringCommand;
+pub(crate) use self::owner::OwnerCommand;
 pub(crate) use self::{
     batches::BatchesArgs, bridge::BridgeArgs, cluster::ClusterCommand, config::ConfigCommand,
     devnet::DevnetArgs, doctor::DoctorArgs, drain::DrainArgs, evidence::EvidenceArgs,

@@ -12,10 +12,10 @@ use url::Url;
 /// A call that a command sends, prints or writes to a Safe batch.
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
-    pub(super) to: Address,
-    pub(super) input: Bytes,
+    pub(crate) to: Address,
+    pub(crate) input: Bytes,
     /// In wei.
-    pub(super) value: U256,
+    pub(crate) value: U256,
     /// The function's signature, unless the calldata came encoded.
     signature: Option<&'static str>,
     /// The gas limit, if it must not be estimated.

@@ -20,7 +20,7 @@ use eyre::{Report, Result, bail, ensure};
 
 pub(crate) use self::{
     call::{Call, quoted},
-    sender::{SendMode, Sender, Step, describe},
+    sender::{SendMode, Sender, Step, describe, simulate},
 };
 use crate::pending_transaction::PendingTransaction;
 

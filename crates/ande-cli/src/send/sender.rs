@@ -6,8 +6,8 @@ use alloy::{
     primitives::{Address, B256},
     providers::{DynProvider, Provider as _},
     rpc::types::{
-        TransactionReceipt,
-        simulate::{SimBlock, SimulatePayload},
+        Log, TransactionReceipt,
+        simulate::{SimBlock, SimCallResult, SimulatePayload},
     },
     signers::local::PrivateKeySigner,
 };
@@ -152,7 +152,7 @@ impl Sender {
         ensure!(steps.iter().all(|step| step.url == *url), "the calls are for different chains");
         let chain = provider(url)?;
         let calls: Vec<Call> = steps.iter().map(|step| step.call.clone()).collect();
-        simulate(&chain, address, &calls).await;
+        warn_of_reverts(&chain, address, &calls).await;
         let Some(file) = batch else {
             note("append your wallet's flag, such as --ledger or --trezor, to each command");
             return Ok(steps);
@@ -173,18 +173,35 @@ impl Sender {
 
 /// Warns of a call that would revert. That is no error, because a Safe may collect signatures for a
 /// call whose time has not come yet.
-async fn simulate(chain: &DynProvider, from: Address, calls: &[Call]) {
-    let block = SimBlock::default().extend_calls(calls.iter().map(|call| call.request(from)));
-    let blocks = match chain.simulate(&SimulatePayload::default().extend(block)).await {
-        Ok(blocks) => blocks,
+async fn warn_of_reverts(chain: &DynProvider, from: Address, calls: &[Call]) {
+    let results = match simulate(chain, from, calls).await {
+        Ok(results) => results,
         Err(error) => return note(&format!("cannot simulate the calls: {error}")),
     };
-    let mut results = (1..).zip(blocks.into_iter().flat_map(|block| block.calls));
-    if let Some((number, failed)) = results.find(|(_, result)| !result.status) {
-        // Some clients return the revert data only in the error.
-        let data = failed.error.and_then(|error| error.data).unwrap_or(failed.return_data);
-        note(&format!("call {number} would revert now: {}", Reverted::decode(data)));
+    if let Some((number, Err(reverted))) = (1..).zip(results).find(|(_, result)| result.is_err()) {
+        note(&format!("call {number} would revert now: {reverted}"));
     }
+}
+
+/// Simulates calls one after the other, and returns the logs or the revert reason of each.
+///
+/// # Errors
+/// The endpoint does not respond, or lacks `eth_simulateV1`.
+pub(crate) async fn simulate(
+    chain: &DynProvider,
+    from: Address,
+    calls: &[Call],
+) -> Result<Vec<Result<Vec<Log>, Reverted>>> {
+    let block = SimBlock::default().extend_calls(calls.iter().map(|call| call.request(from)));
+    let blocks = chain.simulate(&SimulatePayload::default().extend(block)).await?;
+    let results: Vec<_> = blocks.into_iter().flat_map(|block| block.calls).collect();
+    ensure!(results.len() == calls.len(), "the endpoint did not simulate every call");
+    let outcome = |result: SimCallResult| {
+        // Some clients return the revert data only in the error.
+        let data = result.error.and_then(|error| error.data).unwrap_or(result.return_data);
+        if result.status { Ok(result.logs) } else { Err(Reverted::decode(data)) }
+    };
+    Ok(results.into_iter().map(outcome).collect())
 }
 
 /// Formats steps as text: the hash of each sent transaction, and the command of each planned one.

@@ -9,6 +9,7 @@ mod init;
 mod keys;
 mod migration;
 mod offline;
+mod owner;
 mod pool;
 mod safe;
 mod status;

@@ -127,7 +127,7 @@ impl Safe {
 }
 
 /// Runs printed `cast` commands. Anvil signs for the address, as a hardware wallet would.
-fn run_cast(lines: &str) {
+pub fn run_cast(lines: &str) {
     for line in lines.lines() {
         let words = shlex::split(line).unwrap();
         let mut cast = Command::new(foundry_binary("cast").unwrap());

@@ -11,7 +11,7 @@ mod genesis;
 mod l1_bridge;
 mod outlook;
 mod pairs;
-mod payer;
+pub(super) mod payer;
 mod record;
 mod sending;
 mod status;

@@ -129,7 +129,7 @@ impl Session {
         let (consensus, pool) = (&self.owner.deployment.consensus, self.pool.address());
         ensure!(
             consensus.isAllowed(pool).call().await?,
-            "registration is permissioned; ask the chain's owner to call setAllowed({pool}, true)"
+            "registration is permissioned; ask the chain's owner to run `ande owner allow {pool}`"
         );
         let stake = self.pool.contract.stake().call().await?;
         let min_stake = U256::from(consensus.config().call().await?.minStake);

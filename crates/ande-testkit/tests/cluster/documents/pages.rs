@@ -1,6 +1,6 @@
 //! Every command of the other documents runs, or is named here with the reason why it does not.
 
-use std::{collections::BTreeMap, fs};
+use std::{collections::BTreeMap, fs, os::unix::fs::PermissionsExt as _};
 
 use alloy::{
     hex,
@@ -44,6 +44,8 @@ const ELSEWHERE: &[&str] = &[
     "docs/validators/safe.md",
     // `signers::moves`
     "docs/validators/remote-signer.md",
+    // The `owner` tests of `ande-cli`
+    "docs/chain-owners/owner-tasks.md",
     // `pools`
     "docs/validators/pools.md",
     // `way_up`
@@ -54,7 +56,7 @@ const ELSEWHERE: &[&str] = &[
     "docs/cli.md",
 ];
 /// Beginnings of commands that do not run here, and why.
-const LEFT_OUT: [(&str, &str); 21] = [
+const LEFT_OUT: [(&str, &str); 19] = [
     ("cargo xtask", "builds, runs these tests, or goes on until Ctrl-C"),
     ("docker ", "needs images from a registry"),
     ("prometheus", "the tests of `monitoring` start it with the same files on free ports"),
@@ -76,8 +78,6 @@ const LEFT_OUT: [(&str, &str); 21] = [
     ("ande cluster", "`cluster_changes` changes members"),
     ("ande resume", "the tests of `modes` let them go on"),
     ("ande payloads", "goes on until Ctrl-C; the tests of `payloads` run it"),
-    ("cast send $CONSENSUS 'setParam", "the contract's owner; `way_up` does it"),
-    ("cast send $CONSENSUS 'disablePermissioned", "the contract's owner; `way_up` does it"),
     ("cast call $CONSENSUS 'proposerAt", "answers from three validators on; see `seed_plan`"),
 ];
 
@@ -154,6 +154,9 @@ async fn variables(cluster: &TestCluster) -> Result<BTreeMap<&'static str, Strin
     cast(&[&words[..], &[&place, "--private-key", &key]].concat(), cluster.dir()).await?;
     let password = cluster.dir().join("password");
     fs::write(&password, "x")?;
+    let owner_key = cluster.dir().join("owner.key");
+    fs::write(&owner_key, BANK_KEY)?;
+    fs::set_permissions(&owner_key, fs::Permissions::from_mode(0o600))?;
     let deployer = PrivateKeySigner::random();
     bank.send_ether(deployer.address(), parse_ether("10")?).await?;
     let validator = PrivateKeySigner::random();
@@ -168,7 +171,7 @@ async fn variables(cluster: &TestCluster) -> Result<BTreeMap<&'static str, Strin
         ("PEER_ID", keccak256(validator.address()).to_string()),
         ("FEE", "100000000000000".into()),
         ("KEY", secret(&deployer)),
-        ("OWNER", BANK_KEY.into()),
+        ("OWNER_KEY_FILE", owner_key.display().to_string()),
         ("TIME", (now() + 86_400).to_string()),
         ("VALIDATOR", validator.address().to_string()),
         ("VALIDATOR_KEY", secret(&validator)),

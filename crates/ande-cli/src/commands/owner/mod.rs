@@ -1,0 +1,189 @@
+//! `ande owner`: the tasks of the account that owns the consensus contract.
+//!
+//! A task is a list of changes. A key or a Safe makes the calls directly. A timelock first
+//! schedules them as one operation, which `execute` runs after the delay.
+
+mod action;
+mod change;
+mod fork;
+mod operation;
+mod parameters;
+mod pending;
+mod session;
+mod show;
+mod tasks;
+mod timelock;
+
+use alloy::primitives::{Address, B256};
+use clap::{Args, Subcommand};
+use eyre::{Result, ensure};
+
+use self::{
+    change::apply,
+    fork::{Announcement, ForksContract},
+    parameters::Assignment,
+    session::{Account, Session},
+};
+use crate::{address::parse_address, deployment::ChainArgs, events::Newest, output::Output};
+
+/// The subcommands of `ande owner`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum OwnerCommand {
+    /// Show the owner, the parameters, the allowed accounts and the pending operations
+    #[command(after_help = "Example:\n  \
+        ande owner show --network network.json --l1-rpc https://l1.example")]
+    Show(Search),
+    /// Change parameters, from the next validator set that is frozen
+    ///
+    /// `ande owner show` lists the parameters. The contract checks each value in the given order.
+    #[command(after_help = "Examples:\n  \
+        ande owner set minStake=2000 unbondingDelay=28d --config node.toml --key owner.key\n  \
+        ande owner set haltTimeout=5d --network network.json --l1-rpc https://l1.example \
+        --from 0x3C44... --safe-batch halt-timeout.json")]
+    Set {
+        /// A parameter and its value. Amounts are in tokens, and durations have a unit, as in 36h
+        #[arg(value_name = "NAME=VALUE", required = true, value_parser = Assignment::parse)]
+        assignments: Vec<Assignment>,
+        #[command(flatten)]
+        account: Account,
+    },
+    /// Allow accounts to register a validator
+    #[command(after_help = "Example:\n  \
+        ande owner allow 0x7099... --config node.toml --key owner.key")]
+    Allow(Listed),
+    /// Withdraw the permission to register. Validators that have registered stay
+    #[command(after_help = "Example:\n  \
+        ande owner disallow 0x7099... --config node.toml --key owner.key")]
+    Disallow(Listed),
+    /// Let anybody with enough stake register. After the launch this cannot be undone
+    #[command(after_help = "Example:\n  \
+        ande owner open-registration --config node.toml --key owner.key")]
+    OpenRegistration(Account),
+    /// Name the account that can pause the chain and the bridge
+    #[command(after_help = "Example:\n  \
+        ande owner set-guardian 0x90F7... --config node.toml --key owner.key")]
+    SetGuardian {
+        /// The new guardian, or `none`
+        #[arg(value_name = "ADDRESS", value_parser = parse_guardian)]
+        guardian: Address,
+        #[command(flatten)]
+        account: Account,
+    },
+    /// Announce a hard fork, which is locked in once a quorum of validators is ready
+    #[command(after_help = "Example:\n  \
+        ande owner schedule-fork osaka --at 2027-03-01T12:00:00Z --config node.toml --key owner.key")]
+    ScheduleFork {
+        #[command(flatten)]
+        fork: Announcement,
+        #[command(flatten)]
+        contract: ForksContract,
+        #[command(flatten)]
+        account: Account,
+    },
+    /// Withdraw the announcement of a hard fork that is not locked in yet
+    #[command(after_help = "Example:\n  ande owner cancel-fork --config node.toml --key owner.key")]
+    CancelFork {
+        #[command(flatten)]
+        contract: ForksContract,
+        #[command(flatten)]
+        account: Account,
+    },
+    /// Execute an operation of the timelock whose delay has passed
+    #[command(after_help = "Example:\n  \
+        ande owner execute 0x8f3a... --config node.toml --key any.key")]
+    Execute(Selected),
+    /// Cancel a pending operation of the timelock
+    #[command(after_help = "Example:\n  \
+        ande owner cancel 0x8f3a... --config node.toml --from 0x3C44... --safe-batch cancel.json")]
+    Cancel(Selected),
+}
+
+/// Limits the search for the events of the timelock and the consensus contract.
+#[derive(Debug, Args)]
+pub(crate) struct Search {
+    /// Oldest L1 block to search for events
+    #[arg(long, value_name = "BLOCK", default_value_t = 0)]
+    from_block: u64,
+}
+
+/// The arguments of `allow` and `disallow`.
+#[derive(Debug, Args)]
+pub(crate) struct Listed {
+    /// Accounts that own a validator and pay its stake
+    #[arg(value_name = "ADDRESS", required = true, value_parser = parse_account)]
+    owners: Vec<Address>,
+    #[command(flatten)]
+    account: Account,
+}
+
+/// The arguments of `execute` and `cancel`.
+#[derive(Debug, Args)]
+pub(crate) struct Selected {
+    /// ID of the operation, as `ande owner show` lists it
+    #[arg(value_name = "OPERATION")]
+    id: B256,
+    #[command(flatten)]
+    search: Search,
+    #[command(flatten)]
+    account: Account,
+}
+
+impl OwnerCommand {
+    pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
+        let open = async |account: &Account| Session::open(chain, account).await;
+        match self {
+            Self::Show(search) => return show::run(chain, &search, output).await,
+            Self::Set { assignments, account } => {
+                let session = open(&account).await?;
+                apply(tasks::set(&session, &assignments).await?, session).await
+            }
+            Self::Allow(Listed { owners, account }) => {
+                let session = open(&account).await?;
+                apply(tasks::set_allowed(&session, &owners, true).await?, session).await
+            }
+            Self::Disallow(Listed { owners, account }) => {
+                let session = open(&account).await?;
+                apply(tasks::set_allowed(&session, &owners, false).await?, session).await
+            }
+            Self::OpenRegistration(account) => {
+                let session = open(&account).await?;
+                apply(vec![tasks::open_registration(&session).await?], session).await
+            }
+            Self::SetGuardian { guardian, account } => {
+                let session = open(&account).await?;
+                apply(vec![tasks::set_guardian(&session, guardian).await?], session).await
+            }
+            Self::ScheduleFork { fork, contract, account } => {
+                let session = open(&account).await?;
+                apply(vec![contract.announce(chain, &session, &fork).await?], session).await
+            }
+            Self::CancelFork { contract, account } => {
+                let session = open(&account).await?;
+                apply(vec![contract.cancel(chain, &session).await?], session).await
+            }
+            Self::Execute(Selected { id, search, account }) => {
+                pending::execute(open(&account).await?, id, &search).await
+            }
+            Self::Cancel(Selected { id, search, account }) => {
+                pending::cancel(open(&account).await?, id, &search).await
+            }
+        }?
+        .show(output)
+    }
+}
+
+impl Search {
+    const fn events(&self) -> Newest {
+        Newest::since(self.from_block)
+    }
+}
+
+fn parse_account(text: &str) -> Result<Address> {
+    let address = parse_address(text)?;
+    ensure!(!address.is_zero(), "the zero address is not an account");
+    Ok(address)
+}
+
+fn parse_guardian(text: &str) -> Result<Address> {
+    if text == "none" { Ok(Address::ZERO) } else { parse_account(text) }
+}

@@ -1,0 +1,89 @@
+//! Turns the tasks on the consensus contract into changes.
+
+use std::collections::BTreeSet;
+
+use alloy::primitives::{Address, U256};
+use ande_contracts::AndeConsensus;
+use eyre::{Result, ensure};
+
+use super::{change::Change, parameters::Assignment, session::Session};
+use crate::{output::note, send::Call};
+
+pub(super) async fn set(session: &Session, assignments: &[Assignment]) -> Result<Vec<Change>> {
+    let consensus = &session.deployment.consensus;
+    let mut changes = Vec::new();
+    for (index, Assignment { parameter, value }) in assignments.iter().enumerate() {
+        let name = parameter.name;
+        ensure!(
+            assignments[..index].iter().all(|other| other.parameter.name != name),
+            "{name} is given twice"
+        );
+        if name == "minValidators" {
+            // The contract accepts such a value.
+            let active = consensus.getActiveValidatorsCount().call().await?;
+            let now = U256::from(consensus.config().call().await?.minValidators);
+            ensure!(
+                *value <= active.max(now),
+                "only {active} validators are active, and with fewer than minValidators the bridge \
+                 stops withdrawals; let more validators register first"
+            );
+        }
+        let call = AndeConsensus::setParamCall { key: parameter.key(), value: *value };
+        // No view returns the values that wait for the next set, so the simulation decides.
+        changes.push(Change { call: Call::new(*consensus.address(), &call), is_in_effect: false });
+    }
+    Ok(changes)
+}
+
+pub(super) async fn set_allowed(
+    session: &Session,
+    owners: &[Address],
+    allowed: bool,
+) -> Result<Vec<Change>> {
+    let consensus = &session.deployment.consensus;
+    ensure!(
+        allowed || consensus.config().call().await?.permissioned,
+        "registration is open to everybody, so no account can be disallowed"
+    );
+    // The order of the arguments must not lead to a second operation.
+    let owners: BTreeSet<Address> = owners.iter().copied().collect();
+    let mut changes = Vec::new();
+    for owner in owners {
+        if !allowed && consensus.idOfOwner(owner).call().await? != 0 {
+            note(&format!(
+                "{owner} has registered a validator, which this command does not remove"
+            ));
+        }
+        changes.push(Change {
+            call: Call::new(
+                *consensus.address(),
+                &AndeConsensus::setAllowedCall { owner_: owner, allowed },
+            ),
+            is_in_effect: consensus.isAllowed(owner).call().await? == allowed,
+        });
+    }
+    Ok(changes)
+}
+
+pub(super) async fn open_registration(session: &Session) -> Result<Change> {
+    let consensus = &session.deployment.consensus;
+    Ok(Change {
+        call: Call::new(*consensus.address(), &AndeConsensus::disablePermissionedCall {}),
+        is_in_effect: !consensus.config().call().await?.permissioned,
+    })
+}
+
+pub(super) async fn set_guardian(session: &Session, guardian: Address) -> Result<Change> {
+    let consensus = &session.deployment.consensus;
+    if guardian.is_zero() {
+        note("without a guardian, nobody can pause the bridge or cancel a forged withdrawal root");
+    }
+    ensure!(
+        session.timelock.is_none() || guardian != session.owner,
+        "the timelock is too slow to be the guardian; name an account that can act at once"
+    );
+    Ok(Change {
+        call: Call::new(*consensus.address(), &AndeConsensus::setGuardianCall::from((guardian,))),
+        is_in_effect: consensus.guardian().call().await? == guardian,
+    })
+}
