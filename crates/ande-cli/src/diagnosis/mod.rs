@@ -57,7 +57,7 @@ pub(crate) struct Diagnosis {
 
 impl Diagnosis {
     /// A stall without any known block or validator set.
-    const fn before_blocks(cause: Cause, reason: String) -> Self {
+    fn before_blocks(cause: Cause, reason: String) -> Self {
         let (missing, differences) = (BTreeMap::new(), Vec::new());
         Self { stalled: true, cause, height: 0, round: 0, missing, reason, differences }
     }

@@ -28,6 +28,7 @@ mod page;
 mod payloads;
 mod pools;
 mod posting;
+mod predeploys;
 mod propagation;
 mod proposer;
 mod providers;

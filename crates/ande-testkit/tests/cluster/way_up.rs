@@ -9,11 +9,8 @@ use std::{
 };
 
 use alloy::{
-    primitives::{B256, U256, utils::parse_ether},
-    providers::Provider as _,
-    signers::local::PrivateKeySigner,
+    primitives::utils::parse_ether, providers::Provider as _, signers::local::PrivateKeySigner,
 };
-use ande_contracts::AndeConsensus;
 use ande_devnet::{
     Account, LOAD_SENDERS, Load, LoadPlan, Mode, cli_binary, fund, register, wait_until,
 };
@@ -31,22 +28,17 @@ use crate::{
 
 const LIMIT: Duration = Duration::from_secs(120);
 const STAKE: u64 = 1000;
-const WEIGHTED: u64 = 1;
 
 /// What the owner does: the next sets decide by two thirds, take turns by weight, and take in anybody.
-async fn open_to_everybody(cluster: &TestCluster, owner: &Account) -> Result<()> {
-    let consensus =
-        AndeConsensus::new(cluster.cluster().contracts().consensus, owner.provider().clone());
-    let early = consensus.disablePermissioned().call().await;
-    ensure!(early.is_err(), "strangers among validators that decide by a majority");
-    for (key, value) in [("quorum", 2 << 16 | 3), ("mode", WEIGHTED)] {
-        let mut word = B256::ZERO;
-        word[..key.len()].copy_from_slice(key.as_bytes());
-        let call = consensus.setParam(word, U256::from(value));
-        owner.send(key, call.into_transaction_request()).await?;
-    }
-    let call = consensus.disablePermissioned();
-    owner.send("disablePermissioned", call.into_transaction_request()).await.map(|_| ())
+async fn open_to_everybody(cluster: &TestCluster) -> Result<()> {
+    let page = read("docs/chain-owners/add-l1-settlement.md")?;
+    let lines = page.lines().map(str::trim).filter(|line| line.starts_with("ande owner"));
+    let [set, open] = lines.collect::<Vec<_>>()[..] else { bail!("other commands") };
+    let (variables, dir) = (BTreeMap::from([("PATH".to_owned(), path()?)]), cluster.node(0)?.dir());
+    let early = run(open, &variables, dir).await.err();
+    let early = format!("{:#}", early.wrap_err("registration opened with a majority quorum")?);
+    ensure!(early.contains("cannot open registration"), "{early}");
+    run(&format!("{set}\n{open}"), &variables, dir).await.map(|_| ())
 }
 
 /// Waits until a set with this validator is frozen, and gives its epoch.
@@ -113,7 +105,7 @@ async fn a_majority_of_an_operators_cluster_settles() -> Result<()> {
 
 /// Opens the chain under load, and has a stranger make blocks with the operator's nodes. Gives the stranger's node.
 async fn open(cluster: &mut TestCluster, owner: &Account) -> Result<usize> {
-    open_to_everybody(cluster, owner).await?;
+    open_to_everybody(cluster).await?;
     let newcomer = cluster.processes().add_node()?;
     let node = cluster.node(newcomer)?;
     let (contracts, l1) = (cluster.cluster().contracts(), cluster.cluster().l1_url());
