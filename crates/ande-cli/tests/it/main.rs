@@ -8,6 +8,8 @@ mod haproxy;
 mod init;
 mod keys;
 mod migration;
+mod monitoring;
+mod network;
 mod offline;
 mod owner;
 mod pool;
