@@ -67,8 +67,8 @@ impl Chain {
 
     /// Registers the two validators that launch the chain. The bank must still be the owner.
     async fn launch(&self) {
-        let consensus = AndeConsensus::new(self.l1.consensus, self.l1.bank());
         for validator in [1, 2].map(|number| TestValidator::new(number, "http://127.0.0.1:1")) {
+            let consensus = AndeConsensus::new(self.l1.consensus, self.l1.bank());
             let allow = consensus.setAllowed(validator.key.address(), true);
             allow.send().await.unwrap().get_receipt().await.unwrap();
             self.l1.register(&validator).await;
