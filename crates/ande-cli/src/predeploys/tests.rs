@@ -15,6 +15,8 @@ const L2_CHAIN_ID: u64 = 424_242;
 /// More slots than any of the contracts declares.
 const SLOTS: u8 = 12;
 
+type Edit = fn(&mut GenesisAccount);
+
 sol! {
     #[sol(rpc)]
     interface IPermit2 {
@@ -90,7 +92,7 @@ async fn absent_contracts_are_named_and_changed_ones_are_rejected() {
     assert_eq!((present.len(), missing, problems), (CONTRACTS.len() - 1, vec!["CreateX"], vec![]));
     assert_eq!(check(&accounts, L2_CHAIN_ID + 1).problems.len(), 2);
 
-    let edits: [(&str, fn(&mut GenesisAccount)); 5] = [
+    let edits: [(&str, Edit); 5] = [
         ("Safe 1.4.1", |account| account.storage = None),
         ("WETH", |account| {
             account.storage.as_mut().unwrap().extend([(B256::repeat_byte(7), B256::repeat_byte(7))])
