@@ -29,6 +29,7 @@ mod page;
 mod payloads;
 mod pools;
 mod posting;
+mod predeploys;
 mod propagation;
 mod proposer;
 mod providers;
