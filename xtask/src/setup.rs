@@ -20,7 +20,7 @@ const COMPILERS: [Tool; 3] = [("cc", "build-essential"), ("npm", "npm"), ("git",
 /// For a local network: the load balancer in front of its nodes.
 const NETWORK: [Tool; 1] = [("haproxy", "haproxy")];
 /// For the checks.
-const CHECKS: [Tool; 15] = [
+const CHECKS: [Tool; 16] = [
     ("curl", "curl"),
     ("jq", "jq"),
     ("openssl", "openssl"),
@@ -34,6 +34,7 @@ const CHECKS: [Tool; 15] = [
     ("iptables", "iptables"),
     ("setpriv", "util-linux"),
     ("systemd-nspawn", "systemd-container"),
+    ("time", "time"),
     ("faketime", "faketime"),
     ("softhsm2-util", "softhsm2"),
 ];

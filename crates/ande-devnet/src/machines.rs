@@ -10,7 +10,8 @@ use std::{
 
 use alloy::primitives::Address;
 use ande_config::Mode;
-use ande_execution::EvmGenesis;
+use ande_execution::{EvmGenesis, ImportedState};
+use ande_sync::GenesisStateFile;
 use ande_keys::ADMIN_TOKEN_FILE;
 use ande_primitives::NodeId;
 use eyre::{Context as _, Result, bail, ensure};
@@ -109,6 +110,12 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
             signer,
             node_id,
         });
+    }
+    let source = options.genesis.as_ref().unwrap_or(&of_first).with_file_name(ImportedState::FILE);
+    for machine in &machines {
+        if let Some(file) = GenesisStateFile::beside(&machine.dir.join(GENESIS_FILE), &chain) {
+            file.copy_from(&source)?;
+        }
     }
     let has_token = share_admin_token(&machines, options.admin_token)?;
     let member = |it: &Machine| {

@@ -64,7 +64,7 @@ pub use error::{ExecutionError, PayloadError};
 pub use evm::fuzzing;
 pub use evm::{
     BlockOverrides, BlockReceipts, BlockRequest, BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS,
-    Call, CallError, CallRequest, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader,
+    Call, CallError, CallRequest, Collision, GenesisEntries, ImportedState, Resolution, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader,
     ExecutedReceipt, GATE, GenesisError, ImportError, MAX_GENESIS_BYTES, NextFees, NoSenders,
     Position, PrecompileOverrides, ReadError, ReceiptView, SenderSource, SimulatedBlock,
     SimulationError, SimulationRequest, StateOverrides, StoredReceipts, Trace, TraceTypes,

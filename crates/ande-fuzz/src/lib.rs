@@ -45,6 +45,8 @@ pub const TARGETS: &[Target] = &[
     target("state-request", state::run_request, state::seeds_request),
     target("state-receipts", state::run_receipts, state::seeds_receipts),
     target("snapshot", state::run_snapshot, state::seeds_snapshot),
+    target("state-dump", state::run_dump, state::seeds_dump),
+    target("state-file", state::run_file, state::seeds_file),
     target("peer-request", peers::run_request, peers::seeds_request),
     target("gossip", transactions::run_gossip, transactions::seeds_gossip),
     target("transaction", transactions::run, transactions::seeds),

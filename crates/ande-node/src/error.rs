@@ -20,7 +20,7 @@ use ande_sequencer::SequencerError;
 use ande_signing::LinkError;
 use ande_slashing_protection::GuardError;
 use ande_store::StoreError;
-use ande_sync::SyncError;
+use ande_sync::{StateFileError, SyncError};
 use ande_telemetry::TelemetryError;
 
 /// Exit code of a failure that a restart may cure.
@@ -269,6 +269,8 @@ fn sync_exit_code(error: &SyncError) -> u8 {
         E::Membership(error) => membership_exit_code(error),
         E::Key(_) => EXIT_KEY,
         E::Store(error) if error.is_permanent() => EXIT_CONFIG,
+        // A full disk, for example, does not need another file.
+        E::StateFile(StateFileError::State(_)) => EXIT_FAILURE,
         E::Genesis(_)
         | E::L1(_)
         | E::Deployment(_)
@@ -276,6 +278,7 @@ fn sync_exit_code(error: &SyncError) -> u8 {
         | E::ForkChanged { .. }
         | E::StoredForks(_)
         | E::State(_)
+        | E::StateFile(_)
         | E::StateMismatch { .. }
         | E::CannotRewind { .. } => EXIT_CONFIG,
         E::Store(_)

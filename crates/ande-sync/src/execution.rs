@@ -23,6 +23,7 @@ use crate::{
     error::SyncError,
     exit::{ExitRetention, kept_height},
     forks::Forks,
+    imported_state::GenesisStateFile,
 };
 
 /// An open executor, with the handles through which other services read its state.
@@ -133,7 +134,10 @@ pub fn client(
     Ok(Some(Client { client: execution, timeouts: client.timeouts }))
 }
 
-fn open_evm(settings: EvmConfig, senders: Arc<SenderCache>) -> Result<EmbeddedExecutor, SyncError> {
+fn open_evm(settings: EvmConfig, imported: Option<GenesisStateFile>, senders: Arc<SenderCache>) -> Result<EmbeddedExecutor, SyncError> {
+    if let Some(file) = imported {
+        file.load_if_empty(&settings)?;
+    }
     let (dir, options) = (settings.dir.clone(), settings.state.clone());
     // The executor reports only a message. The state database itself tells whether its content is
     // at fault, which decides the exit code.
@@ -175,9 +179,10 @@ pub async fn open(
         Genesis::Evm(genesis, kept) => (*genesis, kept),
     };
     let forks = Forks::open(&genesis, &state, config, store).await?;
+    let imported = GenesisStateFile::of(config, &genesis);
     let settings = EvmConfig { genesis, dir: state_dir(&config.data_dir), state };
-    // Opening migrates the database of an older version, which may take a while.
-    let evm = tokio::task::spawn_blocking(move || open_evm(settings, senders))
+    // Opening loads an imported state or migrates an older database, which may take a while.
+    let evm = tokio::task::spawn_blocking(move || open_evm(settings, imported, senders))
         .await
         .map_err(|_| SyncError::Task("opening the state"))??;
     let reader = evm.reader();

@@ -243,7 +243,7 @@ async fn last_before(store: &Store, time: u64) -> Result<Option<Height>, SyncErr
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use std::path::Path;
 
     use ande_config::usable;
@@ -251,7 +251,7 @@ mod tests {
 
     use super::*;
 
-    const GENESIS: &str = r#"{
+    pub(crate) const GENESIS: &str = r#"{
         "config": {
             "chainId": 6174, "homesteadBlock": 0, "eip150Block": 0, "eip155Block": 0, "eip158Block": 0,
             "byzantiumBlock": 0, "constantinopleBlock": 0, "petersburgBlock": 0, "istanbulBlock": 0,

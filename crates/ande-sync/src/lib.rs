@@ -4,6 +4,7 @@
 //! |---|---|---|
 //! | State sync | [`fetch_snapshot`] | the latest state of another node |
 //! | Snapshots | [`export_snapshot`], [`export_state`], [`import_snapshot`] | a file |
+//! | Start from another chain's state | [`import_dump`], [`add_imported_state`] | a dump of geth or reth |
 //! | Restore | [`restore()`] | the batches on the settlement chain (L1) |
 //! | Verify against L1 | [`rebuild`] | the batches and the forced queue on L1 |
 //! | Rebuild the state | [`rebuild_state()`] | the node's own blocks |
@@ -43,6 +44,7 @@ pub mod execution;
 mod exit;
 mod forks;
 mod fraud_log;
+mod imported_state;
 mod last_failure;
 mod links;
 pub mod pruner;
@@ -61,6 +63,7 @@ pub use error::{FormatError, Refusal, SnapshotError, SyncError};
 pub use exit::{ExitRetention, ExitState, ExitStateError};
 pub use forks::Forks;
 pub use fraud_log::{FraudLog, is_held};
+pub use imported_state::{DumpError, DumpProgress, GenesisStateFile, ImportedGenesis, StateFileError, add_imported_state, import_dump};
 pub use last_failure::LastFailure;
 pub use rebuild_state::rebuild_state;
 pub use restore::{Progress, Rebuilt, Restored, rebuild, rebuild_up_to, restore};

@@ -12,6 +12,7 @@ use crate::{
     data_dir::{remove_whole, set_aside, state_dir},
     error::SyncError,
     execution,
+    imported_state::GenesisStateFile,
     last_failure::LastFailure,
 };
 
@@ -37,6 +38,12 @@ pub async fn rebuild_state(config: &NodeConfig) -> Result<Height, SyncError> {
         let reason = "this node does not keep all blocks since the genesis: move the data directory away, \
              keep the slashing protection file, and run `ande snapshot fetch`";
         return Err(SyncError::RebuildState { reason, source: None });
+    }
+    // Keep the old state in place if the new one cannot be built.
+    if let Genesis::Evm(genesis, _) = &genesis
+        && let Some(file) = GenesisStateFile::of(config, genesis)
+    {
+        file.verify()?;
     }
     let state = state_dir(&config.data_dir);
     let replaced = state.with_added_extension(REPLACED);

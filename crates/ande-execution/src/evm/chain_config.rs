@@ -6,7 +6,7 @@ use ande_fees::FeeSchedule;
 use ande_forks::{ChangeList, ForkSchedule};
 use serde::de::DeserializeOwned;
 
-use super::GenesisError;
+use super::{GenesisError, ImportedState};
 
 /// Name of a fork's key, with its block or time.
 type Key = (&'static str, Option<u64>);
@@ -16,7 +16,7 @@ const UNPROTECTED: &str = "unprotectedTransactions";
 /// `AndeForks` on the settlement chain. Other clients do not know it.
 const FORK_CONTRACT: &str = "forkContractAddress";
 /// Members beside the lists of forks.
-const OTHERS: [&str; 9] = [
+const OTHERS: [&str; 10] = [
     "chainId",
     "daoForkBlock",
     "terminalTotalDifficulty",
@@ -24,6 +24,7 @@ const OTHERS: [&str; 9] = [
     "depositContractAddress",
     UNPROTECTED,
     FORK_CONTRACT,
+    ImportedState::KEY,
     ChangeList::Fees.key(),
     ChangeList::GasLimits.key(),
 ];
@@ -160,6 +161,21 @@ pub(super) fn takes_unprotected(config: &ChainConfig) -> Result<bool, GenesisErr
 /// The contract that gives the times of further forks.
 pub(super) fn fork_contract(config: &ChainConfig) -> Result<Option<Address>, GenesisError> {
     own_member(config, FORK_CONTRACT, "an address")
+}
+
+/// The state of another chain that block 0 continues.
+pub(super) fn imported_state(
+    config: &ChainConfig,
+    has_bridge: bool,
+) -> Result<Option<ImportedState>, GenesisError> {
+    let field = ImportedState::KEY;
+    let imported = own_member(config, field, "an object with the hashes root and genesisRoot")?;
+    if imported.is_some() && has_bridge {
+        let problem = "a chain with an imported state cannot have a bridge: no deposit backs the \
+                       imported ether, so its holders could withdraw what others deposit";
+        return Err(GenesisError::Field { field, problem: problem.to_owned() });
+    }
+    Ok(imported)
 }
 
 fn own_member<T: DeserializeOwned>(

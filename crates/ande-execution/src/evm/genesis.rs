@@ -14,6 +14,7 @@ use super::{
     chain_config,
     database::delegation,
     genesis_file,
+    imported_state::{GenesisEntries, ImportedState},
 };
 use crate::{
     Payload,
@@ -110,6 +111,7 @@ pub struct EvmGenesis {
     fees: FeeSchedule,
     fork_contract: Option<Address>,
     bridge: Option<BridgeLink>,
+    imported: Option<ImportedState>,
     takes_unprotected: bool,
     header: Header,
     state: BTreeMap<Address, (TrieAccount, GenesisAccount)>,
@@ -189,6 +191,17 @@ impl EvmGenesis {
         self.bridge
     }
 
+    /// The state of another chain that block 0 continues.
+    #[must_use]
+    pub const fn imported(&self) -> Option<ImportedState> {
+        self.imported
+    }
+
+    /// Lays the accounts of `alloc` over the entries of an imported state.
+    pub fn entries<I: Iterator>(&self, imported: I) -> GenesisEntries<I> {
+        GenesisEntries::new(self.changes(), imported)
+    }
+
     /// Wei that it gives away: they can be withdrawn, and no deposit covers them.
     #[must_use]
     pub fn uncovered(&self) -> U256 {
@@ -227,9 +240,13 @@ impl EvmGenesis {
                 .ok_or_else(|| fail("all balances together exceed 2^256"))?;
             state.insert(address, (TrieAccount::from(account.clone()), account));
         }
-        let state_root = alloy_trie::root::state_root_unhashed(
-            state.iter().map(|(address, (account, _))| (*address, *account)),
-        );
+        let imported = chain_config::imported_state(&genesis.config, bridge.is_some())?;
+        let state_root = match imported {
+            Some(imported) => imported.genesis_root,
+            None => alloy_trie::root::state_root_unhashed(
+                state.iter().map(|(address, (account, _))| (*address, *account)),
+            ),
+        };
         let header = Header {
             beneficiary: genesis.coinbase,
             state_root,
@@ -245,7 +262,7 @@ impl EvmGenesis {
         let takes_unprotected = chain_config::takes_unprotected(&config)?;
         let fork_contract = chain_config::fork_contract(&config)?;
         let genesis =
-            Self { config, forks, fees, fork_contract, bridge, takes_unprotected, header, state };
+            Self { config, forks, fees, fork_contract, bridge, imported, takes_unprotected, header, state };
         genesis.check_fees().map_err(|problem| GenesisError::Field { field: "fees", problem })?;
         Ok(genesis)
     }
@@ -306,11 +323,13 @@ impl EvmGenesis {
         Payload::new(&self.header, Vec::new())
     }
 
-    pub(crate) fn meta(&self) -> BlockMeta {
+    /// Block 0 as the state knows it.
+    #[must_use]
+    pub fn meta(&self) -> BlockMeta {
         BlockMeta::of(&self.header)
     }
 
-    /// The first state as changes to an empty one.
+    /// The accounts of `alloc` as changes to an empty state.
     pub(crate) fn changes(&self) -> BlockChanges {
         let mut changes = BlockChanges::default();
         for (address, (account, given)) in &self.state {

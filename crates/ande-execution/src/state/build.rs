@@ -125,7 +125,7 @@ pub(super) fn put(
 }
 
 /// Builds a trie from entries in key order, and evicts the subtries that are complete.
-struct TrieBuilder<V> {
+pub(super) struct TrieBuilder<V> {
     trie: Trie<V>,
     /// The trie as it was when its subtrie hashes were last written.
     put: Trie<V>,
@@ -141,7 +141,7 @@ impl<V> Default for TrieBuilder<V> {
 
 impl<V: Leaf> TrieBuilder<V> {
     /// Adds an entry. Never reads from `source`.
-    fn push(
+    pub(super) fn push(
         &mut self,
         source: &impl Source<V>,
         key: B256,
@@ -165,7 +165,7 @@ impl<V: Leaf> TrieBuilder<V> {
         self.keys.clear();
     }
 
-    fn finish(mut self, put: impl FnMut(Prefix, Option<Subtrie>)) -> Trie<V> {
+    pub(super) fn finish(mut self, put: impl FnMut(Prefix, Option<Subtrie>)) -> Trie<V> {
         self.put_subtries(put);
         self.trie
     }

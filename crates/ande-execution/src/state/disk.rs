@@ -225,6 +225,11 @@ impl Batch<'_> {
         self.batch.len()
     }
 
+    /// Returns the approximate memory of the batch.
+    pub(super) const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
     pub(super) fn commit(self) -> Result<(), StateError> {
         self.disk.write(self.bytes, || self.batch.commit()).map_err(failed("write a block"))?;
         let Disk { flusher, database, tables, .. } = self.disk;

@@ -4,7 +4,7 @@ use std::{path::PathBuf, sync::Arc};
 
 use alloy_primitives::{Address, B256, Bytes};
 
-use super::BlockMeta;
+use super::{BadEntry, BlockMeta};
 
 /// Why the state was not read or not changed.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -145,6 +145,9 @@ pub enum StateError {
     /// A state sync chunk is invalid.
     #[error(transparent)]
     Chunk(#[from] BadChunk),
+    /// The entries of a genesis state are invalid.
+    #[error(transparent)]
+    Entry(#[from] BadEntry),
     /// No code has this hash.
     #[error("the code {0} is not stored")]
     NoCode(B256),

@@ -18,7 +18,8 @@
 //! replay. Keys on disk are the hashed keys of the trie, and every value carries a CRC-32 checksum.
 //!
 //! For state sync, [`StateExport`] serves a state in chunks and [`StateImport`] verifies and stores
-//! the chunks (`sync.rs`).
+//! the chunks (`sync.rs`). [`load_genesis`] fills a new database from a sorted stream of
+//! [`StateEntry`] values, for a genesis that continues the state of another chain.
 //!
 //! The files of this module import each other without cycles. From the bottom up, the layers are:
 //! types and errors; trie nodes and the trie; leaves, encodings and the database; `World`, which is
@@ -29,12 +30,14 @@ mod codec;
 mod codes;
 mod delta;
 mod disk;
+mod entries;
 mod error;
 mod eviction;
 mod export;
 mod historic_trie;
 mod import;
 mod leaves;
+mod load;
 mod nibbles;
 mod node;
 mod options;
@@ -61,10 +64,12 @@ mod world;
 mod world_tests;
 mod writer;
 
+pub use entries::{BadEntry, StateEntry, StateHasher, StateSummary};
 pub use error::{BadChunk, Damage, StateError};
 pub use export::StateExport;
 pub use historic_trie::AccessedKeys;
 pub use import::StateImport;
+pub use load::load_genesis;
 pub use options::{Retention, StateOptions};
 pub use prepared::Prepared;
 pub use proof::{AccountProof, StorageProof};

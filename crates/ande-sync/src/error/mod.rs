@@ -15,7 +15,7 @@ use ande_sequencer::SequencerError;
 use ande_store::StoreError;
 
 pub use self::snapshot::{FormatError, Refusal, SnapshotError};
-use crate::draft_dir::DataDirError;
+use crate::{draft_dir::DataDirError, imported_state::StateFileError};
 
 /// A data directory cannot be opened, restored, rebuilt or rewound.
 #[derive(Debug, thiserror::Error)]
@@ -83,6 +83,9 @@ pub enum SyncError {
     /// The state database is damaged, or a newer version has written it.
     #[error("the L2 state cannot be used")]
     State(#[source] StateError),
+    /// The imported state of the genesis cannot be loaded.
+    #[error(transparent)]
+    StateFile(#[from] StateFileError),
     /// The state is not that of any stored block.
     #[error(
         "the state is at block {state}, which does not match the stored blocks (the latest is \

@@ -12,6 +12,7 @@ use super::{
     parts::PartReader,
     state_file::{self, StateReader, StateWriter},
 };
+pub use crate::imported_state::fuzzing::{convert_dump, read_state_file};
 use crate::{
     error::SnapshotError,
     state_sync::chunks::{ChunkSource, SyncTarget, copy_chunks},

@@ -10,8 +10,8 @@ mod format;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod import;
-mod new_file;
-mod parts;
+pub(crate) mod new_file;
+pub(crate) mod parts;
 mod state_file;
 
 pub use export::{Exported, export_snapshot};

@@ -13,14 +13,14 @@ use crate::error::SnapshotError;
 /// Suffix of the incomplete file.
 const PART: &str = "part";
 
-pub(super) struct NewFile<'a> {
+pub(crate) struct NewFile<'a> {
     file: &'a Path,
     part: PathBuf,
 }
 
 impl<'a> NewFile<'a> {
     /// Refuses to replace a file.
-    pub(super) fn begin(file: &'a Path) -> Result<Self, SnapshotError> {
+    pub(crate) fn begin(file: &'a Path) -> Result<Self, SnapshotError> {
         // The final rename would fail, after all the work.
         if file.as_os_str().as_encoded_bytes().ends_with(b"/") {
             return Err(FileError::when("write", file)(ErrorKind::IsADirectory.into()).into());
@@ -32,16 +32,16 @@ impl<'a> NewFile<'a> {
     }
 
     /// The temporary path of the file.
-    pub(super) fn part(&self) -> &Path {
+    pub(crate) fn part(&self) -> &Path {
         &self.part
     }
 
-    pub(super) fn create(&self) -> Result<BufWriter<File>, FileError> {
+    pub(crate) fn create(&self) -> Result<BufWriter<File>, FileError> {
         Ok(BufWriter::new(File::create(&self.part).map_err(FileError::when("write", &self.part))?))
     }
 
     /// Syncs the file and renames it to its final name. Returns its size.
-    pub(super) fn finish(self, mut out: BufWriter<File>) -> Result<u64, FileError> {
+    pub(crate) fn finish(self, mut out: BufWriter<File>) -> Result<u64, FileError> {
         let failed = || FileError::when("write", &self.part);
         out.flush().map_err(failed())?;
         let written = out.get_ref();

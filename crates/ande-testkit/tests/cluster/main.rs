@@ -17,6 +17,7 @@ mod flood;
 mod followers;
 mod forced;
 mod forks;
+mod imported_state;
 mod index;
 mod invalid_config;
 mod membership;

@@ -44,6 +44,8 @@ const ELSEWHERE: &[&str] = &[
     "docs/validators/safe.md",
     // `signers::moves`
     "docs/validators/remote-signer.md",
+    // `imported_state` runs the commands of `ande`, with anvil in place of geth and reth.
+    "docs/chain-owners/move-a-chain.md",
     // `pools`
     "docs/validators/pools.md",
     // `way_up`
