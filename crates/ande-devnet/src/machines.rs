@@ -11,9 +11,9 @@ use std::{
 use alloy::primitives::Address;
 use ande_config::Mode;
 use ande_execution::{EvmGenesis, ImportedState};
-use ande_sync::GenesisStateFile;
 use ande_keys::ADMIN_TOKEN_FILE;
 use ande_primitives::NodeId;
+use ande_sync::GenesisStateFile;
 use eyre::{Context as _, Result, bail, ensure};
 use reqwest::Url;
 use serde::Serialize;

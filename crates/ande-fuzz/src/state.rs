@@ -7,7 +7,9 @@ use ande_execution::{
     fuzzing::reencode_receipts,
     state::{StateChunk, StateWant},
 };
-use ande_sync::fuzzing::{chain_snapshot, convert_dump, read_state_file, read_snapshot, state_snapshot};
+use ande_sync::fuzzing::{
+    chain_snapshot, convert_dump, read_snapshot, read_state_file, state_snapshot,
+};
 use serde_json::json;
 
 use crate::{

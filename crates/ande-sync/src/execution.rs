@@ -134,7 +134,11 @@ pub fn client(
     Ok(Some(Client { client: execution, timeouts: client.timeouts }))
 }
 
-fn open_evm(settings: EvmConfig, imported: Option<GenesisStateFile>, senders: Arc<SenderCache>) -> Result<EmbeddedExecutor, SyncError> {
+fn open_evm(
+    settings: EvmConfig,
+    imported: Option<GenesisStateFile>,
+    senders: Arc<SenderCache>,
+) -> Result<EmbeddedExecutor, SyncError> {
     if let Some(file) = imported {
         file.load_if_empty(&settings)?;
     }

@@ -63,7 +63,10 @@ pub use error::{FormatError, Refusal, SnapshotError, SyncError};
 pub use exit::{ExitRetention, ExitState, ExitStateError};
 pub use forks::Forks;
 pub use fraud_log::{FraudLog, is_held};
-pub use imported_state::{DumpError, DumpProgress, GenesisStateFile, ImportedGenesis, StateFileError, add_imported_state, import_dump};
+pub use imported_state::{
+    DumpError, DumpProgress, GenesisStateFile, ImportedGenesis, StateFileError, add_imported_state,
+    import_dump,
+};
 pub use last_failure::LastFailure;
 pub use rebuild_state::rebuild_state;
 pub use restore::{Progress, Rebuilt, Restored, rebuild, rebuild_up_to, restore};

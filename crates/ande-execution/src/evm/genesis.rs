@@ -261,8 +261,17 @@ impl EvmGenesis {
         let config = genesis.config;
         let takes_unprotected = chain_config::takes_unprotected(&config)?;
         let fork_contract = chain_config::fork_contract(&config)?;
-        let genesis =
-            Self { config, forks, fees, fork_contract, bridge, imported, takes_unprotected, header, state };
+        let genesis = Self {
+            config,
+            forks,
+            fees,
+            fork_contract,
+            bridge,
+            imported,
+            takes_unprotected,
+            header,
+            state,
+        };
         genesis.check_fees().map_err(|problem| GenesisError::Field { field: "fees", problem })?;
         Ok(genesis)
     }

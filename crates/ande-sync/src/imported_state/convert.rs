@@ -107,7 +107,8 @@ fn write_sorted(
     let mut previous = 0;
     let mut done = 0;
     while let Some(bytes) = sorted.next()? {
-        let (line, record) = Record::decode(&bytes).ok_or(io::Error::from(io::ErrorKind::InvalidData))?;
+        let (line, record) =
+            Record::decode(&bytes).ok_or(io::Error::from(io::ErrorKind::InvalidData))?;
         done += 1;
         if done % PROGRESS_RECORDS == 0 {
             on_progress(done);

@@ -89,11 +89,16 @@ impl<S: FnMut(u64, Record) -> Result<(), DumpError>> Reader<S> {
         Err(DumpError::at(line, problem))
     }
 
-    fn named_account<R: BufRead>(&mut self, json: &mut Json<R>, name: &str) -> Result<(), DumpError> {
+    fn named_account<R: BufRead>(
+        &mut self,
+        json: &mut Json<R>,
+        name: &str,
+    ) -> Result<(), DumpError> {
         let (line, mut members) = (json.line(), Members::default());
         // geth writes `pre(KEY)` for an unknown address, and repeats the key in the account.
         if !name.starts_with("pre(") {
-            let address = name.parse().map_err(|_| json.error("an account's name is no address"))?;
+            let address =
+                name.parse().map_err(|_| json.error("an account's name is no address"))?;
             members.address = Some(address);
         }
         json.object(|json, name| self.member(json, name, &mut members))?;

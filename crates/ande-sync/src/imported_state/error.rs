@@ -40,7 +40,9 @@ pub enum DumpError {
     #[error("cannot read the dump")]
     Read(#[source] io::Error),
     /// A temporary file failed.
-    #[error("cannot use temporary files in the output directory; they need as much space as the dump")]
+    #[error(
+        "cannot use temporary files in the output directory; they need as much space as the dump"
+    )]
     Scratch(#[from] io::Error),
     /// The state file cannot be created.
     #[error(transparent)]

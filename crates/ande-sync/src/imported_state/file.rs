@@ -79,7 +79,9 @@ impl<R: BufRead> EntryReader<R> {
         };
         let path = path.to_owned();
         match header() {
-            Ok((root, parts)) => Ok(Self { path, parts, root, hasher: Some(StateHasher::default()) }),
+            Ok((root, parts)) => {
+                Ok(Self { path, parts, root, hasher: Some(StateHasher::default()) })
+            }
             Err(source) => Err(StateFileError::Damaged { path, source }),
         }
     }

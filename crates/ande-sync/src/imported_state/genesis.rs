@@ -47,7 +47,9 @@ pub fn add_imported_state(
     let (mut entries, mut hasher) = (draft.entries(reader), StateHasher::default());
     for (done, entry) in (1..).zip(&mut entries) {
         let entry = entry?;
-        if !may_delegate && matches!(&entry, StateEntry::Code(code) if code.starts_with(&DELEGATION)) {
+        if !may_delegate
+            && matches!(&entry, StateEntry::Code(code) if code.starts_with(&DELEGATION))
+        {
             return Err(StateFileError::NeedsPrague);
         }
         hasher.push(&entry)?;

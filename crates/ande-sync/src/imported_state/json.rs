@@ -176,8 +176,12 @@ impl<R: BufRead> Json<R> {
 
     fn unexpected(&mut self, wanted: &str) -> DumpError {
         match self.peek() {
-            Ok(Some(byte)) => self.error(format!("expected {wanted}, found `{}`", byte.escape_ascii())),
-            Ok(None) => self.error("the dump ends in the middle of an entry; make or copy it again"),
+            Ok(Some(byte)) => {
+                self.error(format!("expected {wanted}, found `{}`", byte.escape_ascii()))
+            }
+            Ok(None) => {
+                self.error("the dump ends in the middle of an entry; make or copy it again")
+            }
             Err(error) => error,
         }
     }

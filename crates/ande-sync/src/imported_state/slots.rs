@@ -30,7 +30,11 @@ impl Slots {
     }
 
     /// Reads the value of the slot `key`.
-    pub(super) fn read<R: BufRead>(&mut self, json: &mut Json<R>, key: &str) -> Result<(), DumpError> {
+    pub(super) fn read<R: BufRead>(
+        &mut self,
+        json: &mut Json<R>,
+        key: &str,
+    ) -> Result<(), DumpError> {
         let mut slot: RawSlot = [0; _];
         let (line, rest) = slot.split_at_mut(8);
         let (key_bytes, rest) = rest.split_at_mut(32);

@@ -8,7 +8,9 @@ use alloy_primitives::{Address, B256, Bytes, U256, hex, keccak256};
 use ande_execution::{
     BridgeLink, Collision, EmbeddedExecutor, EvmConfig, EvmGenesis, ImportedState, NoSenders,
     Resolution,
-    state::{Account, AccountChange, BlockChanges, StateOptions, StateRead as _, StateStore, state_root},
+    state::{
+        Account, AccountChange, BlockChanges, StateOptions, StateRead as _, StateStore, state_root,
+    },
     system_contracts,
 };
 use ande_primitives::with_causes;
@@ -53,7 +55,11 @@ fn sample() -> State {
 
 fn root_of(state: &State) -> B256 {
     let change = |old: &Old| AccountChange {
-        account: Some(Account { nonce: old.nonce, balance: old.balance, code_hash: keccak256(&old.code) }),
+        account: Some(Account {
+            nonce: old.nonce,
+            balance: old.balance,
+            code_hash: keccak256(&old.code),
+        }),
         slots: old.slots.iter().map(|(slot, value)| ((*slot).into(), *value)).collect(),
         wiped: false,
     };
@@ -80,7 +86,10 @@ fn geth(state: &State, is_snapshot: bool) -> Vec<String> {
             keccak256(address),
         )
     };
-    [json!({ "root": root_of(state) }).to_string()].into_iter().chain(state.iter().map(line)).collect()
+    [json!({ "root": root_of(state) }).to_string()]
+        .into_iter()
+        .chain(state.iter().map(line))
+        .collect()
 }
 
 /// The output of `reth db list --json` for the three tables.
@@ -92,14 +101,17 @@ fn reth(state: &State) -> [String; 3] {
         for (slot, value) in storage {
             slots.push(json!([key, { "key": keccak256(slot), "value": value }]));
         }
-        codes.push(json!([keccak256(code), match code.strip_prefix(&DELEGATION) {
-            Some(to) => json!({ "Eip7702": { "delegated_address": Address::from_slice(to) } }),
-            None => json!({ "LegacyAnalyzed": {
+        codes.push(json!([
+            keccak256(code),
+            match code.strip_prefix(&DELEGATION) {
+                Some(to) => json!({ "Eip7702": { "delegated_address": Address::from_slice(to) } }),
+                None => json!({ "LegacyAnalyzed": {
                 "bytecode": format!("{code}0000"),
                 "original_len": code.len(),
                 "jump_table": { "order": "bitvec::order::Lsb0", "bits": 3, "data": [0] },
             } }),
-        }]));
+            }
+        ]));
     }
     [accounts, slots, codes].map(|rows| format!("{:#}\n", json!(rows)))
 }
@@ -117,7 +129,9 @@ fn import(dump: &str, root: B256) -> Result<TempDir, String> {
 #[test]
 fn every_format_and_order_gives_the_same_state_file() {
     let (state, root) = (sample(), root_of(&sample()));
-    let file = |dump: String| fs::read(import(&dump, root).unwrap().path().join(ImportedState::FILE)).unwrap();
+    let file = |dump: String| {
+        fs::read(import(&dump, root).unwrap().path().join(ImportedState::FILE)).unwrap()
+    };
     let lines = geth(&state, false);
     let expected = file(lines.join("\n"));
     let reversed: Vec<_> = lines.iter().rev().cloned().collect();
@@ -125,7 +139,11 @@ fn every_format_and_order_gives_the_same_state_file() {
     for (address, line) in state.keys().zip(&lines[1..]) {
         let mut account: Value = serde_json::from_str(line).unwrap();
         account.as_object_mut().unwrap().remove("address");
-        let name = if *address == at(1) { format!("pre({})", keccak256(address)) } else { address.to_string() };
+        let name = if *address == at(1) {
+            format!("pre({})", keccak256(address))
+        } else {
+            address.to_string()
+        };
         accounts.insert(name, account);
     }
     let collected = json!({ "root": hex::encode(root), "accounts": accounts });
@@ -164,7 +182,10 @@ fn a_bad_dump_is_rejected_with_its_line_and_leaves_no_file() {
         (lines[..6].join("\n"), "the 5 accounts of the dump have the state root"),
         (String::new(), "the 0 accounts of the dump"),
         (edited(2, r#""nonce":7"#, r#""nonce":8"#), "the 6 accounts of the dump"),
-        (edited(1, &root.to_string(), &B256::ZERO.to_string()), "line 1: the dump is of the state 0x00"),
+        (
+            edited(1, &root.to_string(), &B256::ZERO.to_string()),
+            "line 1: the dump is of the state 0x00",
+        ),
         (format!("{whole}\n{}", lines[1]), "line 8: the account is a duplicate of line 2"),
         (format!("{whole}\n{}", lines[3]), "line 8: a storage slot is a duplicate of line 4"),
         (edited(3, r#":"80""#, r#":"81""#), "line 3: the account's storage has the root"),
@@ -213,7 +234,8 @@ fn alloc_is_laid_over_the_state_and_a_node_loads_only_the_right_file() {
     let (dir, file) = (dir.path(), &dir.path().join(ImportedState::FILE));
     let other = contract(Bytes::from_static(&[0x00]), 2);
     let entry = |old: &Old| {
-        let storage: BTreeMap<_, _> = old.slots.iter().map(|(key, it)| (*key, B256::from(*it))).collect();
+        let storage: BTreeMap<_, _> =
+            old.slots.iter().map(|(key, it)| (*key, B256::from(*it))).collect();
         json!({ "nonce": old.nonce, "balance": old.balance, "code": old.code, "storage": storage })
     };
     let mut alloc = json!({ at(2).to_string(): entry(&contract(CODE, 0)) });
@@ -223,8 +245,16 @@ fn alloc_is_laid_over_the_state_and_a_node_loads_only_the_right_file() {
     let mut genesis = genesis(&alloc);
     let mut collisions = add_imported_state(&mut genesis, file, |_| ()).unwrap().collisions;
     collisions.sort_by_key(|it| it.address);
-    let expected = [(1, Resolution::Kept), (2, Resolution::SameCode), (3, Resolution::Kept), (5, Resolution::CodeAdded)];
-    assert_eq!(collisions, expected.map(|(it, resolution)| Collision { address: at(it), resolution }));
+    let expected = [
+        (1, Resolution::Kept),
+        (2, Resolution::SameCode),
+        (3, Resolution::Kept),
+        (5, Resolution::CodeAdded),
+    ];
+    assert_eq!(
+        collisions,
+        expected.map(|(it, resolution)| Collision { address: at(it), resolution })
+    );
     let old_root = root_of(&state);
     state.extend((10..40).map(|number| (at(number), other.clone())));
     state.insert(at(5), Old { balance: U256::from(9), ..other });
@@ -296,7 +326,10 @@ fn a_genesis_that_would_lose_money_or_stall_is_rejected() {
     cancun["config"].as_object_mut().unwrap().remove("pragueTime");
     for (mut genesis, words) in [
         (genesis(&json!(BTreeMap::from(link.accounts(CODE)))), "cannot have a bridge"),
-        (genesis(&json!({ system.to_string(): { "balance": "0x0", "code": code } })), "system contract"),
+        (
+            genesis(&json!({ system.to_string(): { "balance": "0x0", "code": code } })),
+            "system contract",
+        ),
         (cancun, "set config.pragueTime to 0"),
     ] {
         let file = dir.path().join(ImportedState::FILE);

@@ -24,6 +24,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use url::Url;
 
+use super::{genesis::GENESIS_FILE, write_durably};
 use crate::{
     amount::format_tokens,
     output::{Output, note},
@@ -31,7 +32,6 @@ use crate::{
 
 /// Interval between progress reports.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
-const GENESIS_FILE: &str = "genesis.json";
 
 /// What a chain loses when only its state is moved.
 const LEFT_BEHIND: [&str; 5] = [
@@ -80,7 +80,8 @@ struct Imported {
 
 impl ImportArgs {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
-        let (file, genesis_file) = (self.dir.join(ImportedState::FILE), self.dir.join(GENESIS_FILE));
+        let (file, genesis_file) =
+            (self.dir.join(ImportedState::FILE), self.dir.join(GENESIS_FILE));
         // Find every mistake in the arguments before the long work.
         let template = self.genesis.as_deref().map(read_template).transpose()?;
         for path in [Some(&file), template.as_ref().map(|_| &genesis_file)].into_iter().flatten() {
@@ -142,7 +143,9 @@ impl Imported {
         text += "\nThese do not come along:\n";
         text.extend(self.left_behind.map(|item| format!("  * {item}\n")));
         text + &match self.genesis {
-            Some(_) => format!("\nNext: ande init cluster --genesis {} URL...\n", genesis_file.display()),
+            Some(_) => {
+                format!("\nNext: ande init cluster --genesis {} URL...\n", genesis_file.display())
+            }
             None => format!("\nNext: set state = {:?} in network.toml\n", self.file),
         }
     }
@@ -183,10 +186,7 @@ fn read_template(path: &Path) -> Result<Value> {
 
 fn write_genesis(mut genesis: Value, state_file: &Path, path: &Path) -> Result<ImportedGenesis> {
     let imported = continue_state(&mut genesis, state_file)?;
-    let part = path.with_added_extension("part");
-    fs::write(&part, format!("{genesis:#}\n"))
-        .and_then(|()| fs::rename(&part, path))
-        .wrap_err_with(|| format!("cannot write {}", path.display()))?;
+    write_durably(path, &format!("{genesis:#}\n"))?;
     Ok(imported)
 }
 

@@ -11,12 +11,14 @@
 //! | `rehearsal`, `launch` | executing those transactions in a local EVM, for their gas and code |
 //! | `l1`, `history` | the file's checks against L1, and the transactions that L1 already has |
 //! | `init`, `plan`, `trust`, `apply`, `verify`, `explorer` | the commands |
+//! | `import` | the state of an existing chain as the genesis state |
 
 mod apply;
 mod contracts;
 mod explorer;
 mod genesis;
 mod history;
+mod import;
 mod init;
 mod l1;
 mod launch;
@@ -34,7 +36,7 @@ use clap::{Args, Subcommand};
 use eyre::{Context as _, Result};
 use url::Url;
 
-use self::{apply::ApplyArgs, init::InitArgs, verify::VerifyArgs};
+use self::{apply::ApplyArgs, import::ImportArgs, init::InitArgs, verify::VerifyArgs};
 use crate::output::Output;
 
 /// The usual name of the file that describes a network.
@@ -71,6 +73,15 @@ pub(crate) enum NetworkCommand {
         ande network verify --l1-rpc https://l1.example\n  \
         ande network verify --l1-rpc https://l1.example --explorer explorer")]
     Verify(VerifyArgs),
+    /// Convert the state dump of an existing chain into the state file of a new one
+    ///
+    /// The command streams the dump, verifies its state root against the old chain's, and writes
+    /// genesis.state. Blocks, receipts and logs do not come along, and the new chain cannot have a
+    /// bridge. See docs/chain-owners/move-a-chain.md.
+    #[command(after_help = "Examples:\n  \
+        ande network import state.json --state-root 0xd571...\n  \
+        zcat state.json.gz | ande network import - --old-rpc http://old-node:8545")]
+    Import(ImportArgs),
 }
 
 /// A network's description and an endpoint of its L1.
@@ -97,6 +108,7 @@ impl NetworkCommand {
             Self::Init(args) => args.run(output),
             Self::Plan(target) => Box::pin(plan::run(&target, output)).await,
             Self::Apply(args) => Box::pin(args.run(output)).await,
+            Self::Import(args) => args.run(output).await,
             Self::Verify(args) => Box::pin(args.run(output)).await,
         }
     }
