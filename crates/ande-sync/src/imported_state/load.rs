@@ -30,11 +30,16 @@ pub struct GenesisStateFile {
 }
 
 impl GenesisStateFile {
+    /// Returns the file beside `other` that should have the state with this root.
+    #[must_use]
+    pub fn new(other: &Path, root: B256) -> Self {
+        Self { path: other.with_file_name(ImportedState::FILE), root }
+    }
+
     /// Returns the state file beside `genesis_path`, or `None` if the genesis imports no state.
     #[must_use]
     pub fn beside(genesis_path: &Path, genesis: &EvmGenesis) -> Option<Self> {
-        let path = genesis_path.with_file_name(ImportedState::FILE);
-        genesis.imported().map(|imported| Self { path, root: imported.root })
+        genesis.imported().map(|imported| Self::new(genesis_path, imported.root))
     }
 
     /// Returns the state file of a node, or `None` if its genesis imports no state.

@@ -7,7 +7,7 @@ use eyre::{Context as _, Result};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{spec::Spec, steps::Addresses};
+use super::{import::continue_state, spec::Spec, steps::Addresses};
 use crate::predeploys::{self, Accounts};
 
 /// The name of the genesis file beside `network.toml`.
@@ -28,17 +28,23 @@ pub(super) struct Genesis {
 
 impl Genesis {
     /// Builds a genesis with the bridge's gate and the fee fund. It funds no account, because the
-    /// holder could withdraw what others deposit.
+    /// holder could withdraw what others deposit. For the same reason, a genesis with an imported
+    /// state has neither gate nor fund.
     pub(super) fn new(spec: &Spec, at: &Addresses, predeploys: &Accounts) -> Result<Self> {
         let mut genesis = empty_genesis(Fork::LATEST, spec.chain_id, spec.gas_limit);
         genesis["config"]["forkContractAddress"] = json!(at.forks);
         for (address, account) in predeploys {
             genesis["alloc"][address.to_string()] = serde_json::to_value(account)?;
         }
-        let link = BridgeLink { l1_chain_id: spec.l1_chain_id, bridge: at.bridge };
-        let mut fees = Value::Object(spec.fees.clone());
-        (fees["time"], fees["surplusTo"]) = (json!(0), json!(at.surplus));
-        let text = Fees::L1.apply(&with_gate(&genesis.to_string(), link)?, &json!([fees]))?;
+        let text = if let Some(file) = &spec.imported {
+            continue_state(&mut genesis, file.path())?;
+            format!("{genesis:#}")
+        } else {
+            let link = BridgeLink { l1_chain_id: spec.l1_chain_id, bridge: at.bridge };
+            let mut fees = Value::Object(spec.fees.clone());
+            (fees["time"], fees["surplusTo"]) = (json!(0), json!(at.surplus));
+            Fees::L1.apply(&with_gate(&genesis.to_string(), link)?, &json!([fees]))?
+        };
         let hash = EvmGenesis::of_new_chain(&text)?.hash();
         let checked = predeploys::check(predeploys, spec.chain_id);
         Ok(Self { text, hash, predeploys: checked.present, missing: checked.missing })

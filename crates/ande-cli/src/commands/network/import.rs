@@ -17,14 +17,14 @@ use alloy::{
 use ande_execution::{
     Collision, EvmGenesis, ImportedState, Resolution, state::StateSummary, system_contracts,
 };
-use ande_sync::{DumpProgress, ImportedGenesis, add_imported_state, import_dump};
+use ande_sync::{DumpProgress, GenesisStateFile, ImportedGenesis, add_imported_state, import_dump};
 use clap::{ArgGroup, Args};
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use url::Url;
 
-use super::{genesis::GENESIS_FILE, write_durably};
+use super::{genesis::GENESIS_FILE, source::Source, write_durably};
 use crate::{
     amount::format_tokens,
     output::{Output, note},
@@ -146,9 +146,37 @@ impl Imported {
             Some(_) => {
                 format!("\nNext: ande init cluster --genesis {} URL...\n", genesis_file.display())
             }
-            None => format!("\nNext: set state = {:?} in network.toml\n", self.file),
+            None => format!(
+                "\nNext: keep the state file beside network.toml. There, remove [bridge] and [fees], \
+                 and add to [chain]:\n  imported_state = \"{state_root}\"\n"
+            ),
         }
     }
+}
+
+/// Reads `chain.imported_state` of `network.toml`, and rejects the sections that need a bridge.
+pub(super) fn read_key(source: &Source) -> Option<GenesisStateFile> {
+    const KEY: &str = "chain.imported_state";
+    let root = source.item(KEY)?.as_str().and_then(|text| text.parse().ok());
+    let file = GenesisStateFile::new(&source.path, root.unwrap_or_default());
+    if root.is_none() {
+        source.problem(KEY, "must be the old chain's state root in quotes: 0x and 64 hex digits");
+    } else if let Err(error) = file.check() {
+        source.problem(KEY, format!("needs its file from `ande network import`: {error}"));
+    }
+    for (section, reason) in [
+        ("bridge", "holders of the imported ether could withdraw what others deposit"),
+        ("fees", "fees need a bridge; set pool.min_tip on the nodes instead"),
+    ] {
+        if let Some(item) = source.item(section) {
+            source.problem(section, format!("must be removed with {KEY}: {reason}"));
+            // Its keys are not unknown, so do not report each of them.
+            for (name, _) in item.as_table_like().into_iter().flat_map(|table| table.iter()) {
+                source.item(&format!("{section}.{name}"));
+            }
+        }
+    }
+    Some(file)
 }
 
 /// Makes `genesis` continue the state in `file`, with progress, and reports every collision.

@@ -81,7 +81,7 @@ impl L1 {
                 source.problem(&format!("owner.proposers[{index}]"), text);
             }
         }
-        for (index, attester) in spec.bridge.committee.keys.iter().enumerate() {
+        for (index, attester) in spec.bridge.iter().flat_map(|it| &it.committee.keys).enumerate() {
             if self.client.code(*attester).await?.len() > DELEGATION_BYTES {
                 let text = "is a contract; name the key with which the attester's node signs";
                 source.problem(&format!("bridge.attesters[{index}].address"), text);

@@ -22,7 +22,7 @@ const MAX_BYTES: u64 = 1 << 20;
 
 /// A parsed file.
 pub(super) struct Source {
-    path: PathBuf,
+    pub(super) path: PathBuf,
     document: ImDocument<String>,
     /// The keys that were requested, and their parents. All other keys are unknown.
     known: RefCell<BTreeSet<String>>,

@@ -7,11 +7,12 @@ use ande_devnet::wei;
 use ande_fees::{FeeSchedule, MIN_SCHEDULED_GAS_LIMIT};
 use ande_l1::Finality;
 use ande_node::REACHABLE_GAS_LIMIT;
+use ande_sync::GenesisStateFile;
 use eyre::Result;
 use serde_json::{Map, Value, json};
 use url::Url;
 
-use super::{source::Source, steps::Addresses};
+use super::{import, source::Source, steps::Addresses};
 
 pub(super) const HOUR: u64 = 3_600;
 pub(super) const DAY: u64 = 24 * HOUR;
@@ -41,7 +42,10 @@ pub(super) struct Spec {
     pub(super) owner: Owner,
     pub(super) validators: Validators,
     pub(super) token: Token,
-    pub(super) bridge: Bridge,
+    /// The state of another chain that the genesis continues.
+    pub(super) imported: Option<GenesisStateFile>,
+    /// A network has a bridge unless it imports a state.
+    pub(super) bridge: Option<Bridge>,
     /// The parameters of the genesis file's `config.fees`.
     pub(super) fees: Map<String, Value>,
 }
@@ -91,6 +95,7 @@ impl Spec {
         let mut roles = Roles { source, accounts: Vec::new() };
         let validators = Validators::read(source, &mut roles);
         let gas_limits = MIN_SCHEDULED_GAS_LIMIT..=REACHABLE_GAS_LIMIT;
+        let imported = import::read_key(source);
         let spec = Self {
             name: source.text("name", 64),
             deployer: source.address("deployer"),
@@ -104,7 +109,8 @@ impl Spec {
             settings: settings(source),
             owner: Owner::read(source, &mut roles),
             token: Token::read(source, &mut roles, &validators),
-            bridge: Bridge::read(source, &mut roles),
+            bridge: imported.is_none().then(|| Bridge::read(source, &mut roles)),
+            imported,
             fees: fees(source),
             validators,
         };
@@ -124,9 +130,9 @@ impl Spec {
     }
 
     /// Returns the deposit cap as the bridge stores it: in wei per whole staked token.
-    pub(super) fn wei_per_token(&self) -> U256 {
+    pub(super) fn wei_per_token(&self, bridge: &Bridge) -> U256 {
         let tokens = self.validators.min_stake / wei(1) * U256::from(self.validators.owners.len());
-        self.bridge.cap.div_ceil(tokens)
+        bridge.cap.div_ceil(tokens)
     }
 }
 

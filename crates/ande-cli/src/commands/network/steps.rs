@@ -13,7 +13,7 @@ use eyre::Result;
 
 use super::{
     contracts::{AndeTimelock, CONSENSUS, DUTIES, EXTENSION, STAKE_TOKEN, TIMELOCK},
-    spec::{DAY, Spec, Token},
+    spec::{Bridge, DAY, Spec, Token},
 };
 
 /// `ConfigLib.mainnetFloors()`, with which the consensus contract looks for its extension.
@@ -26,6 +26,7 @@ pub(super) struct Addresses {
     pub(super) timelock: Address,
     pub(super) consensus: Address,
     pub(super) coordinator: Address,
+    /// This address and the next two mean nothing on a network without a bridge.
     pub(super) bridge: Address,
     pub(super) attesters: Address,
     pub(super) token_factory: Address,
@@ -41,6 +42,7 @@ impl Addresses {
             Token::New { .. } => (spec.deployer.create(0), 1),
         };
         let at = |step: u64| spec.deployer.create(first + step);
+        let after_bridge = if spec.bridge.is_some() { 10 } else { 7 };
         Self {
             token,
             timelock: at(0),
@@ -49,9 +51,9 @@ impl Addresses {
             bridge: at(8),
             attesters: at(8).create(1),
             token_factory: at(9),
-            rewards: at(10),
-            surplus: at(11),
-            forks: at(12),
+            rewards: at(after_bridge),
+            surplus: at(after_bridge + 1),
+            forks: at(after_bridge + 2),
         }
     }
 }
@@ -167,20 +169,12 @@ pub(super) fn after_consensus(
 ) -> Result<Vec<Step>> {
     let configure = AndeConsensus::configureCall { config_: config.clone() }.abi_encode();
     let bind = AndeConsensus::setCoordinatorCall { coordinator_: at.coordinator }.abi_encode();
-    let committee = spec.bridge.committee.clone();
-    let bridge = (
-        at.consensus,
-        spec.bridge.delay,
-        spec.wei_per_token(),
-        committee.clone(),
-        at.token_factory,
-    );
     // Nobody can register or pause before the last step, which also ends the deployer's power.
     let mut open = vec![AndeConsensus::setGuardianCall::new((spec.owner.guardian,)).abi_encode()];
     let owners = spec.validators.owners.iter();
     open.extend(owners.map(|it| AndeConsensus::setAllowedCall::new((*it, true)).abi_encode()));
     let consensus = || at.consensus.abi_encode();
-    Ok(vec![
+    let mut steps = vec![
         Step::set_up("set the parameters and the genesis hash", at, vec![configure], false),
         Step::create_shared(DUTIES.name, &DUTIES.bytes()?, Vec::new())
             .with_inner("ConsensusGovernance", Vec::new()),
@@ -191,19 +185,9 @@ pub(super) fn after_consensus(
             consensus(),
         ),
         Step::set_up("bind the coordinator", at, vec![bind], false),
-        Step::create_shared(
-            "AndeExit",
-            &AndeExit::BYTECODE,
-            (at.bridge, at.consensus).abi_encode_params(),
-        ),
-        Step::create("AndeBridge", at.bridge, &AndeBridge::BYTECODE, bridge.abi_encode_params())
-            .with_inner("AndeAttesters", (committee,).abi_encode_params()),
-        Step::create(
-            "AndeTokenFactory",
-            at.token_factory,
-            &AndeTokenFactory::BYTECODE,
-            at.bridge.abi_encode(),
-        ),
+    ];
+    steps.extend(spec.bridge.iter().flat_map(|bridge| of_bridge(spec, bridge, at)));
+    steps.extend([
         Step::create("AndeRewards", at.rewards, &AndeRewards::BYTECODE, consensus()),
         Step::create(
             "AndeSurplus",
@@ -219,5 +203,26 @@ pub(super) fn after_consensus(
         ),
         Step::create_shared("AndePoolFactory", &AndePoolFactory::BYTECODE, Vec::new()),
         Step::set_up("set the guardian, allow the validators, end the set-up", at, open, true),
-    ])
+    ]);
+    Ok(steps)
+}
+
+fn of_bridge(spec: &Spec, bridge: &Bridge, at: &Addresses) -> [Step; 3] {
+    let (committee, cap) = (bridge.committee.clone(), spec.wei_per_token(bridge));
+    let bridge = (at.consensus, bridge.delay, cap, committee.clone(), at.token_factory);
+    [
+        Step::create_shared(
+            "AndeExit",
+            &AndeExit::BYTECODE,
+            (at.bridge, at.consensus).abi_encode_params(),
+        ),
+        Step::create("AndeBridge", at.bridge, &AndeBridge::BYTECODE, bridge.abi_encode_params())
+            .with_inner("AndeAttesters", (committee,).abi_encode_params()),
+        Step::create(
+            "AndeTokenFactory",
+            at.token_factory,
+            &AndeTokenFactory::BYTECODE,
+            at.bridge.abi_encode(),
+        ),
+    ]
 }

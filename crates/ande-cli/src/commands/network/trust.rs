@@ -5,17 +5,50 @@ use ande_config::RawData;
 
 use super::{
     launch::Launch,
-    spec::{DAY, HOUR, Token},
+    spec::{Bridge, DAY, HOUR, Spec, Token},
 };
 use crate::amount::format_tokens;
 
 /// Returns one paragraph for each party. `docs/explanation/bridge.md` has the details.
 pub(super) fn statements(launch: &Launch) -> Vec<String> {
-    let (spec, committee) = (&launch.spec, &launch.spec.bridge.committee);
+    let spec = &launch.spec;
+    let mut statements = match &spec.bridge {
+        Some(bridge) => with_bridge(spec, bridge),
+        None => without_bridge(spec),
+    };
+    statements.push(match &spec.token {
+        Token::Existing(address) => format!(
+            "Stake token: whoever can mint, freeze or upgrade {address} can change the validators' \
+             voting power."
+        ),
+        Token::New { grants, .. } => format!(
+            "Stake token: the supply is fixed at {} tokens, and nobody can mint or freeze them. \
+             Their holders are the only source of stake for further validators.",
+            format_tokens(grants.iter().map(|(_, amount)| *amount).sum())
+        ),
+    });
+    statements.push(match spec.settings.batch_data {
+        RawData::Calldata => "Data: anyone can rebuild the chain from L1 calldata.".to_owned(),
+        RawData::Auto | RawData::Blobs => "Data: anyone can rebuild the chain from L1. Beacon \
+            nodes keep blobs for about 18 days, and older batches need a blob archive."
+            .to_owned(),
+        RawData::Celestia => "Data: batches are on Celestia. L1 does not check that they are \
+            available, so users also trust the validators and Celestia for that."
+            .to_owned(),
+    });
+    statements.push(format!(
+        "Deployer: {} has no power after its last transaction, which `ande network verify` checks.",
+        spec.deployer
+    ));
+    statements
+}
+
+fn with_bridge(spec: &Spec, bridge: &Bridge) -> Vec<String> {
+    let committee = &bridge.committee;
     let (owner, listed) = (&spec.owner, spec.validators.owners.len());
     let (attesters, threshold) = (committee.keys.len(), committee.threshold.to::<usize>());
-    let (delay, stake) = (duration(spec.bridge.delay), format_tokens(spec.validators.min_stake));
-    let mut statements = vec![
+    let (delay, stake) = (duration(bridge.delay), format_tokens(spec.validators.min_stake));
+    vec![
         format!(
             "Validators: the chain launches when all {listed} listed validators have registered, \
              each with at least {stake} tokens. Those with more than two thirds of the stake decide \
@@ -47,34 +80,32 @@ pub(super) fn statements(launch: &Launch) -> Vec<String> {
         format!(
             "Deposits: the bridge accepts {} ether at the minimum stake, and more as the stake \
              grows. It pays out a tenth of its ether a day, or 10 ether if that is more.",
-            format_tokens(spec.bridge.cap)
+            format_tokens(bridge.cap)
         ),
-    ];
-    statements.push(match &spec.token {
-        Token::Existing(address) => format!(
-            "Stake token: whoever can mint, freeze or upgrade {address} can change the validators' \
-             voting power."
+    ]
+}
+
+fn without_bridge(spec: &Spec) -> Vec<String> {
+    let (owner, listed) = (&spec.owner, spec.validators.owners.len());
+    vec![
+        format!(
+            "Validators: the chain launches when all {listed} listed validators have registered, \
+             each with at least {} tokens. Those with more than two thirds of the stake decide the \
+             order of transactions, and those with a third can stall the chain.",
+            format_tokens(spec.validators.min_stake)
         ),
-        Token::New { grants, .. } => format!(
-            "Stake token: the supply is fixed at {} tokens, and nobody can mint or freeze them. \
-             Their holders are the only source of stake for further validators.",
-            format_tokens(grants.iter().map(|(_, amount)| *amount).sum())
+        format!("Guardian: {} can pause batches and registrations for 3 days.", owner.guardian),
+        format!(
+            "Owner: {} can, after a public delay of {}, change parameters, choose who may register, \
+             replace the guardian, announce forks and shorten that delay.",
+            any_of(&owner.proposers),
+            duration(owner.delay)
         ),
-    });
-    statements.push(match spec.settings.batch_data {
-        RawData::Calldata => "Data: anyone can rebuild the chain from L1 calldata.".to_owned(),
-        RawData::Auto | RawData::Blobs => "Data: anyone can rebuild the chain from L1. Beacon \
-            nodes keep blobs for about 18 days, and older batches need a blob archive."
+        "Imported state: the network has no bridge, and nothing on L1 backs its ether. Users can \
+         compare chain.imported_state with the old chain's state root. L1 does not store \
+         genesis.state, without which nobody can rebuild the chain, so publish that file."
             .to_owned(),
-        RawData::Celestia => "Data: batches are on Celestia. L1 does not check that they are \
-            available, so users also trust the validators and Celestia for that."
-            .to_owned(),
-    });
-    statements.push(format!(
-        "Deployer: {} has no power after its last transaction, which `ande network verify` checks.",
-        spec.deployer
-    ));
-    statements
+    ]
 }
 
 fn any_of(accounts: &[Address]) -> String {

@@ -159,6 +159,7 @@ fn parameters(found: &ConsensusConfig, expected: &ConsensusConfig, findings: &mu
 /// The bridge's delay and links are part of its code.
 async fn bridge(l1: &L1, launch: &Launch, findings: &mut Findings) -> Result<()> {
     let (spec, at) = (&launch.spec, &launch.at);
+    let Some(planned) = &spec.bridge else { return Ok(()) };
     let bridge = AndeBridge::new(at.bridge, &l1.provider);
     for (what, found, expected) in [
         ("the bridge's verifier", bridge.verifier().call().await?, at.attesters),
@@ -168,9 +169,9 @@ async fn bridge(l1: &L1, launch: &Launch, findings: &mut Findings) -> Result<()>
         findings.expect(what, &found, &expected);
     }
     let cap = bridge.weiPerToken().call().await?;
-    findings.expect("the deposit cap in wei per staked token", &cap, &spec.wei_per_token());
+    findings.expect("the deposit cap in wei per staked token", &cap, &spec.wei_per_token(planned));
     let found = AndeAttesters::new(at.attesters, &l1.provider).committee().call().await?;
-    let expected = &spec.bridge.committee;
+    let expected = &planned.committee;
     findings.expect("the attester committee", &found.keys, &expected.keys);
     findings.expect("the attesters' threshold", &found.threshold, &expected.threshold);
     // Each attester may change its own URL, which gives it no power.
