@@ -2,7 +2,7 @@
 
 use std::{
     fs::{self, File},
-    io::BufReader,
+    io::{self, BufReader},
     path::{Path, PathBuf},
     time::{Duration, Instant},
 };
@@ -82,8 +82,9 @@ impl GenesisStateFile {
         }
         Self { path: source.to_owned(), root: self.root }.check()?;
         let part = self.path.with_added_extension("part");
-        let copied = fs::copy(source, &part)
-            .and_then(|_| File::open(&part)?.sync_all())
+        // `fs::copy` would also copy the permissions, which are private for a temporary file.
+        let copied = File::create(&part)
+            .and_then(|mut out| io::copy(&mut File::open(source)?, &mut out).and(out.sync_all()))
             .and_then(|()| fs::rename(&part, &self.path))
             .inspect_err(|_| drop(fs::remove_file(&part)));
         Ok(copied.map_err(FileError::when("write", &self.path))?)

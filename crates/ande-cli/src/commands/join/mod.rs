@@ -4,6 +4,7 @@ mod node_toml;
 mod options;
 mod report;
 mod source;
+mod state_file;
 
 use std::{
     fs,
@@ -62,6 +63,7 @@ pub(crate) async fn join(
     draft.write(unchecked.clone(), &config_text)?;
     let config = ande_config::load(&unchecked, &Overrides::default())?;
     check(&config).await?;
+    state_file::fetch(source, &config, dir).await?;
     let joined = Joined::new(&network, &config, role, keys(role, dir)?, file.clone()).await?;
     fs::rename(&unchecked, &file).wrap_err_with(|| format!("cannot write {}", file.display()))?;
     draft.keep();

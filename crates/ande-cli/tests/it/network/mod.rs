@@ -1,5 +1,6 @@
 //! `ande network` against anvil.
 
+mod imported;
 mod interrupted;
 mod verify;
 mod wrong_values;

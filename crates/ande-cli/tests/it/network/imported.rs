@@ -1,0 +1,73 @@
+//! A network that continues the state of another chain.
+
+use std::{fs, process::Command};
+
+use alloy::{
+    consensus::{TrieAccount, proofs::state_root_unhashed},
+    primitives::Address,
+};
+use ande_devnet::wei;
+use axum::{Router, routing::get};
+use serde_json::{Value, json};
+use tokio::net::TcpListener;
+
+use super::{L1, STEPS, Team, assert_contains};
+
+/// Runs `ande` in the team's directory, and returns its output or its error.
+fn ande(team: &Team, words: &[&str]) -> Result<String, String> {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_ande"));
+    let output = command.args(words).current_dir(team.dir.path()).output().unwrap();
+    let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
+    if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_imported_state_is_launched_without_a_bridge_and_reaches_every_node() {
+    let (l1, team, holder) = (L1::start().await, Team::ready(), Address::repeat_byte(7));
+    let root =
+        state_root_unhashed([(holder, TrieAccount { balance: wei(5), ..Default::default() })]);
+    team.set("chain.imported_state", &json!(root).to_string());
+    team.set("batches.data", "'calldata'");
+    let parts = ["needs its file", "bridge must be removed", "fees must be removed"];
+    assert_contains(&team.error("apply", &l1), &parts);
+    assert_eq!(l1.nonce(team.deployer).await, 0);
+
+    let dump = json!({ "address": holder, "balance": wei(5) });
+    fs::write(team.path("dump.json"), dump.to_string()).unwrap();
+    let imported = team.json(&["import", "dump.json", "--state-root", &root.to_string()]);
+    assert_eq!((&imported["accounts"], &imported["balance"]), (&json!(1), &json!(wei(5))));
+    team.edit(|document| document.retain(|section, _| !["bridge", "fees"].contains(&section)));
+    let plan = team.deploy(&l1).await;
+    assert_contains(&plan["trust"].to_string(), &["the network has no bridge"]);
+    assert_eq!(l1.nonce(team.deployer).await, STEPS - 3);
+    team.json(&["verify", "--l1-rpc", &l1.url()]);
+    let network = team.network();
+    let named = &network["genesis"]["config"]["importedState"];
+    assert_eq!((&network["contracts"]["bridge"], &named["root"]), (&Value::Null, &json!(root)));
+
+    let (text, state) = (team.read("network.json"), fs::read(team.path("genesis.state")).unwrap());
+    let files = Router::new().route("/{dir}/network.json", get(async || text));
+    let files = files.route("/whole/genesis.state", get(async || state));
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let server = format!("http://{}", listener.local_addr().unwrap());
+    tokio::spawn(axum::serve(listener, files).into_future());
+    l1.rpc("anvil_mine", json!([70])).await;
+    let join = |from: &str, dir| {
+        ande(&team, &["init", "follower", "--network", from, "--l1-rpc", &l1.url(), "--dir", dir])
+    };
+    let error = join(&format!("{server}/partial/network.json"), "none").unwrap_err();
+    assert_contains(&error, &["cannot get the state file"]);
+    assert!(!team.path("none").exists());
+    for (from, dir) in
+        [("network.json", "copied"), (&format!("{server}/whole/network.json"), "downloaded")]
+    {
+        join(from, dir).unwrap();
+        let verified =
+            ande(&team, &["verify-l1", "--json", "--config", &format!("{dir}/node.toml")]);
+        let verified: Value = serde_json::from_str(&verified.unwrap()).unwrap();
+        assert_eq!(verified["state_root"], named["genesisRoot"]);
+    }
+    fs::remove_file(team.path("copied/genesis.state")).unwrap();
+    let error = ande(&team, &["verify-l1", "--config", "copied/node.toml"]).unwrap_err();
+    assert_contains(&error, &["genesis.state does not exist"]);
+}
