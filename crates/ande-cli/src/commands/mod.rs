@@ -17,8 +17,11 @@ mod join;
 mod keys;
 mod leadership_transfer;
 mod man;
-mod monitoring;
+<<<<<<< HEAD
 mod network;
+=======
+mod monitoring;
+>>>>>>> owner
 mod pause;
 mod payloads;
 mod pool;
