@@ -10,13 +10,9 @@ use crate::{
     commands::{
         BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
         EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
-<<<<<<< HEAD
-        NetworkCommand, PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs,
-=======
-        MonitoringCommand, PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs, ScheduleArgs,
->>>>>>> owner
-        SignerCommand, SnapshotCommand, StatusArgs, TransferArgs, TxArgs, ValidatorCommand,
-        VerifyL1Args, WhyStalledArgs,
+        MonitoringCommand, NetworkCommand, PauseArgs, PayloadsArgs, PoolCommand, RestoreArgs,
+        ScheduleArgs, SignerCommand, SnapshotCommand, StatusArgs, TransferArgs, TxArgs,
+        ValidatorCommand, VerifyL1Args, WhyStalledArgs,
     },
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},

@@ -9,13 +9,8 @@ use clap::Command;
 
 /// Each heading with its subcommands, in the order of the help.
 const GROUPS: &[(&str, &[&str])] = &[
-<<<<<<< HEAD
     ("Create a network", &["devnet", "network", "init"]),
-    ("Set up a node", &["keys", "signer", "config", "doctor", "haproxy"]),
-=======
-    ("Create a network", &["devnet", "init"]),
     ("Set up a node", &["keys", "signer", "config", "doctor", "haproxy", "monitoring"]),
->>>>>>> owner
     ("Validators", &["validator", "pool", "schedule", "evidence", "cluster"]),
     ("Inspect a chain", &["status", "why-stalled", "healthcheck", "tx", "batches", "fees"]),
     ("Operate running nodes", &["drain", "transfer", "pause", "resume"]),

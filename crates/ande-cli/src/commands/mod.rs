@@ -17,11 +17,8 @@ mod join;
 mod keys;
 mod leadership_transfer;
 mod man;
-<<<<<<< HEAD
-mod network;
-=======
 mod monitoring;
->>>>>>> owner
+mod network;
 mod pause;
 mod payloads;
 mod pool;
