@@ -197,7 +197,10 @@ fn a_bad_dump_is_rejected_with_its_line_and_leaves_no_file() {
         (edited(3, "0x0202", "0x0203"), "line 3: the account's key is not the hash"),
         (edited(2, r#""nonce":7"#, r#""nonce":-7"#), "line 2: nonce is not a whole number"),
         (edited(6, r#""9""#, &format!(r#""{}""#, U256::MAX)), "all balances together exceed"),
-        (edited(4, "}", ""), "line 5: expected `}`, found `{`"),
+        (
+            edited(4, &format!("{}\"}}", keccak256(at(3))), &format!("{}\"", keccak256(at(3)))),
+            "line 5: expected `}`, found `{`",
+        ),
         (edited(4, "0x", "0x\n"), "line 4: the line ends in the middle of a string"),
         (format!("{whole}\nINFO done"), "line 8: this is no JSON object"),
         (r#"{"balance":"1"}"#.to_owned(), "line 1: the account has neither"),
