@@ -117,6 +117,8 @@ async fn a_chain_continues_the_state_of_anvil() -> Result<()> {
     let (mut node, _) = spawn(node_dir)?;
     let (status, log) = (node.wait(LIMIT).await?, node.log_since_start());
     ensure!(status.code() == Some(78) && log.contains("genesis.state does not exist"), "{log}");
+    let said = shell("ande doctor --config node.toml || true", node_dir).await?;
+    ensure!(said.contains("genesis.state does not exist"), "{said}");
     fs::copy(dir.join("genesis.state"), &state_file)?;
     let (mut node, new) = start(node_dir).await?;
     let dump: Value = serde_json::from_slice(&fs::read(dir.join("state.json"))?)?;

@@ -3,10 +3,11 @@
 use std::fs::{File, TryLockError};
 
 use alloy::primitives::{Address, B256};
-use ande_config::{KeyConfig, NodeConfig};
+use ande_config::{Genesis, KeyConfig, NodeConfig};
 use ande_keys::KeyFileError;
 use ande_primitives::NodeId;
 use ande_slashing_protection::{GuardError, check_guard};
+use ande_sync::GenesisStateFile;
 
 use super::finding::{Findings, whole};
 use crate::nodes::NodeStatus;
@@ -125,8 +126,16 @@ fn key_file(error: &KeyFileError, findings: &mut Findings) {
 
 /// Hash of block 0.
 pub(super) fn genesis(config: &NodeConfig, findings: &mut Findings) -> Option<B256> {
-    match ande_config::genesis_hash(config) {
-        Ok(hash) => Some(hash),
+    match Genesis::read(config) {
+        Ok(genesis) => {
+            if let Genesis::Evm(genesis, _) = &genesis
+                && let Some(Err(error)) = GenesisStateFile::of(config, genesis).map(|it| it.check())
+            {
+                let remedy = "only a first start and a rebuild of the state need that file";
+                findings.warning("genesis-state", whole(&error), remedy);
+            }
+            Some(genesis.payload().hash())
+        }
         Err(error) => {
             findings.fault(
                 "genesis",

@@ -131,7 +131,9 @@ impl Imported {
         let StateSummary { state_root, accounts, contracts, slots, balance } = self.state;
         let mut text = format!(
             "state root    {state_root}, equal to the old chain's\n\
-             accounts      {accounts}, including {contracts} contracts with {slots} storage slots\n\
+             accounts      {accounts}\n\
+             contracts     {contracts}\n\
+             slots         {slots}\n\
              ether         {}\n\
              state file    {}\n",
             format_tokens(balance),
