@@ -16,7 +16,7 @@ use super::{
     record::Record,
     sort::{Sorted, Sorter},
 };
-use crate::{error::SnapshotError, snapshot::new_file::NewFile};
+use crate::snapshot::new_file::NewFile;
 
 /// Memory for sorting, in bytes.
 const SORT_BYTES: usize = 16 << 20;
@@ -52,17 +52,15 @@ pub fn import_dump(
     file: &Path,
     on_progress: impl FnMut(DumpProgress),
 ) -> Result<StateSummary, DumpError> {
-    let new = NewFile::begin(file)?;
+    let new = NewFile::begin(file).map_err(Box::new)?;
     let dir = file.parent().filter(|dir| *dir != Path::new("")).unwrap_or(Path::new("."));
     // The long work goes into a file without a name, of which a killed process leaves nothing.
     let mut unnamed = tempfile::tempfile_in(dir)?;
     let summary = convert(dump, root, dir, BufWriter::new(&unnamed), on_progress)?;
-    let mut publish = || {
-        let mut out = new.create()?;
-        let copied = unnamed.rewind().and_then(|()| io::copy(&mut unnamed, &mut out));
-        copied.map(|_| out).map_err(FileError::when("write", new.part()))
-    };
-    publish().and_then(|out| new.finish(out)).map_err(SnapshotError::from)?;
+    let mut out = new.create()?;
+    let copied = unnamed.rewind().and_then(|()| io::copy(&mut unnamed, &mut out));
+    copied.map_err(FileError::when("write", new.part()))?;
+    new.finish(out)?;
     Ok(summary)
 }
 

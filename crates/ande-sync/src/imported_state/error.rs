@@ -46,7 +46,10 @@ pub enum DumpError {
     Scratch(#[from] io::Error),
     /// The state file cannot be created.
     #[error(transparent)]
-    Output(#[from] SnapshotError),
+    Output(#[from] Box<SnapshotError>),
+    /// The state file cannot be written.
+    #[error(transparent)]
+    File(#[from] FileError),
 }
 
 impl DumpError {
