@@ -50,6 +50,8 @@ const ELSEWHERE: &[&str] = &[
     "docs/operators/kubernetes.md",
     // The `owner` tests of `ande-cli`
     "docs/chain-owners/owner-tasks.md",
+    // `imported_state` runs the commands of `ande`, with anvil in place of geth and reth.
+    "docs/chain-owners/move-a-chain.md",
     // `pools`
     "docs/validators/pools.md",
     // `way_up`
