@@ -20,7 +20,7 @@ const COMPILERS: [Tool; 3] = [("cc", "build-essential"), ("npm", "npm"), ("git",
 /// For a local network: the load balancer in front of its nodes.
 const NETWORK: [Tool; 1] = [("haproxy", "haproxy")];
 /// For the checks.
-const CHECKS: [Tool; 15] = [
+const CHECKS: [Tool; 16] = [
     ("curl", "curl"),
     ("jq", "jq"),
     ("openssl", "openssl"),
@@ -34,6 +34,7 @@ const CHECKS: [Tool; 15] = [
     ("iptables", "iptables"),
     ("setpriv", "util-linux"),
     ("systemd-nspawn", "systemd-container"),
+    ("time", "time"),
     ("faketime", "faketime"),
     ("softhsm2-util", "softhsm2"),
 ];
@@ -49,6 +50,11 @@ pub(crate) fn contracts() -> Result<()> {
 pub(crate) fn benchmarks() -> Result<()> {
     contracts()?;
     node_modules(&root().join("tools/bench-contracts"), "install the benchmark's contracts (npm)")
+}
+
+/// Prepares the check of the dashboards.
+pub(crate) fn dashboards() -> Result<()> {
+    node_modules(&root().join("tools/grafana-schema"), "install Grafana's schema (npm)")
 }
 
 /// Prepares a local network.

@@ -19,6 +19,7 @@ mod leadership_transfer;
 mod man;
 mod monitoring;
 mod network;
+mod owner;
 mod pause;
 mod payloads;
 mod pool;
@@ -33,6 +34,7 @@ mod verify_l1;
 mod why_stalled;
 
 pub(crate) use self::monitoring::MonitoringCommand;
+pub(crate) use self::owner::OwnerCommand;
 pub(crate) use self::{
     batches::BatchesArgs, bridge::BridgeArgs, cluster::ClusterCommand, config::ConfigCommand,
     devnet::DevnetArgs, doctor::DoctorArgs, drain::DrainArgs, evidence::EvidenceArgs,

@@ -11,6 +11,7 @@ mod migration;
 mod monitoring;
 mod network;
 mod offline;
+mod owner;
 mod pool;
 mod safe;
 mod status;

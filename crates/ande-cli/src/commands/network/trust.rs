@@ -5,17 +5,49 @@ use ande_config::RawData;
 
 use super::{
     launch::Launch,
-    spec::{DAY, HOUR, Token},
+    spec::{Bridge, DAY, HOUR, Spec, Token},
 };
 use crate::amount::format_tokens;
 
 /// Returns one paragraph for each party. `docs/explanation/bridge.md` has the details.
 pub(super) fn statements(launch: &Launch) -> Vec<String> {
-    let (spec, committee) = (&launch.spec, &launch.spec.bridge.committee);
+    let spec = &launch.spec;
+    let parties = match &spec.bridge {
+        Some(bridge) => with_bridge(spec, bridge),
+        None => without_bridge(spec),
+    };
+    [parties, of_every_network(spec)].concat()
+}
+
+fn without_bridge(spec: &Spec) -> Vec<String> {
+    let (owner, listed) = (&spec.owner, spec.validators.owners.len());
+    vec![
+        format!(
+            "Validators: the chain launches when all {listed} listed validators have registered, \
+             each with at least {} tokens. Those with more than two thirds of the stake decide the \
+             order of transactions, and those with a third can stall the chain.",
+            format_tokens(spec.validators.min_stake)
+        ),
+        format!("Guardian: {} can pause batches and registrations for 3 days.", owner.guardian),
+        format!(
+            "Owner: {} can, after a public delay of {}, change parameters, choose who may register, \
+             replace the guardian, announce forks and shorten that delay.",
+            any_of(&owner.proposers),
+            duration(owner.delay)
+        ),
+        "Imported state: the network has no bridge, and nothing on L1 backs its ether. Users can \
+         compare chain.imported_state with the old chain's state root. L1 does not store \
+         genesis.state, without which nobody can rebuild the chain, so publish that file."
+            .to_owned(),
+    ]
+}
+
+fn with_bridge(spec: &Spec, bridge: &Bridge) -> Vec<String> {
+    let committee = &bridge.committee;
     let (owner, listed) = (&spec.owner, spec.validators.owners.len());
     let (attesters, threshold) = (committee.keys.len(), committee.threshold.to::<usize>());
-    let (delay, stake) = (duration(spec.bridge.delay), format_tokens(spec.validators.min_stake));
-    let mut statements = vec![
+    let (delay, stake) = (duration(bridge.delay), format_tokens(spec.validators.min_stake));
+    vec![
         format!(
             "Validators: the chain launches when all {listed} listed validators have registered, \
              each with at least {stake} tokens. Those with more than two thirds of the stake decide \
@@ -47,9 +79,13 @@ pub(super) fn statements(launch: &Launch) -> Vec<String> {
         format!(
             "Deposits: the bridge accepts {} ether at the minimum stake, and more as the stake \
              grows. It pays out a tenth of its ether a day, or 10 ether if that is more.",
-            format_tokens(spec.bridge.cap)
+            format_tokens(bridge.cap)
         ),
-    ];
+    ]
+}
+
+fn of_every_network(spec: &Spec) -> Vec<String> {
+    let (mut statements, listed) = (Vec::new(), spec.validators.owners.len());
     statements.push(match &spec.token {
         Token::Existing(address) => format!(
             "Stake token: whoever can mint, freeze or upgrade {address} can change the validators' \
