@@ -184,6 +184,7 @@ mod tests {
             serde_json::to_value(crate::execution_client::RawExecutionClient::default()).unwrap();
         let celestia = crate::celestia::RawCelestia::default();
         wanted["celestia"] = serde_json::to_value(celestia).unwrap();
+        wanted["signer"] = serde_json::to_value(crate::signer::RawSigner::default()).unwrap();
         let cluster = crate::cluster::RawCluster::default();
         wanted["cluster"] = serde_json::to_value(cluster).unwrap();
         wanted["cluster"]["fallback"] = Value::Null;
