@@ -62,7 +62,7 @@ const ELSEWHERE: &[&str] = &[
     "docs/cli.md",
 ];
 /// Beginnings of commands that do not run here, and why.
-const LEFT_OUT: [(&str, &str); 19] = [
+const LEFT_OUT: [(&str, &str); 20] = [
     ("cargo xtask", "builds, runs these tests, or goes on until Ctrl-C"),
     ("docker ", "needs images from a registry"),
     ("prometheus", "the tests of `monitoring` start it with the same files on free ports"),
@@ -80,6 +80,7 @@ const LEFT_OUT: [(&str, &str); 19] = [
     ("BRIDGE=$(cast compute-address", "`bridge::documented` runs it"),
     ("ande bridge genesis", "`bridge::documented` runs it"),
     ("forge script contracts/script/DeployBridge.s.sol", "`bridge::documented` runs it"),
+    ("ande network", "`documents::launch` runs these commands"),
     ("ande pause", "the tests of `modes` pause nodes"),
     ("ande cluster", "`cluster_changes` changes members"),
     ("ande resume", "the tests of `modes` let them go on"),
