@@ -50,16 +50,18 @@ const DEPLOYMENT: [&str; 28] = [
 ];
 
 /// Variables of the compose file and Grafana.
-const TESTNET: [&str; 10] = [
+const TESTNET: [&str; 12] = [
     "ATTESTER_REPLICAS",
     "BIND",
     "DASHBOARDS",
     "GID",
+    "HTTPS_PORT",
     "HTTP_PORT",
     "IMAGE",
     "NODE_MEMORY",
     "PROMETHEUS_URL",
     "TESTNET_DIR",
+    "TLS_FILE",
     "UID",
 ];
 

@@ -57,8 +57,8 @@ async fn every_panel_and_every_rule_finds_something() -> Result<()> {
 
 /// Programs that tell of the machine and not of the node.
 const OF_THE_MACHINE: [&str; 5] = ["date", "df", "dmesg", "haproxy", "ss"];
-/// What shows nothing while all is well.
-const MAY_BE_NOTHING: [&str; 4] = ["last_error", "halted", "draining", "select("];
+/// Fields that are empty on a healthy node with a local key.
+const MAY_BE_NOTHING: [&str; 5] = ["last_error", "halted", "draining", "select(", "remote_signer"];
 
 /// Runs every command that a runbook shows, with the variables that their index explains.
 async fn run_runbooks(cluster: &TestCluster, monitoring: &Monitoring) -> Result<()> {
