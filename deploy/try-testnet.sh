@@ -2,7 +2,7 @@
 # Brings docker-compose-testnet.yml up with images made of this machine's programs, registers a validator in
 # it with cast, takes it down and looks for leftovers.
 #
-#   deploy/try-testnet.sh target/debug                      # where ande-node and ande were built
+#   deploy/try-testnet.sh target/debug                      # where the binaries were built
 #   deploy/try-testnet.sh target/debug docker compose       # with another version of compose
 #
 # Needs root, docker's engine, docker-compose and what local-images.sh needs. The engine is one of its own in
@@ -59,6 +59,9 @@ trap end EXIT
 until_true 60 "docker's engine answers" docker version
 
 deploy/local-images.sh "$programs" >"$work/env"
+docker run --rm --network none --volume /var/lib/ande-signer --entrypoint ande-signer ande:local \
+    init --node-id "$(printf '0x%064d' 1)" --listen 127.0.0.1:26659 --l2-chain-id 1 >/dev/null ||
+    fail "the image's signer cannot initialize its volume"
 "$programs/ande" init testnet --follower --dir "$work/testnet" >/dev/null
 # As for a user who is not root, and so not the one of the image.
 chown -R --from=10001 1000:1000 "$work/testnet"
@@ -143,6 +146,10 @@ try_all stop follower >"$work/stop.log" 2>&1 || fail "stop: $(cat "$work/stop.lo
 until_true 30 "validators serve when the follower does not" higher_than 0
 try_all start follower >"$work/start.log" 2>&1 || fail "start: $(cat "$work/start.log")"
 echo "the load balancer reads from the follower, and from validators without it"
+curl -sSf --noproxy '*' --cacert "$work/testnet/certificate.pem" -H 'content-type: application/json' \
+    -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}' https://127.0.0.1 | jq -e .result >/dev/null ||
+    fail "the load balancer does not serve HTTPS on port 443"
+echo "the load balancer serves HTTPS on port 443"
 seen() {
     [ "$(curl -sfG 127.0.0.1:9093/api/v1/query --data-urlencode 'query=count(up{job="sequencer"} == 1)' |
         jq -r '.data.result[0].value[1]')" = 8 ]

@@ -20,7 +20,7 @@ const COMPILERS: [Tool; 3] = [("cc", "build-essential"), ("npm", "npm"), ("git",
 /// For a local network: the load balancer in front of its nodes.
 const NETWORK: [Tool; 1] = [("haproxy", "haproxy")];
 /// For the checks.
-const CHECKS: [Tool; 14] = [
+const CHECKS: [Tool; 16] = [
     ("curl", "curl"),
     ("jq", "jq"),
     ("openssl", "openssl"),
@@ -34,7 +34,9 @@ const CHECKS: [Tool; 14] = [
     ("iptables", "iptables"),
     ("setpriv", "util-linux"),
     ("systemd-nspawn", "systemd-container"),
+    ("time", "time"),
     ("faketime", "faketime"),
+    ("softhsm2-util", "softhsm2"),
 ];
 
 /// Prepares the compiler and the libraries of the contracts.
@@ -50,6 +52,11 @@ pub(crate) fn benchmarks() -> Result<()> {
     node_modules(&root().join("tools/bench-contracts"), "install the benchmark's contracts (npm)")
 }
 
+/// Prepares the check of the dashboards.
+pub(crate) fn dashboards() -> Result<()> {
+    node_modules(&root().join("tools/grafana-schema"), "install Grafana's schema (npm)")
+}
+
 /// Prepares a local network.
 pub(crate) fn network() -> Result<()> {
     install(&[&COMPILERS[..], &NETWORK].concat())?;
@@ -59,6 +66,8 @@ pub(crate) fn network() -> Result<()> {
 /// Prepares every check.
 pub(crate) fn checks() -> Result<()> {
     install(&[&COMPILERS[..], &NETWORK, &CHECKS].concat())?;
+    let predeploys = root().join("tools/predeploy-contracts");
+    node_modules(&predeploys, "install the contracts of a public L1 (npm)")?;
     benchmarks()
 }
 

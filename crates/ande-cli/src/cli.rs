@@ -10,8 +10,9 @@ use crate::{
     commands::{
         BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
         EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
-        PauseArgs, PayloadsArgs, RestoreArgs, ScheduleArgs, SnapshotCommand, StatusArgs,
-        TransferArgs, TxArgs, ValidatorCommand, VerifyL1Args, WhyStalledArgs,
+        MonitoringCommand, NetworkCommand, OwnerCommand, PauseArgs, PayloadsArgs, PoolCommand,
+        RestoreArgs, ScheduleArgs, SignerCommand, SnapshotCommand, StatusArgs, TransferArgs,
+        TxArgs, ValidatorCommand, VerifyL1Args, WhyStalledArgs,
     },
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},
@@ -49,12 +50,32 @@ enum Command {
     /// Generate, import and inspect keys
     #[command(subcommand)]
     Keys(KeysCommand),
+    /// Move the validator key into a remote signer, or back
+    #[command(subcommand)]
+    Signer(SignerCommand),
     /// Register and manage a validator
     Validator {
         #[command(flatten)]
         chain: ChainArgs,
         #[command(subcommand)]
         command: ValidatorCommand,
+    },
+    /// Delegate stake to a validator, or run a delegation pool
+    Pool {
+        #[command(flatten)]
+        chain: ChainArgs,
+        #[command(subcommand)]
+        command: PoolCommand,
+    },
+    /// Change parameters, validators and forks as the chain's owner
+    ///
+    /// If the owner is a timelock, a subcommand schedules an operation, and `execute` runs it after
+    /// the delay. Each subcommand simulates its calls as the owner first, and does nothing twice.
+    Owner {
+        #[command(flatten)]
+        chain: ChainArgs,
+        #[command(subcommand)]
+        command: OwnerCommand,
     },
     /// Show the proposer schedule
     Schedule {
@@ -126,13 +147,27 @@ enum Command {
         #[command(subcommand)]
         command: HaproxyCommand,
     },
+    /// Write the Prometheus, Alertmanager and Grafana files
+    Monitoring {
+        #[command(flatten)]
+        chain: ChainArgs,
+        #[command(subcommand)]
+        command: MonitoringCommand,
+    },
     /// Order and store the payloads of an external sequencer
     Payloads(PayloadsArgs),
     /// Run a local network: L1, contracts, validators, load balancer
     Devnet(DevnetArgs),
-    /// Generate the files for a testnet, a cluster or an RPC node
+    /// Generate the files for a node, a testnet or a cluster
+    ///
+    /// To launch a real chain with its contracts on L1, start with `ande network init`. Its
+    /// operators then run `ande init validator`, `attester` or `follower` with the chain's
+    /// network.json. See docs/tutorials/launch.md.
     #[command(subcommand)]
     Init(InitCommand),
+    /// Plan, deploy and verify a network on a public L1
+    #[command(subcommand)]
+    Network(NetworkCommand),
     /// Check that a node is ready and has a recent certified block
     Healthcheck(HealthcheckArgs),
     /// Take a node out of the load balancer gracefully
@@ -204,6 +239,8 @@ fn run(cli: Cli) -> Result<()> {
         match cli.command {
             Command::Keys(command) => command.run(output),
             Command::Validator { chain, command } => command.run(&chain, output).await,
+            Command::Pool { chain, command } => command.run(&chain, output).await,
+            Command::Owner { chain, command } => Box::pin(command.run(&chain, output)).await,
             Command::Schedule { chain, args } => args.run(&chain, output).await,
             Command::Batches { chain, args } => args.run(&chain, output).await,
             Command::VerifyL1 { chain, args } => args.run(&chain, output).await,
@@ -211,6 +248,7 @@ fn run(cli: Cli) -> Result<()> {
             Command::Snapshot(command) => command.run(output).await,
             Command::Status { chain, args } => args.run(&chain, output).await,
             Command::WhyStalled { chain, args } => args.run(&chain, output).await,
+            Command::Signer(command) => command.run(output).await,
             Command::Doctor(args) => args.run(output).await,
             Command::Evidence { chain, args } => args.run(&chain, output).await,
             Command::Fees { chain, args } => args.run(&chain, output).await,
@@ -218,9 +256,11 @@ fn run(cli: Cli) -> Result<()> {
             Command::Tx(args) => args.run(output).await,
             Command::Config(command) => command.run(output).await,
             Command::Haproxy { chain, command } => command.run(&chain, output).await,
+            Command::Monitoring { chain, command } => command.run(&chain, output).await,
             Command::Payloads(args) => args.run(output).await,
             Command::Devnet(args) => args.run(output).await,
             Command::Init(command) => command.run(output).await,
+            Command::Network(command) => command.run(output).await,
             Command::Healthcheck(args) => args.run(output).await,
             Command::Drain(args) => args.run(output).await,
             Command::Transfer(args) => args.run(output).await,

@@ -7,15 +7,19 @@ use alloy::{
     providers::{DynProvider, Provider as _, ProviderBuilder},
     signers::local::PrivateKeySigner,
 };
-use ande_config::{NodeConfig, Overrides};
+use ande_config::{Genesis, NetworkFile, NodeConfig, Overrides};
 use ande_contracts::AndeConsensus::{self, AndeConsensusInstance};
+use ande_execution::EvmGenesis;
 use ande_l1::{DeploymentError, Timing, check_timing};
 use ande_node::NodeError;
-use ande_primitives::{ValidatorKey, with_causes};
+use ande_primitives::{Domain, ValidatorKey, with_causes};
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
-/// Selects a chain by a node's configuration, or by an L1 endpoint and a contract address.
+use crate::send::refused;
+
+/// Selects a chain by a node's configuration, or by an L1 endpoint with a network file or a contract
+/// address.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct ChainArgs {
     /// Configuration file of a node, which supplies the L1 endpoints, contract addresses and keys
@@ -28,6 +32,9 @@ pub(crate) struct ChainArgs {
         global = true
     )]
     config: Option<PathBuf>,
+    /// The chain's network.json, which supplies the contract addresses. Needs --l1-rpc or --config
+    #[arg(long, value_name = "FILE", global = true)]
+    network: Option<PathBuf>,
     /// L1 JSON-RPC endpoint
     #[arg(
         long,
@@ -48,11 +55,57 @@ pub(crate) struct Deployment {
     pub(crate) consensus: AndeConsensusInstance<DynProvider>,
 }
 
+impl Deployment {
+    /// Returns the signing domain of the contract.
+    pub(crate) async fn domain(&self) -> Result<Domain> {
+        let consensus = &self.consensus;
+        let l2_chain_id = consensus.config().call().await.map_err(refused)?.l2ChainId;
+        let l1_chain_id = consensus.provider().get_chain_id().await?;
+        let domain = Domain::new(l1_chain_id, *consensus.address(), l2_chain_id);
+        let theirs = consensus.domainSeparator().call().await.map_err(refused)?;
+        ensure!(theirs == domain.separator(), "the contract uses a different signing domain");
+        Ok(domain)
+    }
+}
+
 impl ChainArgs {
     /// The node's configuration, where one is given.
     pub(crate) fn node(&self) -> Result<Option<NodeConfig>> {
         let load = |file: &PathBuf| ande_config::load(file, &Overrides::default());
-        Ok(self.config.as_ref().map(load).transpose()?)
+        let node = self.config.as_ref().map(load).transpose()?;
+        if let Some(node) = &node
+            && let Some(network) = self.network()?
+        {
+            let of_node = node.contracts().map(|l1| (l1.chain_id, l1.consensus));
+            ensure!(
+                of_node == Some((network.l1_chain_id, network.contracts.consensus)),
+                "--network names another chain than --config or ANDE_CONFIG"
+            );
+        }
+        Ok(node)
+    }
+
+    /// The network file, where one is given.
+    fn network(&self) -> Result<Option<NetworkFile>> {
+        let Some(file) = &self.network else { return Ok(None) };
+        let network = NetworkFile::read(file)?;
+        ensure!(
+            self.consensus.is_none_or(|given| given == network.contracts.consensus),
+            "--consensus differs from the contract in {}",
+            file.display()
+        );
+        Ok(Some(network))
+    }
+
+    /// Returns the genesis of the network file, or else that of the configuration of an EVM chain.
+    pub(crate) fn genesis(&self) -> Result<Option<EvmGenesis>> {
+        if let Some(network) = self.network()? {
+            return Ok(Some(EvmGenesis::from_json(network.genesis.get())?));
+        }
+        Ok(match self.node()?.as_ref().map(Genesis::read).transpose()? {
+            Some(Genesis::Evm(genesis, _)) => Some(*genesis),
+            _ => None,
+        })
     }
 
     /// Like [`Self::node`], with `--l1-rpc` in place of the configured endpoints.
@@ -108,11 +161,16 @@ impl ChainArgs {
             None => None,
         };
         let url = self.l1_url(node.as_ref())?;
+        let (chain_id, consensus) = match l1 {
+            Some(l1) => Some((l1.chain_id, l1.consensus)),
+            None => self.network()?.map(|it| (it.l1_chain_id, it.contracts.consensus)),
+        }
+        .unzip();
         let address = self
             .consensus
-            .or(l1.map(|l1| l1.consensus))
-            .wrap_err("no contract address: pass --config or --consensus")?;
-        connect(url, address, l1.map(|l1| l1.chain_id)).await
+            .or(consensus)
+            .wrap_err("no contract address: pass --config or --consensus, or --network")?;
+        connect(url, address, chain_id).await
     }
 }
 
@@ -148,8 +206,33 @@ async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Result<De
 /// # Errors
 /// A node with this configuration would not start.
 pub(crate) async fn check_node_starts(config: &NodeConfig) -> Result<()> {
+    match start_problem(config).await? {
+        Some(StartProblem::Fatal(reason)) => {
+            bail!("the node would not start with these contracts: {reason}; run `ande doctor`")
+        }
+        Some(StartProblem::Tolerated(reason)) => {
+            crate::output::note(&format!("{reason}; run `ande doctor`"));
+        }
+        None => {}
+    }
+    Ok(())
+}
+
+/// A failed start-up check of L1, with its reason.
+pub(crate) enum StartProblem {
+    /// The node does not start.
+    Fatal(String),
+    /// The node logs a warning and starts.
+    Tolerated(String),
+}
+
+/// Runs the node's start-up checks of L1, and returns the first problem.
+///
+/// # Errors
+/// The genesis cannot be read.
+pub(crate) async fn start_problem(config: &NodeConfig) -> Result<Option<StartProblem>> {
     let genesis = ande_config::genesis_hash(config)?;
-    let Err(error) = ande_node::check_settlement(config, genesis).await else { return Ok(()) };
+    let Err(error) = ande_node::check_settlement(config, genesis).await else { return Ok(None) };
     let starts = match &error {
         NodeError::UnsafeContract(_)
         | NodeError::Deployment(
@@ -171,9 +254,7 @@ pub(crate) async fn check_node_starts(config: &NodeConfig) -> Result<()> {
         _ => false,
     };
     let reason = with_causes(&error);
-    ensure!(starts, "the node would not start with these contracts: {reason}; run `ande doctor`");
-    crate::output::note(&format!("{reason}; run `ande doctor`"));
-    Ok(())
+    Ok(Some(if starts { StartProblem::Tolerated(reason) } else { StartProblem::Fatal(reason) }))
 }
 
 /// A key that pays and signs.

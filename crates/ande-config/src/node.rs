@@ -36,6 +36,7 @@ use super::{
     pool::RawPool,
     rpc::{RawRpc, RpcConfig},
     shutdown::RawShutdown,
+    signer::RawSigner,
 };
 use crate::data_layer::{self, CelestiaConfig};
 
@@ -43,8 +44,12 @@ use crate::data_layer::{self, CelestiaConfig};
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RawConfig {
+    /// The chain's `network.json`, which supplies the genesis, the contract addresses and the
+    /// settings that must match on all validators. The node does not start if this file or the
+    /// environment gives one of those keys a different value.
+    pub network: Option<PathBuf>,
     /// Consensus mode, which determines the quorum for a block and how proposers are chosen. This
-    /// key is required.
+    /// key is required, unless `network` supplies it.
     pub mode: Option<Mode>,
     /// Each section lists the nodes that produce the chain from a given height on. The sections
     /// must be the same on all nodes. They are required if no `[l1]` contract defines the validator
@@ -64,6 +69,9 @@ pub struct RawConfig {
     pub execution_client: Option<RawExecutionClient>,
     /// Paths of the node's key files and of its slashing protection file.
     pub keys: RawKeys,
+    /// A remote signer that holds the validator key and its slashing protection. Omit the section to
+    /// sign with `keys.validator`. `ande signer move` writes the section.
+    pub signer: Option<RawSigner>,
     /// Upstream nodes from which a follower downloads blocks.
     pub follow: RawFollow,
     /// The key with which a follower signs roots for the bridge.
@@ -96,6 +104,7 @@ pub struct RawConfig {
 impl Default for RawConfig {
     fn default() -> Self {
         Self {
+            network: None,
             mode: None,
             cluster: Vec::new(),
             data_dir: None,
@@ -104,6 +113,7 @@ impl Default for RawConfig {
             evm: RawEvm::default(),
             execution_client: None,
             keys: RawKeys::default(),
+            signer: None,
             follow: RawFollow::default(),
             attester: RawAttester::default(),
             l1: RawL1::default(),
@@ -221,7 +231,7 @@ impl NodeConfig {
         };
         let later_contract = c.later_contract(first_height, &l1, &mut clusters);
         let domain = l1.domain(chain.l2_chain_id);
-        let keys = c.keys(raw.keys);
+        let keys = c.keys(raw.keys, raw.signer);
         let p2p = c.p2p(raw.p2p, keys.validator.is_none());
         let mut batcher = c.batcher(&raw.batcher, settles, raw.celestia.is_some());
         if settles && keys.validator.is_some() && !batcher.enabled {
@@ -233,6 +243,13 @@ impl NodeConfig {
             );
         }
         batcher.enabled &= keys.validator.is_some();
+        if settles && batcher.enabled && keys.signer().is_some() && keys.poster.is_none() {
+            c.problem(
+                "[signer] needs keys.poster, because a signer pays for no batches: see \
+                 docs/validators/posting-key.md"
+                    .into(),
+            );
+        }
         let config = Self {
             file: PathBuf::new(),
             mode,

@@ -69,6 +69,7 @@ mod final_state;
 mod forced;
 mod forks;
 mod heads;
+mod launch;
 mod log_span;
 mod pace;
 mod poller;
@@ -110,6 +111,7 @@ pub use endpoint::{Answer, EndpointStatus, Params, Standing};
 pub use error::{DeploymentError, L1Error, unless_refused};
 pub use forced::{FORCED_PAGE, read_forced};
 pub use forks::{AnnouncedFork, ContractForks, ForkContract};
+pub use launch::LaunchProgress;
 pub use log_span::LogSpan;
 pub use pace::Pace;
 pub use reader::{L1Reader, ReaderError};
@@ -120,7 +122,7 @@ pub use timing::{Timing, TimingError, check_timing};
 pub use tip::{BatchTip, read_tip};
 pub use trace::inner_calls;
 pub use tx::{
-    Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, TxConfig, TxError, TxManager,
+    Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, TxConfig, TxError, TxKey, TxManager,
     TxOutcome, TxRequest, TxStatus, TxTurn, classify_refusal, spare_gas,
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};

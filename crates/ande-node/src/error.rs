@@ -6,7 +6,7 @@ use std::{
     net::SocketAddr,
 };
 
-use alloy_primitives::B256;
+use alloy_primitives::{Address, B256};
 use ande_batcher::BatcherError;
 use ande_config::{ConfigError, GenesisFileError, data_layer::OpenError};
 use ande_consensus_api::{DataLayerError, EngineError, SignError};
@@ -17,8 +17,10 @@ use ande_membership::MembershipError;
 use ande_peer::PeerError;
 use ande_primitives::{Era, Height};
 use ande_sequencer::SequencerError;
-use ande_store::{GuardError, StoreError};
-use ande_sync::SyncError;
+use ande_signing::LinkError;
+use ande_slashing_protection::GuardError;
+use ande_store::StoreError;
+use ande_sync::{StateFileError, SyncError};
 use ande_telemetry::TelemetryError;
 
 /// Exit code of a failure that a restart may cure.
@@ -131,12 +133,26 @@ pub enum NodeError {
     /// The chain is new, and its settings would let an outsider harm it.
     #[error("a new chain must not start with these settings: {}", .0.join("; "))]
     UnsafeSettings(Vec<String>),
+    /// The posting key has another role, so a theft of that key would cost more than its ether.
+    #[error("keys.poster is {poster}, which {role}; generate a key with `ande keys new --poster`")]
+    UnsafePoster {
+        /// Address of the posting key.
+        poster: Address,
+        /// The key's other role, as the rest of a sentence.
+        role: String,
+    },
     /// The contract has a parameter that is risky on this chain. The node only warns about it.
     #[error("{0}")]
     UnsafeContract(String),
     /// The node must restart because a new era began or its role changed. This is not a failure.
     #[error("era {0} began")]
     NewEra(Era),
+    /// The node must restart for another reason than an era. This is not a failure.
+    #[error("{0}")]
+    Restart(&'static str),
+    /// The connection to the remote signer cannot be set up.
+    #[error("the connection to the signer cannot be set up")]
+    Signer(#[from] LinkError),
     /// The external execution client is misconfigured or does not respond.
     #[error("the execution client cannot be used")]
     Client(#[source] ExecutionClientError),
@@ -165,7 +181,8 @@ impl NodeError {
             Self::Guard(error) => guard_exit_code(error),
             Self::Store(error) if error.is_permanent() => EXIT_CONFIG,
             Self::Sign(SignError::Guard(source)) if is_disk_full(source) => EXIT_FAILURE,
-            Self::Key(_) | Self::Sign(_) => EXIT_KEY,
+            Self::Sign(SignError::Unavailable(_)) => EXIT_FAILURE,
+            Self::Key(_) | Self::Sign(_) | Self::UnsafePoster { .. } => EXIT_KEY,
             Self::Config(_)
             | Self::Genesis(_)
             | Self::L1(_)
@@ -187,6 +204,8 @@ impl NodeError {
             | Self::Wal(_)
             | Self::UnsafeContract(_)
             | Self::NewEra(_)
+            | Self::Restart(_)
+            | Self::Signer(_)
             | Self::DataLayer(_)
             | Self::Engine(_)
             | Self::Service(_)
@@ -212,6 +231,11 @@ impl NodeError {
         )
     }
 
+    /// Whether the node replaces its process instead of exiting.
+    pub(crate) const fn is_restart(&self) -> bool {
+        matches!(self, Self::NewEra(_) | Self::Restart(_))
+    }
+
     /// Converts the result of an `ande-membership` watcher into the result of a service.
     pub(crate) fn on_new_era(era: Option<Era>) -> Result<(), Self> {
         era.map_or(Ok(()), |era| Err(Self::NewEra(era)))
@@ -223,7 +247,7 @@ fn membership_exit_code(error: &MembershipError) -> u8 {
     match error {
         E::Guard(error) => guard_exit_code(error),
         E::Store(error) if error.is_permanent() => EXIT_CONFIG,
-        E::MoveGuard { .. } => EXIT_KEY,
+        E::MoveGuard { .. } | E::Sign(_) => EXIT_KEY,
         E::Config(_)
         | E::Genesis(_)
         | E::L1(_)
@@ -245,6 +269,8 @@ fn sync_exit_code(error: &SyncError) -> u8 {
         E::Membership(error) => membership_exit_code(error),
         E::Key(_) => EXIT_KEY,
         E::Store(error) if error.is_permanent() => EXIT_CONFIG,
+        // A full disk, for example, does not need another file.
+        E::StateFile(StateFileError::State(_)) => EXIT_FAILURE,
         E::Genesis(_)
         | E::L1(_)
         | E::Deployment(_)
@@ -252,6 +278,7 @@ fn sync_exit_code(error: &SyncError) -> u8 {
         | E::ForkChanged { .. }
         | E::StoredForks(_)
         | E::State(_)
+        | E::StateFile(_)
         | E::StateMismatch { .. }
         | E::CannotRewind { .. } => EXIT_CONFIG,
         E::Store(_)

@@ -11,9 +11,11 @@ use ande_index::Index;
 use ande_l1::L1View;
 use ande_peer::Hello;
 use ande_primitives::{EpochSet, NodeId};
+use ande_signing::SignerState;
 use ande_store::Store;
 use ande_telemetry::Metrics;
 use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 
 use crate::{AttestationSource, Draining, Finances, OpsAccess, RpcApis};
 
@@ -57,6 +59,8 @@ pub struct NodeInfo {
     pub block_time: Duration,
     /// Time after which a block is made although there is nothing to order.
     pub heartbeat: Duration,
+    /// The settings that all validators must share, by configuration key.
+    pub settings: serde_json::Value,
     /// Whether this node cuts and posts batches.
     pub batcher_enabled: bool,
     /// Whether the process took the place of another one, whose clients wait for it.
@@ -217,6 +221,8 @@ pub struct RpcServices {
     pub index: Index,
     /// How the external execution client is doing; none without one.
     pub client: Option<watch::Receiver<ClientStatus>>,
+    /// The state of the remote signer; `None` without one.
+    pub signer: Option<watch::Receiver<SignerState>>,
     /// Signs roots for the bridge; `None` unless the node is an attester.
     pub attester: Option<Arc<dyn AttestationSource>>,
     /// What the listeners serve.
@@ -233,6 +239,8 @@ pub struct RpcServices {
     pub draining: Draining,
     /// Asks the consensus engine to hand over.
     pub transfer: Transfer,
+    /// Asks the node to restart in place.
+    pub restart: CancellationToken,
     /// Limits.
     pub limits: RpcLimits,
     /// Networks without limits per address, whose `X-Forwarded-For` header names the client.

@@ -1,8 +1,11 @@
 //! The parts of a node's status document that are read here. What else is in it is passed on as it
 //! is.
 
+use std::collections::BTreeMap;
+
 use alloy::primitives::Address;
 use ande_forks::ForkOutlook;
+use ande_l1::LaunchProgress;
 use ande_primitives::{NodeId, QuorumFraction};
 use ande_rpc::Poster;
 use serde::Deserialize;
@@ -20,6 +23,8 @@ pub(crate) struct NodeStatus {
     pub(crate) node: NodeName,
     pub(crate) fault_tolerance: Option<u64>,
     pub(crate) chain: Chain,
+    /// The settings that all validators must share, by configuration key.
+    pub(crate) settings: BTreeMap<String, serde_json::Value>,
     pub(crate) forks: ForkOutlook,
     pub(crate) consensus: Consensus,
     pub(crate) validators: Option<Vec<Validator>>,
@@ -34,6 +39,7 @@ pub(crate) struct NodeStatus {
     /// None where the chain is not settled.
     pub(crate) l1: Option<Settlement>,
     pub(crate) execution_client: Option<ExecutionClient>,
+    pub(crate) remote_signer: Option<RemoteSigner>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -171,6 +177,8 @@ pub(crate) struct Settlement {
     pub(crate) coordinator: Address,
     pub(crate) era: u32,
     pub(crate) launched: bool,
+    /// Set until the chain launches.
+    pub(crate) launch: Option<LaunchProgress>,
     pub(crate) last_frozen_epoch: Option<u64>,
     pub(crate) tip: Option<Tip>,
 }
@@ -191,7 +199,19 @@ pub(crate) struct ExecutionClient {
     pub(crate) error: Option<String>,
 }
 
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct RemoteSigner {
+    pub(crate) role: String,
+    pub(crate) error: Option<String>,
+}
+
 impl NodeStatus {
+    /// Whether the node's remote signer serves it, or the node has none.
+    pub(crate) fn is_active(&self) -> bool {
+        self.remote_signer.as_ref().is_none_or(|signer| signer.role == "active")
+    }
+
     /// Age of the latest block by the node's own clock, or since it came if its timestamp is older;
     /// time since the node's start before the first one.
     pub(crate) fn block_age_ms(&self) -> u64 {

@@ -175,9 +175,15 @@ impl Traffic {
         match event {
             SwarmEvent::Behaviour(event) => return self.on_protocol(event),
             SwarmEvent::NewListenAddr { address, .. } => return Some(Event::Listening(address)),
-            SwarmEvent::ConnectionEstablished { peer_id, num_established, .. } => {
+            SwarmEvent::ConnectionEstablished { peer_id, num_established, endpoint, .. } => {
+                let is_redial = self.peers.redials.on_connection(
+                    peer_id,
+                    endpoint.is_listener(),
+                    Instant::now(),
+                );
                 match num_established.get() {
                     1 => self.peers.key_proofs.expect(peer_id),
+                    _ if is_redial => self.disconnect(peer_id, "a new process has taken its place"),
                     _ => self.ask_for_statuses(),
                 }
             }
@@ -187,6 +193,7 @@ impl Traffic {
                 }
                 if num_established == 0 {
                     self.peers.key_proofs.forget(&peer_id);
+                    self.peers.redials.on_disconnect(&peer_id);
                     self.peers.roster.on_disconnect(&peer_id);
                     if self.swarm.behaviour_mut().gossip.take_flooder(&peer_id) {
                         self.ban(peer_id, Rejection::Rate);

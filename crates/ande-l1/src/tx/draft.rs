@@ -12,13 +12,11 @@ use alloy::{
         eip4844::DATA_GAS_PER_BLOB,
         eip7594::{BlobTransactionSidecarVariant as Sidecar, CELLS_PER_EXT_BLOB},
     },
-    network::TxSignerSync as _,
     primitives::{Address, B256, Bytes, TxKind, U256},
-    signers::local::PrivateKeySigner,
 };
 use ande_store::L1TxRow;
 
-use super::{Fees, TxError, TxRequest, fees::calldata_floor};
+use super::{Fees, TxError, TxRequest, fees::calldata_floor, key::TxKey};
 
 /// Everything that is signed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,6 +24,7 @@ pub(super) struct Draft {
     pub(super) nonce: u64,
     pub(super) to: Address,
     pub(super) input: Bytes,
+    pub(super) value: U256,
     pub(super) gas: u64,
     pub(super) fees: Fees,
     /// With what the pools get.
@@ -36,7 +35,15 @@ impl Draft {
     /// The transaction that makes a call.
     pub(super) fn new(request: &TxRequest, nonce: u64, gas: u64, fees: Fees) -> Self {
         let blobs = request.blobs.as_ref().map(|blobs| blobs.sidecar());
-        Self { nonce, to: request.to, input: request.input.clone(), gas, fees, blobs }
+        Self {
+            nonce,
+            to: request.to,
+            input: request.input.clone(),
+            value: request.value,
+            gas,
+            fees,
+            blobs,
+        }
     }
 
     /// What a journaled transaction contains.
@@ -49,6 +56,7 @@ impl Draft {
             nonce: envelope.nonce(),
             to,
             input: envelope.input().clone(),
+            value: envelope.value(),
             gas: envelope.gas_limit(),
             fees: Fees {
                 tip: envelope.max_priority_fee_per_gas().unwrap_or_default(),
@@ -70,6 +78,7 @@ impl Draft {
     /// one blob where there are blobs, because their pool takes nothing else.
     pub(super) fn emptied(mut self, own: Address) -> Self {
         (self.to, self.input, self.gas) = (own, Bytes::new(), calldata_floor(&[]));
+        self.value = U256::ZERO;
         match &mut self.blobs {
             None => {}
             Some(Sidecar::Eip4844(sidecar)) => {
@@ -90,35 +99,31 @@ impl Draft {
     pub(super) fn max_cost(&self) -> U256 {
         let blobs = self.blobs.as_ref().map_or(0, |blobs| blobs.versioned_hashes().count());
         let blob_gas = U256::from(blobs as u64 * DATA_GAS_PER_BLOB);
-        U256::from(self.gas) * U256::from(self.fees.cap)
+        self.value
+            + U256::from(self.gas) * U256::from(self.fees.cap)
             + blob_gas * U256::from(self.fees.blob_cap.unwrap_or_default())
     }
 
     /// Hash and bytes of the signed transaction, as pools take it.
-    pub(super) fn sign(
-        &self,
-        chain_id: u64,
-        signer: &PrivateKeySigner,
-    ) -> Result<(B256, Bytes), TxError> {
-        let failed = |error: alloy::signers::Error| TxError::Signing(error.to_string());
+    pub(super) async fn sign(&self, chain_id: u64, key: &TxKey) -> Result<(B256, Bytes), TxError> {
         let envelope: TxEnvelope = match &self.blobs {
             None => {
-                let mut transaction = TxEip1559 {
+                let transaction = TxEip1559 {
                     chain_id,
                     nonce: self.nonce,
                     gas_limit: self.gas,
                     max_fee_per_gas: self.fees.cap,
                     max_priority_fee_per_gas: self.fees.tip,
                     to: TxKind::Call(self.to),
-                    value: U256::ZERO,
+                    value: self.value,
                     input: self.input.clone(),
                     ..Default::default()
                 };
-                let signature = signer.sign_transaction_sync(&mut transaction).map_err(failed)?;
+                let signature = key.sign(&transaction).await?;
                 transaction.into_signed(signature).into()
             }
             Some(sidecar) => {
-                let mut transaction = TxEip4844 {
+                let transaction = TxEip4844 {
                     chain_id,
                     nonce: self.nonce,
                     gas_limit: self.gas,
@@ -126,12 +131,12 @@ impl Draft {
                     max_priority_fee_per_gas: self.fees.tip,
                     max_fee_per_blob_gas: self.fees.blob_cap.unwrap_or_default(),
                     to: self.to,
-                    value: U256::ZERO,
+                    value: self.value,
                     input: self.input.clone(),
                     blob_versioned_hashes: sidecar.versioned_hashes().collect(),
                     ..Default::default()
                 };
-                let signature = signer.sign_transaction_sync(&mut transaction).map_err(failed)?;
+                let signature = key.sign_locally(&transaction)?;
                 let with = TxEip4844WithSidecar::from_tx_and_sidecar(transaction, sidecar.clone());
                 TxEip4844Variant::TxEip4844WithSidecar(with).into_signed(signature).into()
             }
@@ -157,7 +162,9 @@ pub(super) fn same_call(row: &L1TxRow, request: &TxRequest) -> Result<bool, TxEr
     let draft = Draft::of(row)?;
     let journaled = draft.blobs.map(|blobs| blobs.versioned_hashes().collect::<Vec<_>>());
     let wanted = request.blobs.as_ref().map(|blobs| blobs.versioned_hashes());
-    Ok(draft.to == request.to && draft.input == request.input && journaled == wanted)
+    Ok((draft.to, draft.value) == (request.to, request.value)
+        && draft.input == request.input
+        && journaled == wanted)
 }
 
 /// Whether an open nonce is held by a transaction with blobs and the request has none, or the

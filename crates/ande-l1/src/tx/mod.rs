@@ -3,6 +3,8 @@
 mod draft;
 mod error;
 mod fees;
+mod funding;
+mod key;
 mod manager;
 mod offer;
 mod request;
@@ -14,6 +16,7 @@ mod watch;
 pub(crate) use draft::decode;
 pub use error::TxError;
 pub use fees::{FeePolicy, Fees, MIN_BLOB_FEE, Prices};
+pub use key::TxKey;
 pub use manager::{TxConfig, TxManager};
 pub use request::{TxOutcome, TxRequest, TxStatus, spare_gas};
 pub use send::{Broadcast, classify as classify_refusal};

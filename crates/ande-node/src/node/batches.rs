@@ -10,7 +10,7 @@ use ande_batcher::{
 };
 use ande_config::data_layer;
 use ande_execution::EvmReader;
-use ande_l1::{BlobSource, TxConfig, TxManager};
+use ande_l1::{BlobSource, TxConfig, TxKey, TxManager};
 use ande_membership::{watch_departure, watch_era};
 use ande_peer::PeerClient;
 use ande_rpc::{AttestationSource, Draining};
@@ -21,8 +21,9 @@ use super::{
     Node, attester::Attester, attester_watch::AttesterWatch, bridge_watch::BridgeWatch,
     chain::ChainServices, forced_watch::ForcedWatch, fork_contract, fraud_alarm::FraudAlarm,
     l1::Settlement, payouts::Payouts, report_watch::ReportWatch, services::Services, spending,
+    voting_key::VotingKey,
 };
-use crate::error::NodeError;
+use crate::{error::NodeError, preflight::poster};
 
 /// The services that sign batches on request.
 #[derive(Default)]
@@ -64,16 +65,27 @@ pub(super) async fn start(
         layer.clone(),
         config.batcher.takeover,
     );
-    let transactions = TxManager::new(
-        client.clone(),
-        store.clone(),
-        &keys.poster,
-        TxConfig {
-            poll_interval: config.l1.poll_interval,
-            fees: config.l1.fees,
-            ..TxConfig::default()
-        },
-    );
+    let tx_config = TxConfig {
+        poll_interval: config.l1.poll_interval,
+        fees: config.l1.fees,
+        ..TxConfig::default()
+    };
+    let manager = |key| TxManager::new(client.clone(), store.clone(), key, tx_config);
+    let transactions = manager(TxKey::Local(keys.poster.clone()));
+    // Two managers for one key would compete for its nonces.
+    let voting_key = match node.signer.as_ref().and_then(VotingKey::remote) {
+        Some(signer) => Some(TxKey::Remote(signer.clone(), config.domain())),
+        None => keys
+            .local_validator()
+            .filter(|it| it.address() != keys.poster.address())
+            .map(TxKey::from),
+    };
+    let voting_key = voting_key.map(manager);
+    if voting_key.is_some() {
+        let check = poster::check(client.by_majority(), config.l1.consensus, keys.poster.address());
+        let check = node.stop.clone().run_until_cancelled_owned(check);
+        services.spawn("posting key check", async { check.await.map_or(Ok(()), Err) });
+    }
     // A node that `rewind` has pinned never votes again, so it must not signal to the contracts.
     let is_held = is_held(&config.data_dir);
     if !is_held {
@@ -104,6 +116,7 @@ pub(super) async fn start(
             signer: node.signer(),
             peers: PeerClient::clone(&node.peer_client),
             transactions,
+            voting_key,
             blobs: BlobSource::new(client.clone(), config.beacon_urls.clone(), config.l1.timeout)?,
             pace,
             layer,

@@ -1,8 +1,8 @@
 //! Starts the servers of a node: JSON-RPC, the peer API, and metrics and status.
 
-use std::{path::PathBuf, sync::Arc};
+use std::sync::Arc;
 
-use ande_config::{ExecutorConfig, Mode, NodeConfig};
+use ande_config::{ExecutorConfig, Genesis, Mode, NodeConfig};
 use ande_consensus_api::View;
 use ande_forks::ForkSchedule;
 use ande_peer::{Hello, PeerAuth};
@@ -44,6 +44,7 @@ pub(super) fn start(
         evm: chain.execution.reader(),
         index: index::start(node, chain, services),
         client: chain.execution.client(),
+        signer: node.signer_state(),
         attester,
         apis: config.rpc.apis.clone(),
         access: crate::ops_access(config)?,
@@ -52,6 +53,7 @@ pub(super) fn start(
         engine_metrics: Some(ande_consensus_bft::export_metrics),
         draining,
         transfer: node.transfer.clone(),
+        restart: restart_on_request(stop, services),
         limits: config.rpc.limits,
         trusted_proxies: config.rpc.trusted_proxies.clone(),
     };
@@ -89,11 +91,19 @@ pub(super) fn start(
     })
 }
 
-fn genesis_file(config: &NodeConfig) -> Option<PathBuf> {
-    match &config.chain.executor {
-        ExecutorConfig::Evm { genesis, .. } => Some(genesis.clone()),
-        ExecutorConfig::None => None,
-    }
+/// Returns the token whose cancellation restarts the node.
+fn restart_on_request(stop: &CancellationToken, services: &mut Services) -> CancellationToken {
+    let restart = CancellationToken::new();
+    let requested = stop.clone().run_until_cancelled_owned(restart.clone().cancelled_owned());
+    services.spawn("restart requests", async {
+        requested.await.map_or(Ok(()), |()| Err(NodeError::Restart("an operator asked for it")))
+    });
+    restart
+}
+
+fn genesis_file(config: &NodeConfig) -> Option<ande_follower::ReadGenesis> {
+    let ExecutorConfig::Evm { genesis, .. } = config.chain.executor.clone() else { return None };
+    Some(Arc::new(move || Ok(std::mem::take(&mut *Genesis::text(&genesis)?))))
 }
 
 fn node_info(node: &Node) -> NodeInfo {
@@ -116,6 +126,7 @@ fn node_info(node: &Node) -> NodeInfo {
         genesis: node.block_zero.header.clone(),
         block_time: config.chain.block_time,
         heartbeat: config.chain.heartbeat,
+        settings: config.shared_settings(),
         batcher_enabled: config.batcher.enabled,
         is_successor: false,
         kept_blocks: match config.chain.executor {

@@ -4,12 +4,14 @@
 pub(crate) mod deployment;
 pub(crate) mod fees;
 pub(crate) mod libraries;
+pub(crate) mod poster;
 pub(crate) mod risks;
 
 use std::path::Path;
 
 use alloy_primitives::B256;
 use ande_config::{ExecutorConfig, Genesis, NodeConfig, data_layer};
+use ande_execution::JwtSecret;
 use ande_execution::{EvmGenesis, ExecutionClient, ExecutionClientConfig};
 use ande_keys::{read_admin_token, read_jwt_secret, without_secrets};
 use ande_l1::L1Reader;
@@ -33,6 +35,15 @@ pub fn remarks(config: &NodeConfig) -> Vec<String> {
             genesis.display()
         ));
     }
+    // A local network runs on anvil, whatever its chain ID.
+    let is_local = config.keys.validator.is_some() && !risks::is_public_validator(config);
+    if lacks_beacon(config) && !is_local {
+        remarks.push(
+            "l1.beacon_urls is empty although batches can use blobs, so this node cannot read a \
+             batch that it did not cut itself, and `ande restore` fails: add a beacon node"
+                .to_owned(),
+        );
+    }
     if let Some(file) = missing_admin_token(config) {
         remarks.push(format!(
             "{} does not exist, so the node rejects all admin_* calls: copy the token file from \
@@ -41,6 +52,16 @@ pub fn remarks(config: &NodeConfig) -> Vec<String> {
         ));
     }
     remarks.iter().map(|remark| without_secrets(remark)).collect()
+}
+
+/// Returns whether a validator or attester has no source for the blobs that batches can use. Only
+/// anvil serves blobs over JSON-RPC.
+#[must_use]
+pub fn lacks_beacon(config: &NodeConfig) -> bool {
+    (config.keys.validator.is_some() || config.attester.is_some())
+        && config.contracts().is_some_and(|l1| l1.chain_id != fees::ANVIL_CHAIN_ID)
+        && config.batcher.allows_blobs()
+        && config.beacon_urls.is_empty()
 }
 
 /// Runs a node's start-up checks of L1 once: the chain id, the contracts and the timing.
@@ -78,7 +99,9 @@ pub async fn check_celestia(config: &NodeConfig) -> Result<(), NodeError> {
 /// The client does not respond, or rejects the token.
 pub async fn check_client(config: &NodeConfig) -> Result<(), NodeError> {
     let Some(client) = &config.execution_client else { return Ok(()) };
-    let Ok(secret) = read_jwt_secret(&client.jwt_secret) else { return Ok(()) };
+    let Ok(secret) = read_jwt_secret(&client.jwt_secret, JwtSecret::from_hex) else {
+        return Ok(());
+    };
     let config = ExecutionClientConfig::new(client.url.clone(), secret);
     let client = ExecutionClient::new(config).map_err(NodeError::Client)?;
     client.chain_id().await.map(drop).map_err(NodeError::Client)
@@ -90,7 +113,7 @@ pub async fn check_client(config: &NodeConfig) -> Result<(), NodeError> {
 /// The file does not hold a valid secret.
 pub fn check_client_secret(config: &NodeConfig) -> Result<(), NodeError> {
     if let Some(client) = &config.execution_client {
-        read_jwt_secret(&client.jwt_secret)?;
+        read_jwt_secret(&client.jwt_secret, JwtSecret::from_hex)?;
     }
     Ok(())
 }

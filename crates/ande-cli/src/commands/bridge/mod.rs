@@ -1,7 +1,7 @@
 //! `ande bridge`: moves ether and tokens between L1 and the rollup.
 
 mod claim;
-mod client;
+pub(crate) mod client;
 mod debt;
 mod deposit;
 mod deposit_status;
@@ -11,9 +11,9 @@ mod genesis;
 mod l1_bridge;
 mod outlook;
 mod pairs;
-mod payer;
+pub(super) mod payer;
 mod record;
-mod sender;
+mod sending;
 mod status;
 #[cfg(test)]
 mod test_support;
@@ -37,7 +37,6 @@ use self::{
 };
 pub(super) use self::{
     payer::Payer,
-    sender::cast_raw,
     withdraw::{WITHDRAWAL_GAS, check_ether_withdrawal},
 };
 use crate::output::Output;

@@ -3,10 +3,11 @@
 use std::fs::{File, TryLockError};
 
 use alloy::primitives::{Address, B256};
-use ande_config::{KeyConfig, NodeConfig};
+use ande_config::{Genesis, KeyConfig, NodeConfig};
 use ande_keys::KeyFileError;
 use ande_primitives::NodeId;
-use ande_store::{GuardError, check_guard};
+use ande_slashing_protection::{GuardError, check_guard};
+use ande_sync::GenesisStateFile;
 
 use super::finding::{Findings, whole};
 use crate::nodes::NodeStatus;
@@ -50,10 +51,11 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
             }
         }
     };
-    let validator = config.keys.validator.as_ref().and_then(|key| address(key, findings));
+    let local = config.keys.validator_file().and_then(|key| address(key, findings));
+    let validator = local.or(config.keys.signer().map(|signer| signer.validator));
     let poster = match &config.keys.poster {
         Some(key) => address(key, findings),
-        None => validator,
+        None => local,
     };
     let attester = config.attester.as_ref().and_then(|it| address(&it.key, findings));
     let node = match config.keys.node.as_deref().map(ande_keys::read_node_key).transpose() {
@@ -124,8 +126,16 @@ fn key_file(error: &KeyFileError, findings: &mut Findings) {
 
 /// Hash of block 0.
 pub(super) fn genesis(config: &NodeConfig, findings: &mut Findings) -> Option<B256> {
-    match ande_config::genesis_hash(config) {
-        Ok(hash) => Some(hash),
+    match Genesis::read(config) {
+        Ok(genesis) => {
+            if let Genesis::Evm(genesis, _) = &genesis
+                && let Some(Err(error)) = GenesisStateFile::of(config, genesis).map(|it| it.check())
+            {
+                let remedy = "only a first start and a rebuild of the state need that file";
+                findings.warning("genesis-state", whole(&error), remedy);
+            }
+            Some(genesis.payload().hash())
+        }
         Err(error) => {
             findings.fault(
                 "genesis",
@@ -141,7 +151,7 @@ pub(super) fn genesis(config: &NodeConfig, findings: &mut Findings) -> Option<B2
 /// this node is not running, which means that another process signs with the key.
 pub(super) fn guard(config: &NodeConfig, running: bool, findings: &mut Findings) {
     let path = &config.keys.guard;
-    match config.keys.validator.as_ref().map(|_| check_guard(path)) {
+    match config.keys.validator_file().map(|_| check_guard(path)) {
         Some(Err(error @ GuardError::Io { .. })) => findings.warning(
             "guard-file",
             whole(&error),

@@ -11,7 +11,7 @@ use clap::Args;
 use eyre::{Result, WrapErr as _, bail, ensure};
 use url::Url;
 
-use super::owner::{Owner, node_key};
+use super::owner::Owner;
 use crate::{
     config_file::local_url,
     deployment::{ChainArgs, check_node_starts},
@@ -19,6 +19,7 @@ use crate::{
     output::{note, plain},
     send::refused,
     validators::{RegisteredValidator, list},
+    voting_key,
 };
 
 /// Timeout for the status of the validator's node.
@@ -34,7 +35,7 @@ pub(crate) struct Checks {
 
 impl Checks {
     /// Before stake is locked: the configured node must be able to start with these contracts.
-    pub(super) async fn staking(&self, chain: &ChainArgs, owner: &Owner) -> Result<()> {
+    pub(crate) async fn staking(&self, chain: &ChainArgs, owner: &Owner) -> Result<()> {
         let Some(config) = chain.node()?.filter(|_| !self.force) else { return Ok(()) };
         let mut config = config.since_contract();
         config.l1.rpc_urls = vec![owner.deployment.url.clone()];
@@ -43,7 +44,7 @@ impl Checks {
     }
 
     /// Before a node ID and endpoint are published, which the contract allows once per epoch.
-    pub(super) async fn publishing(
+    pub(crate) async fn publishing(
         &self,
         chain: &ChainArgs,
         owner: &Owner,
@@ -74,7 +75,7 @@ impl Checks {
     }
 
     /// Before an exit: the contract cannot freeze an empty validator set, so the chain would stall.
-    pub(super) async fn exiting(&self, owner: &Owner) -> Result<()> {
+    pub(crate) async fn exiting(&self, owner: &Owner) -> Result<()> {
         let consensus = &owner.deployment.consensus;
         let Some(own) = owner.validator().await?.filter(|_| !self.force) else { return Ok(()) };
         let all = list(&owner.deployment).await?;
@@ -96,9 +97,9 @@ impl Checks {
     }
 
     /// Before a validator gets its duties back: its node must be able to do them.
-    pub(super) async fn returning(&self, chain: &ChainArgs) -> Result<()> {
+    pub(crate) async fn returning(&self, chain: &ChainArgs) -> Result<()> {
         let Some(config) = chain.node()?.filter(|_| !self.force) else { return Ok(()) };
-        let signer = node_key(&config).map(|key| key.address());
+        let signer = voting_key::address(&config);
         let answer = ask_one(&direct_client(STATUS_TIMEOUT)?, &local_url(config.ops_listen)).await;
         let own = answer.clone().unwrap_or_default();
         // The owner may be unable to read the node's key.
@@ -137,7 +138,8 @@ async fn is_configured_node(config: &NodeConfig, node_id: B256, endpoint: &str) 
         return Ok(());
     };
     // During a rotation of the node key, the node still runs with the old key.
-    let has_signer = || node_key(config).is_ok_and(|key| Some(key.address()) == status.node.signer);
+    let has_signer =
+        || voting_key::address(config).is_ok_and(|key| Some(key) == status.node.signer);
     ensure!(
         status.node.node_id.is_some_and(|id| id.0 == node_id) || has_signer(),
         "a different node, \"{}\", responds at {endpoint}",

@@ -1,7 +1,8 @@
 //! `ande validator`: registers and manages a validator.
 
-mod checks;
-mod owner;
+pub(crate) mod checks;
+pub(crate) mod new_key;
+pub(crate) mod owner;
 mod show;
 
 use std::path::PathBuf;
@@ -13,7 +14,8 @@ use serde::Serialize;
 
 use self::{
     checks::Checks,
-    owner::{Duty, Owner, OwnerKey, node_key},
+    new_key::NewKey,
+    owner::{Duty, Owner, OwnerKey},
     show::ShowArgs,
 };
 use crate::{
@@ -32,8 +34,10 @@ pub(crate) enum ValidatorCommand {
     /// Show one validator; with --config or --node, also its income, spending and runway
     Show(ShowArgs),
     /// Approve the stake and register a validator
-    #[command(after_help = "Example:\n  \
-        ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000")]
+    #[command(after_help = "Examples:\n  \
+        ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000\n  \
+        ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000 \
+        --from 0x70997970C51812dc3A010C7d01b50e0d17dc79C8 --safe-batch register.json")]
     Register {
         #[command(flatten)]
         key: OwnerKey,
@@ -82,7 +86,7 @@ pub(crate) enum ValidatorCommand {
     /// After a halt, confirm that the validator is online so that it keeps its seat
     ///
     /// Do this within 14 days of the halt, even if the chain was relaunched meanwhile. A running
-    /// node does it automatically if it pays for L1 transactions with the validator key.
+    /// node does it automatically.
     ConfirmPresence {
         #[command(flatten)]
         key: OwnerKey,
@@ -99,9 +103,8 @@ pub(crate) enum ValidatorCommand {
     RotateSigner {
         #[command(flatten)]
         key: OwnerKey,
-        /// Key file of the new signer, which signs a proof of consent
-        #[arg(long, value_name = "FILE")]
-        new_key: PathBuf,
+        #[command(flatten)]
+        new_key: NewKey,
     },
     /// Offer the validator and its stake to a new owner, who completes the transfer with `accept`
     ///
@@ -140,7 +143,7 @@ pub(crate) enum ValidatorCommand {
 pub(crate) struct Node {
     /// JSON-RPC URL at which other nodes reach this node
     #[arg(long, value_name = "URL", value_parser = endpoint)]
-    endpoint: String,
+    pub(crate) endpoint: String,
     /// Node ID [default: that of the configuration's node key]
     #[arg(long, value_name = "HEX")]
     node_id: Option<B256>,
@@ -176,14 +179,14 @@ struct Done {
 impl ValidatorCommand {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let mut new_key_from_epoch = None;
-        let (owner, steps) = match self {
+        let owner = match self {
             Self::List => return output.show(&list(&chain.open().await?).await?, |all| rows(all)),
             Self::Show(args) => return args.run(chain, output).await,
             Self::Register { key, checks, node, stake, signer_key } => {
                 let node_id = node.id(chain)?;
                 let voting = match (signer_key, chain.node()?) {
-                    (Some(file), _) => Some(ande_keys::read_validator_key(&file)?),
-                    (None, Some(node)) => Some(node_key(&node)?),
+                    (Some(file), _) => Some(Box::new(ande_keys::read_validator_key(&file)?) as _),
+                    (None, Some(node)) => Some(crate::voting_key::open(&node)?),
                     (None, None) => None,
                 };
                 let owner = Owner::open(chain, &key).await?;
@@ -194,15 +197,14 @@ impl ValidatorCommand {
                 );
                 checks.publishing(chain, &owner, (node_id, &node.endpoint)).await?;
                 checks.staking(chain, &owner).await?;
-                let steps =
-                    owner.register(node_id, node.endpoint, stake.tokens, voting.as_ref()).await?;
-                (owner, steps)
+                owner.register(node_id, node.endpoint, stake.tokens, voting.as_deref()).await?;
+                owner
             }
             Self::TopUp { key, checks, stake } => {
                 let owner = Owner::open(chain, &key).await?;
                 checks.staking(chain, &owner).await?;
-                let steps = owner.top_up(stake.tokens).await?;
-                (owner, steps)
+                owner.top_up(stake.tokens).await?;
+                owner
             }
             Self::Exit { key, checks } => {
                 let owner = Owner::open(chain, &key).await?;
@@ -220,26 +222,25 @@ impl ValidatorCommand {
             }
             Self::RotateSigner { key, new_key } => {
                 let owner = Owner::open(chain, &key).await?;
-                let (step, epoch) = owner.rotate(&new_key).await?;
-                new_key_from_epoch = epoch;
-                (owner, vec![step])
+                new_key_from_epoch = owner.rotate(&new_key).await?;
+                owner
             }
             Self::Offer { key, to } => {
                 let owner = Owner::open(chain, &key).await?;
-                let step = owner.offer(to).await?;
-                (owner, vec![step])
+                owner.offer(to).await?;
+                owner
             }
             Self::Accept { key, who } => {
                 let owner = Owner::open(chain, &key).await?;
-                let step = owner.accept(&who).await?;
-                (owner, vec![step])
+                owner.accept(&who).await?;
+                owner
             }
             Self::Update { key, checks, node } => {
                 let node_id = node.id(chain)?;
                 let owner = Owner::open(chain, &key).await?;
                 checks.publishing(chain, &owner, (node_id, &node.endpoint)).await?;
-                let steps = owner.update(node_id, node.endpoint).await?;
-                (owner, steps)
+                owner.update(node_id, node.endpoint).await?;
+                owner
             }
         };
         // Show the sent transactions even if this read fails, or the user would send them again.
@@ -250,12 +251,12 @@ impl ValidatorCommand {
         let leaves = registered.as_ref().and_then(RegisteredValidator::leaving);
         let validator = registered.map(|validator| validator.id);
         let done = Done {
-            dry_run: owner.dry_run,
+            dry_run: !owner.sender.sends(),
             owner: owner.address,
             validator,
             leaves,
             new_key_from_epoch,
-            steps,
+            steps: owner.sender.finish().await?,
         };
         output.show(&done, Done::lines)
     }
@@ -263,7 +264,7 @@ impl ValidatorCommand {
 
 impl Node {
     /// Returns `--node-id`, or else the ID of the configuration's node key.
-    fn id(&self, chain: &ChainArgs) -> Result<B256> {
+    pub(crate) fn id(&self, chain: &ChainArgs) -> Result<B256> {
         if let Some(id) = self.node_id {
             return Ok(id);
         }

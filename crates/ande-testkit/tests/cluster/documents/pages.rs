@@ -1,6 +1,6 @@
 //! Every command of the other documents runs, or is named here with the reason why it does not.
 
-use std::{collections::BTreeMap, fs};
+use std::{collections::BTreeMap, fs, os::unix::fs::PermissionsExt as _};
 
 use alloy::{
     hex,
@@ -25,13 +25,15 @@ const RUN: [&str; 7] = [
     "docs/chain-owners/deploy-contracts.md",
 ];
 /// Documents whose commands other tests run, or that are written by `cargo xtask gen`.
-const ELSEWHERE: [&str; 15] = [
+const ELSEWHERE: &[&str] = &[
     // `bridge::documented`
     "docs/tutorials/bridge.md",
     "docs/chain-owners/bridge-incident.md",
     "docs/validators/rewards.md",
     // `bridge::exit`
     "docs/tutorials/bridge-exit.md",
+    // `documents::launch`
+    "docs/tutorials/launch.md",
     // `documents::guide`
     "docs/tutorials/validator.md",
     "docs/validators/slashing-protection.md",
@@ -40,6 +42,18 @@ const ELSEWHERE: [&str; 15] = [
     "docs/operators/upgrading.md",
     "docs/operators/state-sync.md",
     "docs/operators/backup-and-recovery.md",
+    // The `safe` tests of `ande-cli` run these commands with flags in place of a configuration.
+    "docs/validators/safe.md",
+    // `signers::moves`
+    "docs/validators/remote-signer.md",
+    // `kubernetes`
+    "docs/operators/kubernetes.md",
+    // The `owner` tests of `ande-cli`
+    "docs/chain-owners/owner-tasks.md",
+    // `imported_state` runs the commands of `ande`, with anvil in place of geth and reth.
+    "docs/chain-owners/move-a-chain.md",
+    // `pools`
+    "docs/validators/pools.md",
     // `way_up`
     "docs/chain-owners/add-l1-settlement.md",
     // `followers` and `deploy/try-unit.sh` run the same commands with their own addresses.
@@ -48,7 +62,7 @@ const ELSEWHERE: [&str; 15] = [
     "docs/cli.md",
 ];
 /// Beginnings of commands that do not run here, and why.
-const LEFT_OUT: [(&str, &str); 21] = [
+const LEFT_OUT: [(&str, &str); 20] = [
     ("cargo xtask", "builds, runs these tests, or goes on until Ctrl-C"),
     ("docker ", "needs images from a registry"),
     ("prometheus", "the tests of `monitoring` start it with the same files on free ports"),
@@ -66,12 +80,11 @@ const LEFT_OUT: [(&str, &str); 21] = [
     ("BRIDGE=$(cast compute-address", "`bridge::documented` runs it"),
     ("ande bridge genesis", "`bridge::documented` runs it"),
     ("forge script contracts/script/DeployBridge.s.sol", "`bridge::documented` runs it"),
+    ("ande network", "`documents::launch` runs these commands"),
     ("ande pause", "the tests of `modes` pause nodes"),
     ("ande cluster", "`cluster_changes` changes members"),
     ("ande resume", "the tests of `modes` let them go on"),
     ("ande payloads", "goes on until Ctrl-C; the tests of `payloads` run it"),
-    ("cast send $CONSENSUS 'setParam", "the contract's owner; `way_up` does it"),
-    ("cast send $CONSENSUS 'disablePermissioned", "the contract's owner; `way_up` does it"),
     ("cast call $CONSENSUS 'proposerAt", "answers from three validators on; see `seed_plan`"),
 ];
 
@@ -148,6 +161,9 @@ async fn variables(cluster: &TestCluster) -> Result<BTreeMap<&'static str, Strin
     cast(&[&words[..], &[&place, "--private-key", &key]].concat(), cluster.dir()).await?;
     let password = cluster.dir().join("password");
     fs::write(&password, "x")?;
+    let owner_key = cluster.dir().join("owner.key");
+    fs::write(&owner_key, BANK_KEY)?;
+    fs::set_permissions(&owner_key, fs::Permissions::from_mode(0o600))?;
     let deployer = PrivateKeySigner::random();
     bank.send_ether(deployer.address(), parse_ether("10")?).await?;
     let validator = PrivateKeySigner::random();
@@ -162,7 +178,7 @@ async fn variables(cluster: &TestCluster) -> Result<BTreeMap<&'static str, Strin
         ("PEER_ID", keccak256(validator.address()).to_string()),
         ("FEE", "100000000000000".into()),
         ("KEY", secret(&deployer)),
-        ("OWNER", BANK_KEY.into()),
+        ("OWNER_KEY_FILE", owner_key.display().to_string()),
         ("TIME", (now() + 86_400).to_string()),
         ("VALIDATOR", validator.address().to_string()),
         ("VALIDATOR_KEY", secret(&validator)),

@@ -7,11 +7,14 @@ use alloy::{
 use ande_config::{ClusterConfig, ClusterMember, NodeConfig};
 use ande_contracts::{AndeConsensus, AndeToken, RunningChainCoordinator};
 use ande_devnet::{Account, Contracts, DeployPlan, deploy, has_configured};
-use ande_keys::read_configured_key;
 use eyre::{Context as _, Result, ensure};
 
 use super::Settle;
-use crate::{deployment::signer, send::send_for_receipt};
+use crate::{
+    deployment::signer,
+    send::{Call, send},
+    voting_key,
+};
 
 impl Settle {
     /// Deploys contracts in which only the members can register. Resumes an interrupted deployment.
@@ -119,12 +122,10 @@ impl Settle {
         last: &ClusterConfig,
         contracts: &Contracts,
     ) -> Result<()> {
-        let Some(key) = &config.keys.validator else { return Ok(()) };
-        let key = read_configured_key(key)?;
-        let member = last.members.iter().find(|it| it.signer == key.address());
+        let own =
+            config.keys.validator.as_ref().map(|_| voting_key::address(config)).transpose()?;
+        let member = last.members.iter().find(|it| Some(it.signer) == own);
         let Some(member) = member else { return Ok(()) };
-        let account = Account::new(self.l1_rpc.as_str(), signer(&key))?;
-        let consensus = AndeConsensus::new(contracts.consensus, account.provider());
         let registered = self.registered(last, contracts.consensus).await?;
         if registered.contains(&member.signer) {
             return Ok(());
@@ -132,12 +133,20 @@ impl Settle {
         self.check_order(config, last, &registered).wrap_err_with(|| {
             format!("this member is not registered with {} yet", contracts.consensus)
         })?;
+        let key = voting_key::local(config, "register it with `ande validator register --key`")?;
+        let account = Account::new(self.l1_rpc.as_str(), signer(&key))?;
+        let consensus = AndeConsensus::new(contracts.consensus, account.provider());
         let stake = U256::from(consensus.config().call().await?.minStake);
         let token = AndeToken::new(contracts.token, account.provider());
         let call = token.approve(contracts.consensus, stake);
         account.send("approve the stake", call.into_transaction_request()).await?;
         let endpoint = member.endpoint.as_str().trim_end_matches('/').to_owned();
-        let call = consensus.registerValidator(member.node_id.0, endpoint, stake);
-        send_for_receipt(call, &signer(&key)).await.map(drop)
+        let call = AndeConsensus::registerValidatorCall {
+            p2pPeerId: member.node_id.0,
+            rpcEndpoint: endpoint,
+            stake,
+        };
+        let l1 = crate::deployment::provider(&self.l1_rpc)?;
+        send(&l1, &Call::new(contracts.consensus, &call), &signer(&key)).await.map(drop)
     }
 }
