@@ -20,7 +20,7 @@ pub struct ScrapeTarget {
     pub address: String,
 }
 
-/// What one Prometheus server watches.
+/// The targets of one Prometheus server.
 #[derive(Clone, Debug, Default)]
 pub struct Site {
     /// The label `cluster` of every alert.

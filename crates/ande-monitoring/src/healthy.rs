@@ -150,7 +150,7 @@ pub(crate) const QUIET: &[Quiet] = &[
     },
 ];
 
-/// What looks like the fault of an alert and is none: the alert, and the series that differ. It is silent after 12 minutes.
+/// Healthy states that resemble an alert's fault, with the series that differ. The alert must be silent after 12 minutes.
 pub(crate) const LOOKALIKES: &[(&str, &[(&str, &str)])] = &[
     (
         "AndeWaitingForSet",

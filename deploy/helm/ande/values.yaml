@@ -54,7 +54,7 @@ validators: []
 #      id: "0x..."
 #      validator: "0x..."
 
-# What the disruption budget must know about the rest of the validator set, in whole tokens.
+# The stake of the rest of the validator set, in whole tokens, for the disruption budget.
 budget:
   # The stake of all validators outside this release.
   otherStake: 0

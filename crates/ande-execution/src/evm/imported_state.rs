@@ -33,11 +33,11 @@ impl ImportedState {
 pub struct Collision {
     /// The address.
     pub address: Address,
-    /// What block 0 has at the address.
+    /// The account that block 0 has at the address.
     pub resolution: Resolution,
 }
 
-/// What block 0 has at the address of a [`Collision`]. The balance is always the imported one.
+/// The account that block 0 keeps after a [`Collision`]. The balance is always the imported one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Resolution {

@@ -19,7 +19,7 @@ pub enum DumpError {
     Line {
         /// The line, counted from 1.
         line: u64,
-        /// What is wrong, with the remedy.
+        /// Description of the problem, with the remedy.
         problem: String,
     },
     /// The accounts are not those of the old chain.

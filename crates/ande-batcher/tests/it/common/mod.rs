@@ -323,7 +323,7 @@ impl Node {
             rebroadcast_after: Duration::from_millis(500),
             resubmit_after: self.resubmit_after,
             send_timeout: Duration::from_secs(120),
-            // What the test sets as base fee is the price.
+            // Without a tip, the price equals the base fee that the test sets.
             fees: FeePolicy { min_tip: 0, ..FeePolicy::default() },
         };
         let manager = |key| TxManager::new(client.clone(), store.clone(), key, tx_config);

@@ -48,7 +48,7 @@ impl Endpoints {
     }
 }
 
-/// What a node does in its network.
+/// The role of a node in its network.
 pub(crate) enum Role {
     Validator(Validator),
     Follower,

@@ -1,4 +1,4 @@
-//! What an operator learns from setting up a node: the addresses, and the next steps.
+//! The result of setting up a node: its addresses, and the operator's next steps.
 
 use std::{fmt::Write as _, path::PathBuf};
 

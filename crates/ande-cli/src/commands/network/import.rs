@@ -33,7 +33,7 @@ use crate::{
 /// Interval between progress reports.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
-/// What a chain loses when only its state is moved.
+/// The parts of a chain that are lost when only its state is moved.
 const LEFT_BEHIND: [&str; 5] = [
     "Blocks, transactions, receipts and logs. Keep the old node for queries about them.",
     "Block numbers and hashes. The new chain starts at block 0, which breaks contracts that have \

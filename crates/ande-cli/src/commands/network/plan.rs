@@ -117,7 +117,7 @@ pub(super) fn require_success(included: &Included) -> Result<()> {
     )
 }
 
-/// What `apply` would do. Gas and cost cover the remaining transactions, and amounts are in wei.
+/// The plan for `apply`. Gas and cost cover the remaining transactions, and amounts are in wei.
 #[derive(Debug, Serialize)]
 pub(super) struct Plan {
     name: String,

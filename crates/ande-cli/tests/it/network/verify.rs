@@ -1,4 +1,4 @@
-//! What `apply` deploys, and the differences that `verify` finds.
+//! Tests of the contracts that `apply` deploys, and of the differences that `verify` finds.
 
 use std::{fs, process::Command};
 

@@ -136,7 +136,7 @@ impl Kubelet {
             self.api.get(&format!("{CORE}/persistentvolumeclaims/{claim}")).await?;
             let dir = self.dir.join("claims").join(claim);
             fs::create_dir_all(&dir)?;
-            // What the kubelet does for `fsGroup`.
+            // The kubelet changes permissions in this way for `fsGroup`.
             let matches = fs::metadata(&dir)?.permissions().mode() & 0o770 == 0o770;
             if !matches || spec["securityContext"]["fsGroupChangePolicy"] != "OnRootMismatch" {
                 ensure!(Command::new("chmod").args(["-R", "g+rwX"]).arg(&dir).status()?.success());

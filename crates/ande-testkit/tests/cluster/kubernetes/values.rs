@@ -1,4 +1,4 @@
-//! What the chart makes of values, without a cluster.
+//! Tests that render the chart with different values, without a cluster.
 
 use std::fs;
 
