@@ -76,16 +76,19 @@ pub const REPLAY: [&str; 2] = ["replay-after-execute", "replay-after-commit"];
 /// * `execute-balance`: execution produces a wrong balance.
 /// * `sign-twice`: the validator equivocates.
 /// * `build-without-forced`: the proposer leaves out forced transactions.
+/// * `censor-senders`: the proposer leaves out the mempool transactions of senders whose address
+///   begins with `0xce`.
 /// * `forced-as-messages`: the validator treats forced transactions as bridge messages and raises
 ///   no alarm.
 /// * `judge-lighter`: the validator votes against all proposers with less weight than its own.
 /// * `propose-later-round`: the proposer proposes the block of its second turn in its first.
 /// * `claim-earlier-round`: the proposer gives a new block a lock round.
 /// * `simd-*`: SIMD cryptography returns wrong results.
-pub const FAULTS: [&str; 10] = [
+pub const FAULTS: [&str; 11] = [
     "execute-balance",
     "sign-twice",
     "build-without-forced",
+    "censor-senders",
     "forced-as-messages",
     "judge-lighter",
     "propose-later-round",

@@ -4,7 +4,7 @@ use std::sync::{Arc, LazyLock};
 
 use alloy::primitives::Bytes;
 use ande_peer::{
-    CheckpointRequest, Hello, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
+    CheckpointRequest, Hello, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
     PATH_TRANSACTIONS, PeerAuth, PeerHandler, PeerRefusal, RequestHead, TransactionList, body_hash,
     router,
 };
@@ -21,7 +21,7 @@ use crate::{
     split,
 };
 
-const PATHS: [&str; 5] = [PATH_HELLO, PATH_TRANSACTIONS, PATH_SHARE, PATH_BATCH, PATH_CHECKPOINT];
+const PATHS: [&str; 6] = [PATH_HELLO, PATH_TRANSACTIONS, PATH_SHARE, PATH_BATCH, PATH_CHECKPOINT, PATH_ACCEPTANCE];
 
 /// The key of both the client and the server.
 static KEY: LazyLock<NodeKey> = LazyLock::new(|| NodeKey::from_seed(&[1; 32]));
@@ -102,6 +102,7 @@ pub(crate) fn seeds_request() -> Vec<Vec<u8>> {
         vec![1; 64],
         header.to_canonical(),
         CheckpointRequest { checkpoint, header, da, skips, data, proofs }.to_canonical(),
+        vec![1; 32],
     ];
     let seed =
         |(route, body): (u8, Vec<u8>)| join(&[&[route, u8::MAX][..], &[b'1'; 32]].concat(), &body);

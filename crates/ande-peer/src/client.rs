@@ -8,15 +8,15 @@ use std::{
     time::Duration,
 };
 
-use alloy_primitives::Bytes;
+use alloy_primitives::{B256, Bytes};
 use ande_clock::now_ms;
-use ande_primitives::{BatchHeader, Canonical, NodeId, NodeKey, Signature};
+use ande_primitives::{BatchHeader, Canonical, NodeId, NodeKey, Signature, SignedAcceptance};
 use reqwest::{Method, Response};
 use url::Url;
 
 use crate::{
     CLOCK_WINDOW_MS, CheckpointRequest, EndpointPolicy, HEADER_PEER, Hello, MAX_ANSWER_BYTES,
-    MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
+    MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
     PATH_SHARE, PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead, TransactionList,
     answer_message,
     body_hash::Blake3Peers,
@@ -232,6 +232,19 @@ impl PeerClient {
         })
     }
 
+    /// Requests the peer's acceptance of a pending transaction. The caller must verify it.
+    ///
+    /// # Errors
+    /// Any [`PeerError`].
+    pub async fn request_acceptance(
+        &self,
+        peer: &PeerTarget,
+        tx_hash: B256,
+    ) -> Result<Option<SignedAcceptance>, PeerError> {
+        let body = self.post(peer, PATH_ACCEPTANCE, tx_hash.to_vec(), self.timeouts.request).await?;
+        Ok((!body.is_empty()).then(|| SignedAcceptance::from_canonical(&body)).transpose()?)
+    }
+
     async fn post(
         &self,
         peer: &PeerTarget,
@@ -267,7 +280,7 @@ impl PeerClient {
         &self,
         url: &Url,
         expected: NodeId,
-        request: alloy_primitives::B256,
+        request: B256,
         response: Response,
     ) -> Result<Vec<u8>, PeerError> {
         let status = response.status().as_u16();
@@ -331,8 +344,6 @@ fn message_length(transactions: &[Bytes]) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use alloy_primitives::B256;
-
     use super::*;
 
     #[test]

@@ -1,8 +1,8 @@
 //! Authenticated node-to-node HTTP.
 //!
-//! Nodes exchange introductions ([`Hello`]), transactions, block shares and checkpoint signatures
-//! under `/peer/v1/`, on the listener that also serves clients. [`PeerClient`] sends the requests.
-//! [`router`] authenticates them and calls the node's [`PeerHandler`].
+//! Nodes exchange introductions ([`Hello`]), transactions, block shares, checkpoint signatures and
+//! acceptances under `/peer/v1/`, on the listener that also serves clients. [`PeerClient`] sends the
+//! requests. [`router`] authenticates them and calls the node's [`PeerHandler`].
 //!
 //! # Authentication
 //!
@@ -47,6 +47,6 @@ pub use messages::{
 pub use server::{AllowedPeers, PeerAuth, PeerHandler, router};
 pub use wire::{
     CLOCK_WINDOW_MS, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER, HEADER_SIGNATURE, HEADER_TIME,
-    MAX_ANSWER_BYTES, MAX_BODY_BYTES, Nonce, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
+    MAX_ANSWER_BYTES, MAX_BODY_BYTES, Nonce, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
     PATH_TRANSACTIONS, RequestHead, answer_message, content_digest, hello_digest,
 };

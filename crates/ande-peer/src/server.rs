@@ -9,7 +9,7 @@ use std::{
 
 use alloy_primitives::{B256, Bytes};
 use ande_clock::{TokenBucket, now_ms};
-use ande_primitives::{BatchHeader, Canonical, NodeId, NodeKey, Signature};
+use ande_primitives::{BatchHeader, Canonical, NodeId, NodeKey, Signature, SignedAcceptance};
 use async_trait::async_trait;
 use axum::{
     Router,
@@ -23,7 +23,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::{
     CLOCK_WINDOW_MS, CheckpointRequest, HEADER_BLAKE3, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER,
-    HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
+    HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
     PATH_SHARE, PATH_TRANSACTIONS, PeerLimits, PeerRefusal, RequestHead, TransactionList,
     answer_message,
     body_budget::BodyBudget,
@@ -61,6 +61,11 @@ pub trait PeerHandler: Send + Sync + 'static {
     /// Checks whether this node has cut the same batch, without signing anything.
     async fn compare_batch(&self, _from: NodeId, _header: BatchHeader) -> Result<(), PeerRefusal> {
         Err(invalid("this node has no batches"))
+    }
+
+    /// Returns this validator's acceptance of a pending transaction, if it signs one.
+    async fn acceptance(&self, _tx_hash: B256) -> Result<Option<SignedAcceptance>, PeerRefusal> {
+        Ok(None)
     }
 
     /// Checks a batch against this node's own chain and signs its checkpoint.
@@ -114,6 +119,7 @@ pub fn router(auth: PeerAuth, handler: Arc<dyn PeerHandler>) -> Router {
         .route(PATH_SHARE, post(share))
         .route(PATH_BATCH, post(batch))
         .route(PATH_CHECKPOINT, post(checkpoint))
+        .route(PATH_ACCEPTANCE, post(acceptance))
         .with_state(server)
 }
 
@@ -216,6 +222,15 @@ async fn checkpoint(State(server): State<Arc<Server>>, request: Request) -> Resp
             let request = CheckpointRequest::from_canonical(&body).map_err(invalid)?;
             request.check_hashes().map_err(invalid)?;
             handler.checkpoint(from, request).await.map(|signature| signature.as_bytes().to_vec())
+        })
+        .await
+}
+
+async fn acceptance(State(server): State<Arc<Server>>, request: Request) -> Response<Body> {
+    server
+        .serve(PATH_ACCEPTANCE, request, |handler, _, body| async move {
+            let signed = handler.acceptance(B256::try_from(&*body).map_err(invalid)?).await?;
+            Ok(signed.map(|signed| signed.to_canonical()).unwrap_or_default())
         })
         .await
 }

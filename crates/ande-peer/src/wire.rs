@@ -27,6 +27,8 @@ pub const PATH_SHARE: &str = "/peer/v1/share";
 pub const PATH_BATCH: &str = "/peer/v1/batch";
 /// Path that signs checkpoints.
 pub const PATH_CHECKPOINT: &str = "/peer/v1/checkpoint";
+/// Path that signs an acceptance of a pending transaction.
+pub const PATH_ACCEPTANCE: &str = "/peer/v1/acceptance";
 
 /// Largest request body in bytes.
 pub const MAX_BODY_BYTES: usize = 8 << 20;

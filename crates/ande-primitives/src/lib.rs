@@ -10,7 +10,7 @@
 //!   contracts see of a batch. [`inclusion_root`] is a position-binding binary Merkle tree over its
 //!   transactions.
 //! * **Forced inclusion.** A [`ForcedTransaction`] is queued on L1, and its block records a
-//!   [`ForcedOutcome`] for it.
+//!   [`ForcedOutcome`] for it. An [`Acceptance`] is a receipt for a pending transaction.
 //! * **Signatures.** A [`ValidatorKey`] (secp256k1) signs each [`Vote`] and [`Checkpoint`] as
 //!   EIP-712 typed data under a [`Domain`]. A [`NodeKey`] (Ed25519) identifies a peer.
 //! * **Counters.** [`Height`], [`Round`], [`Epoch`] and [`Era`] are distinct types, so one cannot
@@ -24,6 +24,7 @@
 //! * The digests, the Merkle tree and the schedule must equal their Solidity counterparts. Shared
 //!   test vectors check this.
 
+mod acceptance;
 mod batch;
 mod block;
 mod causes;
@@ -43,6 +44,7 @@ mod signature;
 mod transactions;
 mod typed_data;
 
+pub use acceptance::{Acceptance, SignedAcceptance};
 pub use batch::{
     BATCH_HEADER_VERSION, BatchHeader, DaKind, DaPointer, MAX_SKIP_RECORDS, SkipRecord,
     SkipRecordError, blob_commitment, decode_skip_records, encode_skip_records, genesis_batch_hash,

@@ -206,7 +206,7 @@ impl Domain {
     }
 
     /// `keccak256(0x1901 || separator || keccak256(type hash || fields))`.
-    fn digest<T: SolStruct>(&self, type_hash: B256, message: &T) -> B256 {
+    pub(crate) fn digest<T: SolStruct>(&self, type_hash: B256, message: &T) -> B256 {
         let fields = message.eip712_encode_data();
         let mut data = Vec::with_capacity(32 + fields.len());
         data.extend_from_slice(type_hash.as_slice());

@@ -62,7 +62,8 @@ pub const ERROR_CODES: &[ErrorCode] = &[
     ),
     code(
         UNAVAILABLE,
-        "temporarily unavailable: the node is at capacity or shutting down, or the call timed out",
+        "temporarily unavailable: the node is at capacity or shutting down, the call timed out, or \
+         the validator's key cannot sign an acceptance",
         "later, or on another node",
     ),
     code(
@@ -73,8 +74,8 @@ pub const ERROR_CODES: &[ErrorCode] = &[
     code(
         LIMIT_EXCEEDED,
         "limit exceeded: a query over too many blocks or logs, too many filters, too many \
-         concurrent requests (HTTP status 429 if the whole request is rejected), or too many \
-         large responses that clients have not read yet",
+         requests for acceptances, too many concurrent requests (HTTP status 429 if the whole \
+         request is rejected), or too many large responses that clients have not read yet",
         "with a smaller request, or later",
     ),
     simulation(simulation_code::NONCE_TOO_LOW, "`nonce too low`"),

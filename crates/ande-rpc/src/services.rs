@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, Bytes};
 use ande_consensus_api::{TransactionIngress, Transfer, View};
+use ande_delay::Collector;
 use ande_execution::{ClientStatus, EvmReader};
 use ande_forks::ForkOutlook;
 use ande_http::IpNet;
@@ -225,6 +226,8 @@ pub struct RpcServices {
     pub signer: Option<watch::Receiver<SignerState>>,
     /// Signs roots for the bridge; `None` unless the node is an attester.
     pub attester: Option<Arc<dyn AttestationSource>>,
+    /// Collects the validators' signed receipts for pending transactions.
+    pub acceptances: Arc<Collector>,
     /// What the listeners serve.
     pub apis: RpcApis,
     /// Access to the endpoints for operators.

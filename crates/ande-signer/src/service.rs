@@ -8,7 +8,7 @@ use ande_primitives::{Domain, Signature};
 use ande_signing::{Call, Claim, KeyBundle, Request, Response, SecretKey, Statement, Status};
 use ande_slashing_protection::{DigestSigner as _, GuardedSigner};
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
-use tracing::{error, info, warn};
+use tracing::{debug, error, info, warn};
 
 use crate::{
     config::Config,
@@ -93,7 +93,7 @@ impl Service {
             Call::SignedCheckpoints(batch) => {
                 Response::Checkpoints(self.guard(&request)?.signed_checkpoints(batch).await?)
             }
-            Call::CloseVotes(..) | Call::Vote(_) | Call::Checkpoint(_) | Call::Engine { .. }
+            Call::CloseVotes(..) | Call::Vote(_) | Call::Checkpoint(_) | Call::Engine { .. } | Call::Statement(Statement::Acceptance(_))
                 if !has_lease =>
             {
                 self.standby()
@@ -170,7 +170,11 @@ impl Service {
             admitted.map_err(|reason| SignError::Refused { what, reason })?;
         }
         let signature = key.sign_digest(digest)?;
-        info!(?statement, "signed a statement");
+        match statement {
+            // Anybody can request acceptances, so they must not fill the log.
+            Statement::Acceptance(_) => debug!(?statement, "signed a statement"),
+            _ => info!(?statement, "signed a statement"),
+        }
         Ok(signature)
     }
 

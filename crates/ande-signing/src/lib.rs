@@ -9,6 +9,7 @@
 //! | TLS 1.3, in which both sides prove an ed25519 key | `tls.rs`, `listener.rs` |
 //! | Length-prefixed JSON messages | `channel.rs`, `protocol.rs` |
 //! | A node's connection, which either side may dial | `link.rs` |
+//! | Low-priority requests on that connection | `spare_time.rs` |
 //! | The node's signer, and its lease | `remote.rs` |
 //! | The `ande` command's connection | `session.rs` |
 //!
@@ -31,6 +32,7 @@ mod listener;
 mod protocol;
 mod remote;
 mod session;
+mod spare_time;
 mod statement;
 mod tls;
 

@@ -100,6 +100,15 @@ impl Link {
         exchange.await.unwrap_or(Err(LinkError::Closed))
     }
 
+    /// Sends a request once, unless another request runs or waits. Cancelling the future closes the
+    /// connection.
+    pub(crate) async fn request_if_idle(
+        &self,
+        request: &Request,
+    ) -> Option<Result<Response, LinkError>> {
+        Some(self.0.try_lock().ok()?.request(request, Instant::now() + LEASE_TIMEOUT).await)
+    }
+
     /// Accepts the signer, and also `ande` commands, which prove the node's own key.
     async fn listen(
         self,

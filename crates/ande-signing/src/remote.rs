@@ -14,7 +14,7 @@ use tracing::{info, warn};
 
 use crate::{
     CLAIM_INTERVAL, Call, Claim, Endpoint, LEASE_TIMEOUT, LinkError, Position, Request, Response,
-    SignerConfig, Statement, StatementSigner, link::Link,
+    SignerConfig, Statement, StatementSigner, link::Link, spare_time::SpareTime,
 };
 
 /// Delay before the lease holder repeats a failed request.
@@ -49,6 +49,7 @@ pub struct SignerState {
 #[derive(Debug)]
 pub struct RemoteSigner {
     link: Link,
+    spare_time: SpareTime,
     endpoint: Endpoint,
     validator: Address,
     domain: Domain,
@@ -69,8 +70,10 @@ impl RemoteSigner {
         name: String,
         domain: Domain,
     ) -> Result<Self, LinkError> {
+        let link = Link::open(config, key)?;
         Ok(Self {
-            link: Link::open(config, key)?,
+            spare_time: SpareTime::spawn(link.clone()),
+            link,
             endpoint: config.endpoint.clone(),
             validator: config.validator,
             domain,
@@ -170,12 +173,30 @@ impl RemoteSigner {
         }
     }
 
-    async fn signature(&self, call: Call, digest: B256) -> Result<Signature, SignError> {
-        if !self.is_active() {
-            return Err(SignError::Unavailable(
-                "this node does not hold its signer's lease".into(),
-            ));
+    /// Requests the signature of an acceptance once, at low priority.
+    async fn accept(&self, domain: &Domain, call: Call) -> Result<Response, SignError> {
+        self.check_lease()?;
+        let request = Request::new(self.process, self.validator, domain, call);
+        match self.spare_time.request(request).await {
+            // A signer that knows acceptances has no rule that rejects one.
+            Ok(Response::Rejected { .. }) => Err(SignError::Refused {
+                what: "an acceptance".into(),
+                reason: "its remote signer is too old; upgrade ande-signer".into(),
+            }),
+            Ok(response) => Ok(response),
+            Err(error) => {
+                Err(SignError::Unavailable(format!("no connection to the signer: {error}")))
+            }
         }
+    }
+
+    fn check_lease(&self) -> Result<(), SignError> {
+        let lost = || SignError::Unavailable("this node does not hold its signer's lease".into());
+        self.is_active().then_some(()).ok_or_else(lost)
+    }
+
+    async fn signature(&self, call: Call, digest: B256) -> Result<Signature, SignError> {
+        self.check_lease()?;
         let began = Instant::now();
         let signature = self.call(&self.domain, call).await.signature(digest, self.validator);
         self.state.send_modify(|state| match &signature {
@@ -258,6 +279,10 @@ impl StatementSigner for RemoteSigner {
 
     async fn sign(&self, domain: &Domain, statement: Statement) -> Result<Signature, SignError> {
         let digest = statement.digest(domain);
-        self.call(domain, Call::Statement(statement)).await.signature(digest, self.validator)
+        let response = match statement {
+            Statement::Acceptance(_) => self.accept(domain, Call::Statement(statement)).await?,
+            _ => self.call(domain, Call::Statement(statement)).await,
+        };
+        response.signature(digest, self.validator)
     }
 }

@@ -7,7 +7,7 @@ use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
 use alloy_rlp::{Encodable as _, RlpEncodable};
 use alloy_sol_types::SolStruct as _;
 use ande_consensus_api::SignError;
-use ande_primitives::{Domain, Signature, SignerKey, ValidatorKey};
+use ande_primitives::{Acceptance, Domain, Signature, SignerKey, ValidatorKey};
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
@@ -28,6 +28,9 @@ pub enum Statement {
     Fallback(Fallback),
     /// An L1 transaction. A remote signer signs only `unjail` and `confirmPresence`.
     Transaction(L1Transaction),
+    /// The validator holds a transaction as executable. A remote signer signs this only for the
+    /// holder of its lease.
+    Acceptance(Acceptance),
 }
 
 impl Statement {
@@ -40,6 +43,7 @@ impl Statement {
             Self::ClusterChange(change) => change.digest(),
             Self::Fallback(fallback) => fallback.digest(),
             Self::Transaction(transaction) => transaction.digest(),
+            Self::Acceptance(acceptance) => acceptance.digest(domain),
         }
     }
 }

@@ -100,6 +100,13 @@ labels!(
     }
 );
 labels!(
+    /// A request for a validator's acceptance of a transaction that it holds.
+    AcceptanceLabels {
+        /// `signed`, `cached`, `rate_limited` or `failed`.
+        outcome
+    }
+);
+labels!(
     /// A registered validator.
     ValidatorStatusLabels {
         /// `active`, `jailed`, `exiting`, `tombstoned` or `exited`.

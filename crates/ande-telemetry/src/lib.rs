@@ -34,7 +34,7 @@ pub use error::TelemetryError;
 pub use export::{METRICS_CONTENT_TYPE, metrics_markdown, openmetrics_to_text, sample};
 pub use handles::{Counter, CounterFamily, FloatGauge, Gauge, GaugeFamily, Histogram, Labels};
 pub use labels::{
-    AttesterLabels, BatchStateLabels, BuildLabels, CryptoBackendLabels, DaLabels, HeadLabels,
+    AcceptanceLabels, AttesterLabels, BatchStateLabels, BuildLabels, CryptoBackendLabels, DaLabels, HeadLabels,
     MethodLabels, PeerLabels, PoolDropLabels, PoolRefusalLabels, RejectionLabels,
     SubscriptionEndLabels, TopicLabels, ValidatorLabels, ValidatorStatusLabels,
 };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use prometheus_client::registry::Registry;
 
 use crate::{
-    AttesterLabels, BatchStateLabels, BuildLabels, Counter, CounterFamily, CryptoBackendLabels,
+    AcceptanceLabels, AttesterLabels, BatchStateLabels, BuildLabels, Counter, CounterFamily, CryptoBackendLabels,
     DaLabels, FloatGauge, Gauge, GaugeFamily, HeadLabels, Histogram, MethodLabels, PeerLabels,
     PoolDropLabels, PoolRefusalLabels, RejectionLabels, SubscriptionEndLabels, TopicLabels,
     ValidatorLabels, ValidatorStatusLabels, handles::Handle,
@@ -183,6 +183,8 @@ metrics! {
         "Transactions from clients and peers that the mempool rejected";
     pool_dropped: CounterFamily<PoolDropLabels> = "ande_pool_dropped_total", "transactions",
         "Transactions removed from the mempool without being included in a block";
+    acceptances: CounterFamily<AcceptanceLabels> = "ande_acceptances_total", "requests",
+        "Requests for this validator's signed receipt of a transaction in its mempool";
 
     // Network.
     p2p_peers: Gauge = "ande_p2p_peers_count", "peers",

@@ -164,6 +164,14 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
+                    "Requests for signed receipts",
+                    "ops",
+                    &[q(
+                        "sum by (outcome) (rate(ande_acceptances_total{instance=~\"$instance\"}[$__rate_interval])) or vector(0)",
+                        "{{outcome}}",
+                    )],
+                ),
+                lines(
                     "Dropped from gossip",
                     "ops",
                     &[q(

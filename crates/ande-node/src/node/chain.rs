@@ -24,6 +24,7 @@ use crate::error::NodeError;
 pub(super) struct ChainServices {
     pub(super) chain: Arc<Chain>,
     pub(super) ingress: Arc<Ingress>,
+    pub(super) pool: Arc<TransactionPool>,
     pub(super) execution: Execution,
     /// The node's fork schedule, which the fork contract extends.
     pub(super) forks: watch::Sender<Forks>,
@@ -94,7 +95,7 @@ pub(super) async fn open(
         until: config.until(),
         executor: execution.executor.clone(),
         forks: outlook.subscribe(),
-        pool,
+        pool: pool.clone(),
         l1: node.l1.clone(),
         shared_forced: shared_forced.subscribe(),
         reports: reports.subscribe(),
@@ -105,6 +106,7 @@ pub(super) async fn open(
     Ok(ChainServices {
         chain: Arc::new(chain.await?),
         ingress: Arc::new(ingress),
+        pool,
         execution,
         forks,
         outlook,

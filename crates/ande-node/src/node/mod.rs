@@ -1,5 +1,6 @@
 //! Assembles a node, runs it, and shuts it down in order.
 
+mod acceptances;
 mod attester;
 mod attester_watch;
 mod batches;
@@ -339,6 +340,14 @@ impl Node {
             freeze: stop.child_token(),
             stop,
         })
+    }
+
+    /// Watches whether the node has no seat, so that validators reject its signed requests.
+    fn unseated(&self) -> watch::Receiver<bool> {
+        match self.signer {
+            Some(_) => self.directory.unseated(),
+            None => watch::channel(true).1,
+        }
     }
 
     /// Watches the remote signer, if the node votes through one.

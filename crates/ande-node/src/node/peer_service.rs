@@ -1,16 +1,17 @@
-//! Handles the requests of other nodes: hellos, transactions, block shares, and checkpoints to
-//! sign.
+//! Handles the requests of other nodes: hellos, transactions, block shares, and checkpoints and
+//! acceptances to sign.
 
 use std::sync::Arc;
 
-use alloy_primitives::Bytes;
+use alloy_primitives::{B256, Bytes};
 use ande_batcher::CheckpointService;
 use ande_consensus_api::{SubmitError, TransactionIngress};
+use ande_delay::Collector;
 use ande_fees::report_hash;
 use ande_forks::ForkOutlook;
 use ande_l1::L1View;
 use ande_peer::{CheckpointRequest, Hello, PeerHandler, PeerRefusal};
-use ande_primitives::{BatchHeader, NodeId, Signature};
+use ande_primitives::{BatchHeader, NodeId, Signature, SignedAcceptance};
 use ande_sequencer::NextReports;
 use ande_store::Store;
 use async_trait::async_trait;
@@ -30,6 +31,7 @@ pub(super) struct PeerService {
     pub(super) shares: mpsc::Sender<(NodeId, bytes::Bytes)>,
     /// None where there are no batches.
     pub(super) checkpoints: Option<CheckpointService>,
+    pub(super) acceptances: Arc<Collector>,
 }
 
 impl PeerService {
@@ -80,6 +82,11 @@ impl PeerHandler for PeerService {
 
     async fn compare_batch(&self, from: NodeId, header: BatchHeader) -> Result<(), PeerRefusal> {
         self.checkpoints()?.compare_batch(from, &header).await
+    }
+
+    async fn acceptance(&self, tx_hash: B256) -> Result<Option<SignedAcceptance>, PeerRefusal> {
+        let own = self.acceptances.own(tx_hash).await;
+        own.map_err(|error| PeerRefusal::Unavailable(error.to_string()))
     }
 
     async fn checkpoint(

@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
 use super::{
-    Node, VERSION, batches::Signers, chain::ChainServices, index, listeners::Listeners,
+    Node, VERSION, acceptances, batches::Signers, chain::ChainServices, index, listeners::Listeners,
     peer_service::PeerService, services::Services, tx_relay,
 };
 use crate::error::NodeError;
@@ -33,6 +33,7 @@ pub(super) fn start(
 ) -> Result<impl Future<Output = ()> + use<>, NodeError> {
     let Node { config, keys, store, stop, .. } = node;
     let ingress = tx_relay::ingress(node, chain, services)?;
+    let acceptances = acceptances::collector(node, chain)?;
     let rpc = RpcServices {
         info: NodeInfo { is_successor: listeners.are_given, ..node_info(node) },
         store: store.clone(),
@@ -46,6 +47,7 @@ pub(super) fn start(
         client: chain.execution.client(),
         signer: node.signer_state(),
         attester,
+        acceptances: acceptances.clone(),
         apis: config.rpc.apis.clone(),
         access: crate::ops_access(config)?,
         ingress,
@@ -68,6 +70,7 @@ pub(super) fn start(
             ingress: chain.ingress.clone(),
             shares: node.shares.clone(),
             checkpoints,
+            acceptances,
         }),
     )
     .merge(ande_follower::router(chain.chain.clone(), store.heads(), genesis_file(config)))

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use ande_consensus_api::TransactionIngress;
 use ande_follower::Relay;
-use tokio::sync::watch;
 
 use super::{Node, chain::ChainServices, services::Services};
 use crate::error::NodeError;
@@ -21,10 +20,7 @@ pub(super) fn ingress(
     services: &mut Services,
 ) -> Result<Arc<dyn TransactionIngress>, NodeError> {
     let Node { directory, peer_client, keys, .. } = node;
-    let mut relays = match node.signer {
-        Some(_) => directory.unseated(),
-        None => watch::channel(true).1,
-    };
+    let mut relays = node.unseated();
     let (pool, policy) = (chain.ingress.clone(), peer_client.policy());
     let relay = Relay::new(
         directory.targets(),

@@ -1,5 +1,6 @@
 //! The methods of JSON-RPC: a file for each group, and here the table of them.
 
+mod acceptances;
 mod admin;
 mod ande;
 mod args;
@@ -142,6 +143,7 @@ impl Table {
         self.add("ande_getBatches", 2, ande::get_batches)?;
         self.add("ande_getTransactionProof", 1, ande::get_transaction_proof)?;
         self.add("ande_forcedTransaction", 1, forced::forced_transaction)?;
+        self.add("ande_getAcceptances", 2, acceptances::get_acceptances)?;
         self.add("ande_getDeposit", 1, bridge::get_deposit)?;
         self.add("ande_getMessageProof", 1, bridge::get_message_proof)?;
         self.add("ande_getBridgeRecord", 1, bridge::get_bridge_record)?;

@@ -1,5 +1,6 @@
 //! The OpenRPC document of the `ande_*` methods.
 
+mod acceptances;
 mod fees;
 
 use serde_json::{Map, Value, json};
@@ -14,6 +15,7 @@ type Field = (&'static str, Value, bool);
 #[must_use]
 pub fn openrpc() -> Value {
     let mut schemas = schemas();
+    schemas["Acceptance"] = acceptances::schema();
     for (name, schema) in fees::schemas() {
         schemas[name] = schema;
     }
@@ -22,8 +24,8 @@ pub fn openrpc() -> Value {
         "info": {
             "title": "ANDE JSON-RPC",
             "description": "ANDE's extensions to Ethereum's JSON-RPC: certificates, validator \
-                sets, the proposer schedule, L1 batches, forced transactions, bridge messages and \
-                fees.",
+                sets, the proposer schedule, L1 batches, signed receipts, forced transactions, \
+                bridge messages and fees.",
             "version": VERSION,
             "license": { "name": "MIT OR Apache-2.0" },
         },
@@ -144,6 +146,7 @@ fn methods() -> Vec<Value> {
             nullable(component("Attestation")),
         ),
         fees::get_fees(),
+        acceptances::get_acceptances(),
     ]
 }
 

@@ -41,6 +41,7 @@ async fn the_document_describes_what_is_served() {
             .map(|param| match param["name"].as_str().unwrap() {
                 "block" | "batch" => json!("latest"),
                 "epoch" => json!(0),
+                "ownOnly" => json!(false),
                 "transaction" => json!(keccak256(&raw)),
                 _ => json!(1),
             })
@@ -74,6 +75,7 @@ async fn the_document_describes_what_is_served() {
         "ande_getBridgeRecord",
         "ande_getAttestation",
         "ande_getFees",
+        "ande_getAcceptances",
     ];
     assert_eq!(described, BTreeSet::from(names));
 }

@@ -7,7 +7,7 @@ use alloy_rlp::Encodable as _;
 use ande_clock::now_ms;
 use ande_consensus_api::{AppError, Candidate, Turn};
 use ande_execution::Payload;
-use ande_failpoint::failpoint;
+use ande_failpoint::{corrupts, failpoint};
 use ande_forks::Fork;
 use ande_primitives::{Block, Header, Round, Transactions};
 use scopeguard::ScopeGuard;
@@ -209,6 +209,9 @@ impl Chain {
             let is_free = base_fee == 0 && self.parts.config.ordering == Ordering::TipDescending;
             let mut stays_free = frame.target_meter();
             pool.best_for(room, |it| {
+                if it.sender()[0] == 0xce && corrupts("censor-senders") {
+                    return false;
+                }
                 !passed.contains(&it.hash()) && (!is_free || stays_free(it)) && has_gas(it)
             })
         };

@@ -327,6 +327,19 @@ impl TransactionPool {
         self.held.lock().pool.get(&hash).map(|transaction| transaction.raw().clone())
     }
 
+    /// Returns a pending transaction if the next block could include it: it has its sender's next
+    /// nonce, is funded, pays the base fee and the floor, and fits.
+    #[must_use]
+    pub fn includable(&self, hash: B256) -> Option<Arc<PooledTransaction>> {
+        let Held { pool, journaling, .. } = &*self.held.lock();
+        pool.get(&hash).filter(|transaction| {
+            !journaling.contains_key(&hash)
+                && pool.is_next(&hash)
+                && pool.pays_enough()(transaction)
+                && transaction.gas_limit() <= pool.next_block().gas
+        })
+    }
+
     /// Size of the pool.
     #[must_use]
     pub fn status(&self) -> PoolStatus {
