@@ -41,6 +41,7 @@ binding!(last_state, AndeLastState, "abi/AndeLastState.json");
 binding!(rewards, AndeRewards, "abi/AndeRewards.json");
 binding!(pool, AndePool, "abi/AndePool.json");
 binding!(pool_factory, AndePoolFactory, "abi/AndePoolFactory.json");
+binding!(sponsor, AndeSponsor, "abi/AndeSponsor.json");
 binding!(surplus, AndeSurplus, "abi/AndeSurplus.json");
 binding!(token_bridge, AndeTokenBridge, "abi/AndeTokenBridge.json");
 binding!(token_gate, AndeTokenGate, "abi/AndeTokenGate.json");

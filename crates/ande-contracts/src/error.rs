@@ -90,6 +90,20 @@ mod sol_errors {
             error WrongStage(uint8 stage);
             error StakeTokenChanged(address current);
 
+            error BadBlock();
+            error ProofExpired(uint256 expiredAt);
+            error BadVote(uint256 index);
+            error BadAcceptance(uint256 index);
+            error TooFewAcceptances(uint256 signed, uint256 total);
+            error Premature(uint256 index);
+            error NonceNotNext(uint256 next);
+            error CannotPay(uint256 balance, uint256 baseFee);
+            error AlreadySponsored(address sender, uint64 nonce);
+            error FeeNotCovered(uint256 fee, uint256 limit);
+            error SurchargeRequired(uint256 amount);
+            error RLPInvalidEncoding();
+            error TrieProofTraversalError(uint8 reason);
+
             error OwnableInvalidOwner(address owner);
             error OwnableUnauthorizedAccount(address account);
             error ReentrancyGuardReentrantCall();
@@ -213,6 +227,17 @@ impl core::fmt::Display for ContractError {
             Self::AlreadyExited(_) => f.write_str("this exit has already been paid"),
             Self::WrongStage(_) => f.write_str("the pool is in another stage; run `ande pool show`"),
             Self::StakeTokenChanged(e) => write!(f, "the stake token is now {}; cancel the pool with `ande pool exit`", e.current),
+            Self::BadBlock(_) => f.write_str("the proof's block is malformed or belongs to another chain"),
+            Self::ProofExpired(e) => write!(f, "the proof expired at {}; create it again with a newer block", e.expiredAt),
+            Self::BadVote(e) => write!(f, "vote {} of the proof is invalid or repeated", e.index),
+            Self::BadAcceptance(e) => write!(f, "acceptance {} of the proof is invalid or repeated", e.index),
+            Self::TooFewAcceptances(e) => write!(f, "the acceptances have a weight of {} of {}, but need more than a third", e.signed, e.total),
+            Self::Premature(e) => write!(f, "the proof's block follows acceptance {} too soon; wait, and create the proof again", e.index),
+            Self::NonceNotNext(e) => write!(f, "the sender's next nonce is {}, which is not the transaction's", e.next),
+            Self::CannotPay(e) => write!(f, "the transaction cannot pay with a balance of {} wei at a base fee of {} wei", e.balance, e.baseFee),
+            Self::AlreadySponsored(e) => write!(f, "the sponsor has already paid for nonce {} of {}", e.nonce, e.sender),
+            Self::FeeNotCovered(e) => write!(f, "the queue's fee is {} wei, but the sponsor can pay only {} wei now; try later, or pay the fee yourself", e.fee, e.limit),
+            Self::SurchargeRequired(e) => write!(f, "the call must bring a surcharge of {} wei", e.amount),
             other => write!(f, "{other:?}"),
         }
     }
@@ -284,6 +309,7 @@ mod tests {
             include_str!("../abi/EcdsaQuorumVerifier.json"),
             include_str!("../abi/AndePool.json"),
             include_str!("../abi/AndePoolFactory.json"),
+            include_str!("../abi/AndeSponsor.json"),
         ] {
             for error in abi(text).errors() {
                 let known = ContractError::selectors().any(|selector| selector == error.selector());

@@ -28,6 +28,7 @@ pub use bindings::{
     pool_factory::AndePoolFactory,
     rewards::AndeRewards,
     running_chain::{self, RunningChainCoordinator},
+    sponsor::AndeSponsor,
     surplus::AndeSurplus,
     token::{self, AndeToken},
     token_bridge::AndeTokenBridge,

@@ -36,7 +36,7 @@ const GAS_PAGE: &str = "contracts/GAS.md";
 const PROFILE_DIR: &str = "contracts/snapshots/abi";
 
 /// The contracts that the node deploys or calls, with their sources below `src`.
-const CONTRACTS: [(&str, &str); 20] = [
+const CONTRACTS: [(&str, &str); 21] = [
     ("AndeToken", "token/AndeToken.sol"),
     ("AndeConsensus", "consensus/AndeConsensus.sol"),
     ("AndeSequencerCoordinator", "consensus/AndeSequencerCoordinator.sol"),
@@ -56,6 +56,7 @@ const CONTRACTS: [(&str, &str); 20] = [
     ("AndePoolFactory", "pools/AndePoolFactory.sol"),
     ("AndeFees", "fees/AndeFees.sol"),
     ("AndeSurplus", "fees/AndeSurplus.sol"),
+    ("AndeSponsor", "sponsor/AndeSponsor.sol"),
     ("PayloadLog", "payloads/PayloadLog.sol"),
 ];
 
